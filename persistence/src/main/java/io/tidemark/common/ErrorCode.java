@@ -587,7 +587,7 @@ public enum ErrorCode {
    */
   EXTERNAL_JOURNAL_FAILED(1067, false);
 
-  /** Far above any code that Kafka may use in the future. */
+  /** Where Tidemark's own codes begin, far above any code that Kafka is likely to use. */
   static final int OWN_CODES = 1_000;
 
   private static final Map<Short, ErrorCode> BY_CODE = new HashMap<>();
@@ -607,7 +607,7 @@ public enum ErrorCode {
   }
 
   /**
-   * Reads a name from messages that use names. Unknown names of a later release become
+   * Returns the error with this name, for JSON messages. Unknown names from a later release become
    * UNKNOWN_SERVER_ERROR.
    */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -628,7 +628,7 @@ public enum ErrorCode {
     return BY_CODE.getOrDefault(code, UNKNOWN_SERVER_ERROR);
   }
 
-  /** The number that messages use. */
+  /** Returns the number that represents this error on the wire. */
   public short code() {
     return code;
   }

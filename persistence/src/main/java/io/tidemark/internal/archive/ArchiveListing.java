@@ -41,7 +41,7 @@ public record ArchiveListing(List<ObjectName> names) {
         .cover(range);
   }
 
-  /** The newest complete base of the range, if there is one, and the objects after it. */
+  /** Selects the range's newest complete base, if there is one, and the uploads that follow it. */
   public CoveringObjects cover(LogRange range) {
     CoveringObjects found = coverAll(range);
     long start = deletedBelow(range);
@@ -56,7 +56,11 @@ public record ArchiveListing(List<ObjectName> names) {
     return new CoveringObjects(range.start(), range.end(), List.copyOf(objects));
   }
 
-  /** A base relies on all records below its end, so it is of no use for a shorter range. */
+  /**
+   * Returns the parts of the newest complete base that ends within the range, or an empty list. A
+   * base that ends later is unusable, because it may have dropped records in favour of records
+   * beyond the range.
+   */
   private List<ObjectName> newestBase(LogRange range) {
     return names.stream()
         .map(ObjectName::base)
@@ -110,11 +114,11 @@ public record ArchiveListing(List<ObjectName> names) {
 
   /**
    * Deletes the objects that no backup needs: those below the log's start, and those that a base
-   * replaces. A running log needs no more than its newest backup.
+   * replaces. The live log needs no older objects than its newest backup does.
    *
-   * <p>An unclean election may bring a lower start, or other records below this one. So objects of
-   * later epochs stay, and an empty marker object tells the new leader why older objects are
-   * missing.
+   * <p>After an unclean election, the log may have a lower start offset, or different records below
+   * the old start. Objects of later epochs are therefore kept, and an empty marker object tells the
+   * new leader why older objects are missing.
    *
    * @param oldest the partition in the oldest backup that is kept
    * @param newest the partition in the newest backup
@@ -142,7 +146,8 @@ public record ArchiveListing(List<ObjectName> names) {
   /** The base that all kept backups can use; null for none. */
   private Base keptBase(LogRange oldest, LogRange newest) {
     List<ObjectName> base = newestBase(oldest);
-    // A later leader may have a lower log start than the one that uploaded the base.
+    // A later leader may have a lower log start than the leader that uploaded the base. The base
+    // then lacks records that the original uploads must still provide.
     return base.isEmpty()
             || Math.min(oldest.start(), newest.start()) < base.get(0).first()
             || !newest.includes(base.get(base.size() - 1))

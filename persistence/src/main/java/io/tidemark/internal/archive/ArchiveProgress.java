@@ -41,7 +41,7 @@ public record ArchiveProgress(
    * Determines how far the listed objects reach, and reads the producer state from the last object.
    * If that object is missing or damaged, it is ignored, so that its records are uploaded again.
    *
-   * @param uploaded an object whose trailer is known; may be null
+   * @param uploaded the object just uploaded, whose trailer need not be downloaded; may be null
    */
   static ArchiveProgress of(
       PartitionFolder folder,
@@ -73,7 +73,7 @@ public record ArchiveProgress(
         if (!e.isLost()) {
           throw e;
         }
-        // The controller may have merged it since the listing.
+        // List the folder again, because the controller may have merged the object meanwhile.
         List<ObjectName> others = new ArrayList<>(ArchiveListing.list(folder).names());
         lost.add(last.whole());
         others.removeAll(lost);
@@ -89,11 +89,12 @@ public record ArchiveProgress(
         cover, offset, producers, parts, atTheirEnd, bytesAfterBase, wallClockMs);
   }
 
-  /** The last stable offset of a log that ends at the archived offset. */
+  /** Returns the last stable offset that a log would have if it held only the uploaded records. */
   public long stableOffset(LogState log) {
     LogTransactions known = log.transactions();
     return producers.transactions().open().entrySet().stream()
-        // After an unclean election, the log may never end a transaction before its start.
+        // Ignore transactions that the log does not know. After an unclean election, one that began
+        // before the log's start may never end, and would hold this offset back forever.
         .filter(
             open -> known.isOpen(open.getKey()) || known.markerOf(open.getKey()).offset() >= offset)
         .mapToLong(open -> open.getValue().firstOffset())

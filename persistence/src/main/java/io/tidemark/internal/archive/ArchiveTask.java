@@ -25,7 +25,7 @@ public sealed interface ArchiveTask {
   LogState log();
 
   /**
-   * Blocks on the disk and on the store.
+   * Runs the task, blocking on the disk and on the object store.
    *
    * @param source reads {@link #log}
    * @param wallClockMs ms since the epoch
@@ -33,7 +33,7 @@ public sealed interface ArchiveTask {
   ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs);
 
   /**
-   * Finds out what is uploaded.
+   * Lists the partition's folder to find out how much of the log has been uploaded.
    *
    * @param before the earlier progress, from which a partly uploaded base is carried over; null for
    *     the first listing
@@ -57,8 +57,8 @@ public sealed interface ArchiveTask {
   /**
    * Uploads the next object.
    *
-   * @param base null for the records after the archived offset; otherwise the next part of this
-   *     base is uploaded
+   * @param base the full copy of the compacted log whose next part is to be uploaded, or null to
+   *     upload the next new records
    */
   record Upload(
       LogState log, ArchiveProgress before, long limit, ObjectName.Base base, int maxBytes)

@@ -21,7 +21,7 @@ import java.util.List;
  */
 public record CoveringObjects(long start, long end, List<ObjectName> objects) {
 
-  /** The first offset from this one on that no object has. */
+  /** Returns the first offset, at or after the given one, that is not in any of the objects. */
   public long firstMissingFrom(long offset) {
     long next = offset;
     for (int i = indexOf(offset); i < objects.size() && objects.get(i).first() <= next; i++) {
@@ -46,7 +46,7 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     return firstMissingFrom(start) >= end;
   }
 
-  /** The first object that ends above the offset; the number of objects if there is none. */
+  /** Returns the index of the first object that ends above the offset, or the list's size. */
   public int indexOf(long offset) {
     return BinarySearch.first(objects, it -> it.end() > offset);
   }
@@ -82,7 +82,8 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
   }
 
   /**
-   * The objects that end at or below an offset, and the part of a merged one that can end there.
+   * Returns the objects that end at or below the offset. If the offset is within a merged object,
+   * the part before it is included, provided that a reader can stop there.
    */
   public List<ObjectName> upTo(long offset) {
     List<ObjectName> below = new ArrayList<>(objects.subList(0, indexOf(offset)));
@@ -93,17 +94,17 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     return below;
   }
 
-  /** The base with which the objects begin; null if there is none. */
+  /** Returns the compacted copy of the log (base) with which the objects begin, or null. */
   public ObjectName.Base base() {
     return objects.isEmpty() ? null : objects.get(0).base();
   }
 
-  /** The end of the base; 0 without one. Batches below it may have gaps. */
+  /** Returns the end offset of the base, or 0 without one. The records below it are compacted. */
   public long cleanedHighWatermark() {
     return base() == null ? 0 : base().end();
   }
 
-  /** The event after which an empty log accepts the batches of these objects. May block. */
+  /** Returns the event that prepares an empty log for these objects' batches. May block. */
   public LogRestarted firstEvent(PartitionFolder folder) {
     return cleanedHighWatermark() == 0
         ? new LogRestarted(start)

@@ -16,7 +16,7 @@ import io.tidemark.internal.archive.format.ObjectName;
 record ErasableRecords(long start, long baseEnd, int epoch) {
   static final ErasableRecords NOTHING = new ErasableRecords(0, 0, -1);
 
-  /** The object's first offset that must stay; its end if none must. */
+  /** Returns the first offset to keep in the object, or its end offset if all may be erased. */
   long keptFrom(ObjectName name) {
     long below = name.base() == null ? Math.max(start, baseEnd) : start;
     return name.ends().stream()

@@ -26,7 +26,7 @@ public final class ObjectMergePass {
   private final ArchiveListing listing;
   private final Map<ObjectName, Boolean> verified = new HashMap<>();
 
-  /** The first object that was damaged. It must not stop the work on the others. */
+  /** The first damage found. It is thrown at the end, so that the other objects are processed. */
   private ObjectStoreException firstDamage;
 
   private boolean hasWritten;
@@ -39,12 +39,13 @@ public final class ObjectMergePass {
   }
 
   /**
-   * Blocks.
+   * Runs the pass, blocking on the object store.
    *
    * @param oldest the partition in the oldest backup that is kept; null erases nothing
    * @param newest the partition in the newest backup
-   * @return whether another pass has objects to delete. It must wait a moment, because a listing
-   *     that runs now could miss both the new and the old objects
+   * @return whether new objects were written, whose sources a later pass must delete. That pass
+   *     must wait a moment, because a listing that is running now could miss both the new and the
+   *     old objects
    */
   public boolean run(LogRange oldest, LogRange newest, ObjectMergePolicy policy) {
     ErasableRecords erased =
@@ -53,7 +54,7 @@ public final class ObjectMergePass {
     for (ObjectName name : listing.names()) {
       long from = erased.keptFrom(name);
       if (from == name.end()) {
-        // The expiry of backups deletes it.
+        // Nothing in this object is needed, so the expiry of backups will delete all of it.
         continue;
       }
       if (name.first() < Math.min(from, erased.start())) {
@@ -90,7 +91,10 @@ public final class ObjectMergePass {
     }
   }
 
-  /** Readers prefer a merged object. So a damaged one is deleted while its sources still exist. */
+  /**
+   * Reads a replacement back, and returns whether it is intact. A damaged one is deleted if its
+   * sources still exist, because readers would prefer it to them.
+   */
   private boolean verify(ObjectName name) {
     boolean isSound = tryRead(name, () -> threads.open(folder, List.of(name)).next().verify());
     if (!isSound && hasSources(name)) {
@@ -127,7 +131,8 @@ public final class ObjectMergePass {
       if (!e.isLost()) {
         throw e;
       }
-      // Otherwise the expiry or another pass has just deleted it.
+      // An object that is no longer listed is not damaged: backup expiry or another pass has just
+      // deleted it.
       if (firstDamage == null && folder.has(name)) {
         firstDamage = e;
       }

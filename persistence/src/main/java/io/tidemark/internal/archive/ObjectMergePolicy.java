@@ -25,7 +25,7 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final long DAY_MS = 86_400_000;
   private static final int OBJECTS_PER_RETENTION = 16;
 
-  /** A file's name has at most 255 characters. */
+  /** Limits the list of epoch ends in an object's name, which must fit into 255 characters. */
   private static final int MAX_ENDS_LENGTH = 140;
 
   /**
@@ -40,12 +40,12 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
         ms < 0 ? Long.MAX_VALUE : Math.min(DAY_MS, 1 + ms / OBJECTS_PER_RETENTION));
   }
 
-  /** The sources of each new object. */
+  /** Returns the groups of objects to merge, each of which becomes one new object. */
   List<List<ObjectName>> choose(CoveringObjects cover) {
     List<List<ObjectName>> merges = new ArrayList<>();
     List<ObjectName> objects = cover.objects();
-    // The first object after the log's start or the base stays. It may be trimmed, and its age says
-    // when the first base is due.
+    // Never merge the first object after the log's start or after its compacted copy (base). That
+    // object may be trimmed, and its age determines when the first base is due.
     for (int i = cover.indexOf(cover.cleanedHighWatermark()) + 1; i < objects.size(); ) {
       int count = mergedOf(objects.subList(i, Math.min(objects.size(), i + MAX_OBJECTS)));
       if (count > 1) {
@@ -56,7 +56,7 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
     return merges;
   }
 
-  /** How many of the first objects become one; 1 for no merge. */
+  /** Returns how many objects at the start of the list to merge, or 1 for no merge. */
   private int mergedOf(List<ObjectName> objects) {
     ObjectName first = objects.get(0);
     List<ObjectName.End> ends = new ArrayList<>(first.ends().subList(0, 1));

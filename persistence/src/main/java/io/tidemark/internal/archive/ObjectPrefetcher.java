@@ -23,12 +23,12 @@ import java.util.concurrent.Executor;
 public final class ObjectPrefetcher {
   private static final int MAX_REQUESTS = 16;
 
-  /** No further request begins while the others may bring this many bytes. */
+  /** No further download starts while the pending downloads are estimated at this many bytes. */
   private static final int MAX_BYTES = 8 << 20;
 
-  /** Where the requests run. Thread-safe. */
+  /** Creates prefetchers that run their downloads on the given executor. It is thread-safe. */
   public record Threads(Executor executor) {
-    /** The caller makes one request after the other. */
+    /** Runs the downloads one after the other on the caller's thread. */
     public static final Threads NONE = new Threads(Runnable::run);
 
     public ObjectPrefetcher open(PartitionFolder folder, List<ObjectName> names) {
@@ -55,7 +55,7 @@ public final class ObjectPrefetcher {
     this.names = names;
   }
 
-  /** Blocks. After a failure, the next call continues with the next object. */
+  /** Waits for the next object and returns it. If that fails, the next call skips the object. */
   public ArchivedObject next() {
     while (opened + requests.size() < names.size()
         && requests.size() < MAX_REQUESTS

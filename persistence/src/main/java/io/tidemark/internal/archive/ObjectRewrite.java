@@ -34,7 +34,7 @@ public final class ObjectRewrite {
   private final List<ObjectTrailer.Range> ranges = new ArrayList<>();
   private final Map<Long, AbortedTransactionIndex.Entry> abortedByMarker = new TreeMap<>();
 
-  /** The batches of the unfinished range. */
+  /** The batches collected for the next entry (range) of the new object's index. */
   private final List<RecordBatch> batches = new ArrayList<>();
 
   private int rangeBytes;
@@ -55,7 +55,10 @@ public final class ObjectRewrite {
     this.next = from;
   }
 
-  /** Copies an object without the batches above its name's end, also to another store. Blocks. */
+  /**
+   * Copies an object, possibly to another store. If the name refers to only the first part of a
+   * merged object, the later batches are left out. Blocks on the store.
+   */
   public static void copy(ObjectName name, PartitionFolder from, PartitionFolder to) {
     if (!name.equals(name.whole())) {
       new ObjectRewrite(name.first()).add(ArchivedObject.open(from, name)).writeTo(to);
@@ -64,7 +67,7 @@ public final class ObjectRewrite {
     }
   }
 
-  /** Blocks. */
+  /** Appends the batches of the next source object. Blocks on the store. */
   ObjectRewrite add(ArchivedObject source) {
     ObjectName name = source.name();
     if (ends.isEmpty()) {
@@ -76,7 +79,8 @@ public final class ObjectRewrite {
     }
     addEnds(name, ends);
     RemotePartInstalled state = source.trailer().state();
-    // A follower that begins within the object needs the epochs from its leader's log start on.
+    // Take the epochs from the source with the lowest log start, because a follower whose local log
+    // begins within this object needs all epochs from its leader's log start on.
     if (state.startOffset() <= logStart) {
       logStart = state.startOffset();
       epochs = state.epochs().truncateFromEnd(name.end());
@@ -109,7 +113,8 @@ public final class ObjectRewrite {
   }
 
   private void addAborted(ArchivedObject source) {
-    // An earlier trailer may name a marker that an unclean election has removed since.
+    // Prefer this source's aborted transactions, because an earlier source may list an abort marker
+    // that an unclean election has since removed.
     long knowsFrom = source.trailer().state().startOffset();
     abortedByMarker
         .values()
@@ -155,7 +160,7 @@ public final class ObjectRewrite {
     batches.clear();
   }
 
-  /** Blocks. Call it once, after the last source. */
+  /** Uploads the new object, blocking on the store. Call it once, after adding the last source. */
   void writeTo(PartitionFolder folder) {
     finishRange();
     content.add(

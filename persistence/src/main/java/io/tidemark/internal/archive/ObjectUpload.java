@@ -38,12 +38,13 @@ public record ObjectUpload(
     int maxBytes) {
 
   /**
-   * Blocks on the disk and on the store.
+   * Reads the batches and uploads the object, blocking on the disk and on the store.
    *
    * @param wallClockMs ms since the epoch
    */
   public ArchivedObject run(BatchSource source, PartitionFolder folder, long wallClockMs) {
-    // With one epoch, the name says which offsets a log has in common with the object.
+    // End an ordinary upload with its leader epoch, so that the epoch in the object's name is
+    // enough to tell which of its offsets belong to a given log.
     long until =
         base != null
             ? limit
@@ -83,7 +84,8 @@ public record ObjectUpload(
     ObjectName name =
         new ObjectName(
             next,
-            // Below the log's start, a cleaned batch lacks records that older backups need.
+            // A base must not claim offsets below the log's start, where its first batch lacks
+            // records that older backups need.
             base != null ? from : RecordBatch.at(content.get(0), 0).baseOffset(),
             log.epochs().epochAt(next - 1),
             ranges.stream().mapToLong(ObjectTrailer.Range::maxTimestamp).max().orElseThrow(),

@@ -34,7 +34,7 @@ public final class RangePrefetcher {
   private final Map<RangeId, CompletableFuture<ByteBuffer>> ranges = new HashMap<>();
   private ArchivedObject current;
 
-  /** Null while reading ahead is not allowed. */
+  /** The account that is charged for prefetched data; null while reading ahead is disabled. */
   private MemoryAccount memory;
 
   public RangePrefetcher(ObjectPrefetcher.Threads threads) {
@@ -145,7 +145,7 @@ public final class RangePrefetcher {
     }
   }
 
-  /** A cancelled request that still waits for a thread is never sent. */
+  /** Cancels all other downloads. A download that is still waiting for a thread never starts. */
   private static <K, V> void cancelAllBut(
       Map<K, CompletableFuture<V>> requests, Collection<K> kept) {
     for (K key : List.copyOf(requests.keySet())) {

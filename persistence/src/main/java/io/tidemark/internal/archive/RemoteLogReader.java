@@ -34,11 +34,11 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   private static final int ATTEMPTS = 3;
 
   /**
-   * @param aborted all aborted transactions with these batches
+   * @param aborted includes all aborted transactions that overlap the batches
    */
   public record Read(ByteBuffer batches, AbortedTransactionIndex aborted) {}
 
-  /** Whole batches from one object, at least one. They begin below {@code limit}. */
+  /** Reads at least one whole batch from a single object. All batches begin below {@code limit}. */
   public CompletableFuture<Read> read(LogState log, long from, long limit, int maxBytes) {
     return retried(ATTEMPTS, () -> readOnce(log, from, limit, maxBytes));
   }
@@ -57,8 +57,8 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
                         long until =
                             Math.min(limit, Math.min(log.localStartOffset(), object.name().end()));
                         CompletableFuture<ByteBuffer> range = range(object, index);
-                        // A range that was evicted before its use shows that the cache is too
-                        // small.
+                        // Read ahead only after a cache hit. If the cache is too small, prefetched
+                        // ranges would be evicted before their use.
                         if (range.isDone()) {
                           readAhead(cover, object, index + 1, RANGES_AHEAD);
                         }
@@ -71,7 +71,10 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
             });
   }
 
-  /** An object may have been merged, trimmed or uploaded again since the listing. */
+  /**
+   * Retries a read with a new listing if an object is missing or damaged, because it may have been
+   * merged, trimmed or uploaded again since the cached listing.
+   */
   private <T> CompletableFuture<T> retried(int attempts, Supplier<CompletableFuture<T>> read) {
     return read.get()
         .exceptionallyCompose(
@@ -105,7 +108,10 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
             });
   }
 
-  /** A listing that another reader has begun may be for an older state of the log. */
+  /**
+   * Lists the folder again, and repeats that until the result reaches the start of the local log.
+   * The call may join a listing that another reader began for an older state of the log.
+   */
   private CompletableFuture<CoveringObjects> listedAgain(LogState log) {
     cache.forget(folder);
     return listed(log)
@@ -135,7 +141,7 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
         List.of(folder, object.name(), index), () -> object.read(index), ByteBuffer::remaining);
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // The reader meets a failure when it gets there.
+  @SuppressWarnings("FutureReturnValueIgnored") // A failed prefetch is repeated on demand.
   private void readAhead(CoveringObjects cover, ArchivedObject object, int first, int ranges) {
     int until = Math.min(first + ranges, object.ranges());
     for (int i = first; i < until; i++) {
@@ -147,7 +153,10 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
     }
   }
 
-  /** A slice would keep the whole range in memory while the answer waits for its client. */
+  /**
+   * Copies the requested batches out of a range. A slice would keep the whole range in memory until
+   * the response has been sent.
+   */
   private static ByteBuffer copy(ByteBuffer range, long from, long limit, int maxBytes) {
     int begin = 0;
     int end = 0;

@@ -25,7 +25,7 @@ public final class RemoteReadCache {
     long bytes = ENTRY_BYTES;
   }
 
-  /** Runs reads. It ends each of them in time, also with a store that hangs. */
+  /** Runs blocking reads. Each result must complete within a timeout, even if the store hangs. */
   @FunctionalInterface
   public interface Reads {
     CompletableFuture<Object> run(Supplier<Object> read);
@@ -71,7 +71,8 @@ public final class RemoteReadCache {
 
   /** Joins the pending read for the key, or starts the read. The result is not kept. */
   <T> CompletableFuture<T> getUncached(Object key, Supplier<T> read) {
-    // A copy, because a caller that completes the future with a timeout would cancel the callback.
+    // Return a copy. If a caller completed the original future with a timeout, the callback would
+    // be skipped and the result would stay in the cache.
     return get(key, read, result -> 0).whenComplete((result, failure) -> forget(key)).copy();
   }
 
@@ -95,7 +96,7 @@ public final class RemoteReadCache {
     }
   }
 
-  /** Forgets a result, but not a read that still runs. */
+  /** Evicts the key's result, unless its read is still in progress. */
   synchronized void forget(Object key) {
     Entry known = entries.get(key);
     if (known != null && known.result.isDone()) {

@@ -26,7 +26,7 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
   private final ElasticThreadPool pool;
   private final MessageDispatcher dispatcher;
 
-  /** Made by Akka. */
+  /** Called by Akka when it creates the dispatcher. */
   public ApplicationDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     Thread usual = prerequisites.threadFactory().newThread(() -> {});
@@ -60,8 +60,9 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
   }
 
   /**
-   * Never shuts down, because the failures of pending requests must still be delivered after the
-   * last actor has stopped.
+   * Adapts the actors' queue to the executor service that a dispatcher needs. It ignores a
+   * shutdown, because the failures of pending requests must still be delivered after the last actor
+   * has stopped.
    */
   private static final class Service extends AbstractExecutorService {
     private final Executor lane;

@@ -23,7 +23,7 @@ final class BlockedTaskDetector {
    */
   static final int FAST_MS = 1;
 
-  /** For a task that computes, or just gets no processor. */
+  /** After this time, a task counts as blocked even if it is computing or waiting for a CPU. */
   private static final int LONG_TASK_MS = 200;
 
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
@@ -44,6 +44,8 @@ final class BlockedTaskDetector {
   }
 
   /**
+   * Takes one sample of the thread.
+   *
    * @param task the ID of the thread's task; 0 for none
    */
   Finding look(long task, int passedMs) {
@@ -56,7 +58,10 @@ final class BlockedTaskDetector {
     return isBlocked ? Finding.BLOCKED : waits ? Finding.SUSPECT : Finding.WORKS;
   }
 
-  /** A thread that waits for a socket or a disk is runnable, but in native code. */
+  /**
+   * Returns whether the thread is waiting. Native code counts as waiting, because the JVM reports a
+   * thread in a socket or disk call as runnable.
+   */
   @SuppressWarnings("deprecation") // Java 17 has no threadId().
   private boolean waits() {
     Thread.State state = thread.getState();

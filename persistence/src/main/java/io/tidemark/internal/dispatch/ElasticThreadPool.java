@@ -121,7 +121,7 @@ public final class ElasticThreadPool implements Executor {
   /** Used as a stack, so that surplus threads stay idle long enough to exit. */
   private final Deque<Worker> idle = new ArrayDeque<>();
 
-  /** Exactly the lanes that want a thread. */
+  /** The queues that have tasks waiting and are below their own thread limits. */
   private final Deque<TaskQueue> ready = new ArrayDeque<>();
 
   /** The busy threads that are not blocked. */
@@ -139,12 +139,12 @@ public final class ElasticThreadPool implements Executor {
     this.common = newParallelLane();
   }
 
-  /** Runs one task at a time, but starts the next task if the current one blocks. */
+  /** Creates a lane that runs one task at a time, but starts the next if the current one blocks. */
   public TaskQueue newLane() {
     return new TaskQueue(1, LANE_THREADS, MAX_THREADS / 2);
   }
 
-  /** Starts a task only when the one before has ended. */
+  /** Creates a lane that starts a task only when the previous one has finished. */
   public TaskQueue newOrderedLane() {
     return new TaskQueue(1, 1, MAX_THREADS / 2);
   }
@@ -184,7 +184,7 @@ public final class ElasticThreadPool implements Executor {
     common.execute(task);
   }
 
-  /** A stage for the application: its callbacks run in this pool. */
+  /** Returns a stage with the same result, whose callbacks run in this pool and may block. */
   public <T> CompletionStage<T> deliver(CompletionStage<T> stage) {
     return common.deliver(stage);
   }
@@ -213,7 +213,7 @@ public final class ElasticThreadPool implements Executor {
     }
   }
 
-  /** Null if no lane may start a task. */
+  /** Returns the lane to serve next, or null if no lane may start a task. */
   private TaskQueue nextLane() {
     if (urgent.isReady && urgent.mayStart()) {
       return urgent;
@@ -261,7 +261,8 @@ public final class ElasticThreadPool implements Executor {
       thread.start();
       return true;
     } catch (OutOfMemoryError limitOfTheSystem) {
-      // The tasks wait as at the pool's own limit, and each dispatch tries again.
+      // The operating system allows no more threads. The tasks stay queued, and the next dispatch
+      // tries again.
       return false;
     }
   }
@@ -273,7 +274,10 @@ public final class ElasticThreadPool implements Executor {
     }
   }
 
-  /** Returns the time until the next look; 0 when the pool has no threads and no tasks. */
+  /**
+   * Samples the busy threads and marks the blocked ones. Returns the milliseconds until the next
+   * sample, or 0 when the pool has no threads and no tasks.
+   */
   private synchronized int findBlocked(int passedMs) {
     boolean suspects = false;
     for (Worker worker : busy) {

@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
  */
 public final class ForeignStages {
   /**
-   * Belongs to no actor system, because sinks are built without one. Its threads exit when they are
-   * idle.
+   * The pool for callbacks. It is static because sinks are built without an actor system, and needs
+   * no shutdown because idle threads exit.
    */
   private static final Executor CALLBACKS =
       new ElasticThreadPool(
@@ -45,7 +45,8 @@ public final class ForeignStages {
   }
 
   private static <T> CompletionStage<T> relay(CompletionStage<T> stage, Executor executor) {
-    // The JDK's own stages do not use the pool. They must stay on the simulator's only thread.
+    // The JDK's own stages do not move callbacks to the common pool. Relaying them would take their
+    // callbacks off the simulator's only thread.
     if (stage.getClass().getNestHost() == CompletableFuture.class) {
       return stage;
     }

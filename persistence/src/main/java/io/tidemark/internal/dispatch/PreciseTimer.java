@@ -45,8 +45,8 @@ public final class PreciseTimer<T> {
   }
 
   /**
-   * Sends the message at the deadline, unless an earlier one is still to come. A busy actor moves
-   * its deadline with each message, and rescheduling each time would be wasteful.
+   * Schedules the message for the deadline, unless the timer is already set to fire earlier. A busy
+   * actor moves its deadline with each message, and rescheduling each time would be wasteful.
    *
    * @param deadline on the clock of {@code now}; {@code Long.MAX_VALUE} for never
    */

@@ -55,7 +55,7 @@ public final class Trampoline {
   }
 
   /**
-   * Leaves the work to this thread if the thread is running a task and has room for more.
+   * Queues the work on the current thread, if that thread is running a trampoline that has room.
    *
    * @param pool runs the work if this thread has been busy for too long
    * @return false if the work was not accepted
@@ -88,7 +88,7 @@ public final class Trampoline {
       try {
         task.pool.execute(task.work);
       } catch (RejectedExecutionException e) {
-        // The task was accepted, but the pool has been shut down since then.
+        // The pool has shut down since the task was accepted, so run the task on this thread.
         queue.add(task);
       }
     }

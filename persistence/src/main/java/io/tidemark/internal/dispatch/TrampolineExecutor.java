@@ -38,7 +38,7 @@ public final class TrampolineExecutor extends ExecutorServiceConfigurator {
   private static final class Service extends AbstractExecutorService {
     private final ExecutorService pool;
 
-    /** Shared by all tasks, because every message passes here. */
+    /** Hands a task to the pool. It is kept in a field to avoid an allocation per message. */
     private final Executor takingOver = this::executeInPool;
 
     Service(ExecutorService pool) {

@@ -13,7 +13,7 @@ import io.tidemark.internal.record.RecordBatch;
 final class CompactionPassCheck {
   private static final long NONE = -1;
 
-  /** False while the first events of the pass may be deleted. */
+  /** Whether the pass's first event was seen. If not, its first batches may have been deleted. */
   private boolean hasSeenStart;
 
   private long first = NONE;
@@ -37,7 +37,7 @@ final class CompactionPassCheck {
 
   private void accept(RecordBatch batch) {
     batch.validate();
-    // The cleaner wrote these records, so no leader has checked them.
+    // Decode the records too, because compaction wrote them and no leader has validated them.
     batch.records();
     if (next != NONE && batch.baseOffset() != next) {
       throw new IllegalStateException(

@@ -59,7 +59,6 @@ public final class LocalStorage implements Extension {
   private static final Logger LOG = EscapingLogger.of(LocalStorage.class);
   private static final Duration DISK_SPACE_INTERVAL = Duration.ofMillis(250);
 
-  /** Identifies the extension. */
   public static final class Id extends AbstractExtensionId<LocalStorage> {
     static final Id INSTANCE = new Id();
 
@@ -219,7 +218,9 @@ public final class LocalStorage implements Extension {
     return space.refusal();
   }
 
-  /** Free bytes on the disk without its reserve. It is measured four times a second. */
+  /**
+   * Returns the free disk space in bytes, minus the reserve. It is measured four times a second.
+   */
   public long freeBytes() {
     return space.freeBytes();
   }
@@ -276,7 +277,8 @@ public final class LocalStorage implements Extension {
    */
   public void deleteLog(String persistenceId) throws IOException {
     repairer.abandon(persistenceId);
-    // Snapshots go first: without their log they could be mistaken for those of a new one.
+    // Delete the snapshots first. If a crash left them behind, a new log with the same ID would
+    // recover from them.
     trash.take(directory.snapshots().resolve(LogFolderNames.encode(persistenceId)));
     logs.remove(persistenceId, () -> trash.take(logs.folder(persistenceId)));
     forget(persistenceId);

@@ -19,7 +19,7 @@ public final class PluginSettings {
    */
   public static final String LOG_JOURNALS = "tidemark.log-journal.";
 
-  /** The store of the replicated logs, which delete the events that their snapshots cover. */
+  /** The snapshot store plugin for the logs of replicas. */
   public static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
 
   /** The configuration path of the read journal. */

@@ -41,7 +41,7 @@ public final class StateCheckpointFile implements CheckpointStore {
   }
 
   /**
-   * @param location is asked only on the thread that uses the file
+   * @param location supplies the file's path, and is called only on the thread that uses the file
    */
   public StateCheckpointFile(Supplier<Path> location, BackgroundFailures failures) {
     this.location = location;
@@ -82,7 +82,7 @@ public final class StateCheckpointFile implements CheckpointStore {
       return true;
     } catch (IOException e) {
       DurableFiles.discard(next, e);
-      // Without its folder, the replica has left this node.
+      // A missing folder means that the replica has left this node, which is not an error.
       if (!(e instanceof NoSuchFileException)) {
         failures.reportBriefly("Storing a checkpoint", e);
         LOG.warn("Cannot write the checkpoint {}; the next start reads more: {}", path, "" + e);

@@ -29,7 +29,7 @@ final class StorageDirectoryMonitor {
   /** Call this several times a second. */
   void checkDiskSpace() {
     try {
-      // A removed directory may have been replaced by another one.
+      // If the directory was removed or replaced, its path no longer leads to this node's files.
       if (logs.isUsable()) {
         space.look();
       }

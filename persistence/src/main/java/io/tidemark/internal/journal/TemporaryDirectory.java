@@ -20,7 +20,7 @@ final class TemporaryDirectory {
 
   private TemporaryDirectory() {}
 
-  /** Only its owner can read it. */
+  /** Creates a directory that only the process's user can read. */
   static Path createIn(Path parent) {
     try {
       return Files.createTempDirectory(Files.createDirectories(parent), "tidemark-");

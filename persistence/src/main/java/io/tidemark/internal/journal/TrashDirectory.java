@@ -26,7 +26,7 @@ final class TrashDirectory {
         .forEach(deletions::delete);
   }
 
-  /** Does nothing if the folder does not exist. */
+  /** Renames the folder, if it exists, and schedules its deletion. */
   void take(Path folder) throws IOException {
     if (DurableFiles.exists(folder)) {
       Path renamed = directory.resolve(UUID.randomUUID() + SUFFIX);

@@ -45,7 +45,10 @@ public record CleanedRange(
     }
   }
 
-  /** The range of a log that has taken some batches from another replica's pass. */
+  /**
+   * Returns this range after a repair has copied batches from another replica, which may have
+   * compacted further. This log then also depends on the records that the other pass relied on.
+   */
   public CleanedRange including(long otherHighWatermark, long otherTombstonesRemovedBelow) {
     return new CleanedRange(
         start,

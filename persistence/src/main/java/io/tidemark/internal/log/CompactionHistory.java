@@ -26,9 +26,9 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
   /**
    * The last search for obsolete records, whether or not the log was rewritten afterwards.
    *
-   * @param at when it began; 0 if the time was unknown
+   * @param at when the scan began; 0 if the time was unknown
    * @param firstDirty the first offset that was not allowed to replace older records
-   * @param appendedBytes the total size of all appends when it began
+   * @param appendedBytes the total size of all appends when the scan began
    * @param dirtyBytes the size of the scanned records from {@code firstDirty} on
    * @param withoutSweep the number of scans since the last rewrite
    */
@@ -62,7 +62,10 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
   }
 
   /**
-   * @param appendedAt negative if unknown
+   * Returns the history after an append, which may start the erasure deadline or extend the
+   * backlog.
+   *
+   * @param appendedAt the time of the append; negative if unknown
    * @param isBacklog whether the first batch was committed before this replica had it
    * @param wasErased whether the log had nothing to erase, so that its deadline begins now
    */
@@ -89,8 +92,9 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
   }
 
   /**
-   * Assumes that the application's data was removed from this range. After its own sweep, a replica
-   * records what it really removed, but it may crash before it can do so.
+   * Returns the history after the range was compacted or copied, on the cautious assumption that
+   * application data was removed from it. After its own sweep, a replica records what it really
+   * removed, but it may crash before it can do so.
    */
   CompactionHistory rewritten(CleanedRange range, long at) {
     var remains = new ErasureProgress.Remains(range.highWatermark(), range.highWatermark() > 0);

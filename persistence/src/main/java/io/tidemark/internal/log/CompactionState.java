@@ -41,21 +41,24 @@ public record CompactionState(
           LogLayout.EMPTY, CleanedRange.NONE, 0, 0, null, 0, 0, CompactionHistory.NONE);
 
   /**
-   * A pass that has begun.
+   * A compaction pass in progress.
    *
    * @param began sequence number of its first event
    * @param pinned the first event that the pass reads; it is not deleted meanwhile
-   * @param deadBefore the log's dead bytes before that event
-   * @param written its batches so far
+   * @param deadBefore the size of the batches that no read needed when the pass began
+   * @param written the index of the compacted batches that the pass has written so far
    */
   public record Running(long began, long pinned, long deadBefore, LogLayout written) {}
 
-  /** Offsets below it are read from the cleaned part. */
+  /** Returns the offset at which the compacted part of the log ends. */
   public long end() {
     return range.end();
   }
 
-  /** The cleaned high watermark. Below it, the batches of two replicas may differ. */
+  /**
+   * Returns the offset up to which the last pass treated the log as committed. Replicas compact
+   * independently, so their batches may differ below it.
+   */
   public long highWatermark() {
     return range.highWatermark();
   }
@@ -65,7 +68,10 @@ public record CompactionState(
     return layout.bytes();
   }
 
-  /** {@link Long#MAX_VALUE} when neither reads nor a pass need an event. */
+  /**
+   * Returns the sequence number of the first event that the compacted part or the running pass
+   * needs, or {@link Long#MAX_VALUE} if they need none.
+   */
   long firstLiveSequenceNr() {
     long first = layout.index().isEmpty() ? Long.MAX_VALUE : layout.index().point(0).sequenceNr();
     return running == null ? first : Math.min(first, running.pinned());
@@ -80,8 +86,9 @@ public record CompactionState(
   }
 
   /**
-   * The first event of the cleaned part from this one on, which {@code LostCleanedEvent} can
-   * replace; {@link Long#MAX_VALUE} when there is none.
+   * Returns the lowest sequence number, at or after the given one, of an event that the compacted
+   * part needs, or {@link Long#MAX_VALUE} if there is none. A repair rebuilds such an event with
+   * {@code LostCleanedEvent}.
    */
   public long firstEventFrom(long sequenceNr) {
     if (began == 0 || sequenceNr > pass) {
@@ -97,7 +104,7 @@ public record CompactionState(
     return offset < end() ? layout.placeOf(offset).from() : -1;
   }
 
-  /** A running pass ends, because it has relied on the old range. */
+  /** Replaces the compacted range, and abandons any running pass, which relied on the old range. */
   public CompactionState with(CleanedRange other) {
     return new CompactionState(
         layout,
@@ -117,7 +124,10 @@ public record CompactionState(
         : new CompactionState(layout, range, began, pass, running, lastEvent, deadBytes, other);
   }
 
-  /** A truncation or a new copy of the log may have been written after the event was queued. */
+  /**
+   * Applies the results of a scan, as far as they still describe the log. While the event was
+   * queued, the log may have been truncated or replaced by a copy of another replica's log.
+   */
   CompactionState recorded(LogEvent.CleaningRecorded event, long endOffset) {
     return event.pass() == pass
         ? with(history.recorded(event.scan(), event.erasure()).truncatedTo(endOffset))

@@ -49,7 +49,10 @@ public record ErasureProgress(
     return new ErasureProgress(since, firstDirty, completed, pending, other);
   }
 
-  /** Other records will get the offsets from this one on, and no pass has seen those records. */
+  /**
+   * Forgets progress beyond a truncation, because the truncated offsets will be reused for records
+   * that no pass has seen.
+   */
   ErasureProgress truncatedTo(long endOffset) {
     return endOffset >= Math.max(firstDirty, pending.endOffset())
         ? this

@@ -77,20 +77,18 @@ public sealed interface LogEvent {
     }
   }
 
-  /**
-   * An event of the cleaner. It changes which records a replica stores, but none of its offsets.
-   */
+  /** An event of log compaction, which removes records but never changes a record's offset. */
   sealed interface CleanerEvent extends LogEvent {}
 
   /**
-   * A cleaning pass over the records before this event begins, and any earlier pass ends. The event
-   * begins a new file, so that the pass can free all earlier files.
+   * Starts a compaction pass over the records before this event, and abandons any pass in progress.
+   * The event begins a new segment file, so that all earlier files can be deleted after the pass.
    *
    * @param erases whether the write-ahead files with copies of earlier events are deleted, too
    */
   record CleaningStarted(boolean erases) implements CleanerEvent {}
 
-  /** The running pass ends without a result. */
+  /** Abandons the compaction pass in progress. */
   record CleaningStopped() implements CleanerEvent {}
 
   /**
@@ -103,8 +101,9 @@ public sealed interface LogEvent {
       implements CleanerEvent {}
 
   /**
-   * The next surviving batches of the running pass. Reads use none of them before the last event.
-   * The log ignores the event if a truncation has ended the pass meanwhile.
+   * The next batches that survive the compaction pass in progress. Reads switch to them only when
+   * the pass has written its last event. The log ignores the event if a truncation has ended the
+   * pass meanwhile.
    *
    * @param writtenAt time on this replica's clock, ms since the epoch
    * @param completed the result of the pass in its last event; null in all others
@@ -135,7 +134,7 @@ public sealed interface LogEvent {
   /**
    * Records below this offset are read from the object store, and may be deleted here (KIP-405).
    *
-   * @param localStartOffset the end of an object
+   * @param localStartOffset the end offset of an uploaded object
    */
   record LocalStartAdvanced(long localStartOffset) implements LogEvent {}
 

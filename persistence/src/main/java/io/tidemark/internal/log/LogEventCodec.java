@@ -62,7 +62,7 @@ public final class LogEventCodec {
 
   private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
-  /** Version, kind and the length of the fields. */
+  /** The size of an event's header: the version, the type and the length of the fields. */
   private static final int HEAD = 2 + 4;
 
   private LogEventCodec() {}

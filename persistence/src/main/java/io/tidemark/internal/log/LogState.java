@@ -118,8 +118,8 @@ public record LogState(
   }
 
   /**
-   * All transactions that began below the returned offset have a marker below the high watermark
-   * (KIP-98).
+   * Returns the last stable offset (KIP-98). Every transaction that began below it has a commit or
+   * abort marker below the high watermark.
    */
   public long lastStableOffset(long currentHighWatermark) {
     return Math.min(
@@ -147,8 +147,9 @@ public record LogState(
   }
 
   /**
-   * Returns whether this log has copied only a part of a cleaned log. It then lacks records whose
-   * replacements it has not received, so its content never existed as a whole.
+   * Returns whether this replica has copied only a part of another replica's compacted log. It may
+   * then lack both a key's removed value and the later record that superseded it, so its records
+   * describe a state that never existed.
    */
   public boolean isHalfCopied() {
     return endOffset < cleaning.highWatermark();
@@ -184,9 +185,9 @@ public record LogState(
   }
 
   /**
-   * The start offset after retention has removed records that are too many or too old. It moves in
-   * steps of 1 to 64 MiB, depending on the log's size, like Kafka's retention moves in segments. If
-   * all records are too old, it moves to the limit.
+   * Returns the start offset after applying retention by size and by age. The offset moves in steps
+   * of 1 to 64 MiB, depending on the log's size, much as Kafka deletes whole segments. If all
+   * records are too old, it moves to the limit.
    *
    * @param retentionBytes size of the records to keep; −1 keeps all
    * @param oldestTimestamp records with this timestamp or a later one are kept, in ms since the
@@ -229,7 +230,7 @@ public record LogState(
     return pass == null ? layout.firstPosition() + cleaning.deadBytes() : pass.deadBefore();
   }
 
-  /** Size of the batches that reads can return, exact to one span. */
+  /** Returns the size of the batches that reads can return, as precisely as the index knows it. */
   public long liveBytes() {
     return layout.bytes() + cleaning.bytes();
   }
@@ -447,7 +448,8 @@ public record LogState(
     long end = event.endOffset();
     require(localStartOffset <= end && end <= endOffset, event);
     if (end < cleaning.highWatermark()) {
-      // The cleaner has removed records because of others that are now lost.
+      // Compaction may have removed records in favour of later ones that are now being truncated.
+      // The remaining log would lack both values, so it has to be fetched again.
       return restart(new LogRestarted(startOffset), seq);
     }
     if (end == endOffset) {

@@ -29,7 +29,7 @@ public final class LogStateCodec {
    */
   private static final byte VERSION = 3;
 
-  /** For a log that has had a cleaning pass. An older release would skip its cleaned part. */
+  /** The version for a log with compaction state. An older release would skip compacted records. */
   private static final byte CLEANED = 2;
 
   private static final byte NEVER_CLEANED = 1;

@@ -38,7 +38,7 @@ public record QuorumLogSnapshot(long endOffset, int epoch, List<Voter> voters, B
         });
   }
 
-  /** The result shares the buffer's bytes. */
+  /** Decodes a snapshot, whose content shares the buffer's bytes. */
   static QuorumLogSnapshot get(ByteBuffer in) {
     return ExtensibleFields.read(
         in,

@@ -16,8 +16,8 @@ public record VoterSets(List<Entry> entries) {
   static final VoterSets NONE = new VoterSets(List.of());
 
   /**
-   * Offset of a voter set that does not come from the log, but from the formation, a snapshot or
-   * another member.
+   * The offset given to a voter set that has no record in the log, because it comes from the
+   * quorum's formation, a snapshot or another member.
    */
   static final long BEFORE_THE_LOG = -1;
 

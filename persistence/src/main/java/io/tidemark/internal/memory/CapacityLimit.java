@@ -18,7 +18,7 @@ public enum CapacityLimit {
   GROUP_PARTITIONS,
   GROUP_OFFSETS;
 
-  /** Its name in metrics. */
+  /** Returns the limit's name in metrics. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -16,14 +16,14 @@ import java.util.function.Consumer;
  */
 public final class MemoryAccount {
   /**
-   * An owner may hold this many times what is still free (Choudhury and Hahne's dynamic threshold).
-   * So the largest owner is refused first, and none can fill a pool for the others.
+   * An owner may hold this multiple of the pool's free memory (Choudhury and Hahne's dynamic
+   * threshold). The largest owner is thus refused first, and no owner can exhaust the pool.
    */
   private static final int TIMES_FREE = 8;
 
   /**
-   * A category with its own limit gets this fraction of that limit even if the pool is full, so
-   * that clients can still work.
+   * A category with its own limit may use an eighth of that limit even if the pool is full, so that
+   * clients can still work.
    */
   private static final int ASSURED_FRACTION = 8;
 
@@ -56,7 +56,7 @@ public final class MemoryAccount {
     narrowest().accounts().incrementAndGet();
   }
 
-  /** Returns whether its owner may take this much more. It reserves nothing. */
+  /** Returns whether the account's owner may take this many more bytes, without reserving them. */
   public boolean hasRoom(long more) {
     if (categoryPool == null) {
       return fits(pool, more);
@@ -74,7 +74,10 @@ public final class MemoryAccount {
     return pool.usedRatio() > 0.5 || narrowest().usedRatio() > 0.5;
   }
 
-  /** Says how much of a limit this holder uses, from 0 to 1. It counts until the account closes. */
+  /**
+   * Reports, for metrics, what fraction of a capacity limit this component uses, from 0 to 1. The
+   * value stands until it is replaced or the account is closed.
+   */
   public void report(CapacityLimit limit, double ratio) {
     reports.put(limit, ratio);
   }
@@ -92,9 +95,9 @@ public final class MemoryAccount {
   }
 
   /**
-   * Returns whether this holder should give memory back. If all do so, the large ones end with
-   * equal shares. A small one never has to. If its category has its own limit, other categories do
-   * not count.
+   * Returns whether this account should release memory. If all accounts comply, the large ones end
+   * up with equal shares, and a small one never has to release any. For a category with its own
+   * limit, only that limit is considered.
    */
   public boolean isAboveShare() {
     MemoryPool limiting = narrowest();
@@ -134,7 +137,7 @@ public final class MemoryAccount {
     return pool.limit().getAsLong();
   }
 
-  /** Says why there is no room, and what to do. */
+  /** Returns an error message that explains why there is no room, and what to do. */
   public String refusal() {
     MemoryPool full = narrowest().free() < pool.free() ? narrowest() : pool;
     return "the node has no memory for more %s: %s holds %s KiB, and all together %s of %s KiB. Raise tidemark.memory or the heap, or see docs/reference/limits.md"
@@ -146,7 +149,7 @@ public final class MemoryAccount {
             full.limit().getAsLong() >> 10);
   }
 
-  /** Frees all. Later changes are ignored. */
+  /** Releases all of the account's bytes. Later changes are ignored. */
   public void close() {
     synchronized (this) {
       set(0);

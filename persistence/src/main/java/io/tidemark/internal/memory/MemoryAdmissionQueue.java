@@ -25,7 +25,7 @@ public final class MemoryAdmissionQueue {
   private final Queue<Waiting> waiting = new ArrayDeque<>();
 
   /**
-   * @param memory for this queue alone
+   * @param memory an account that only this queue uses
    * @param executor starts the work that had to wait
    */
   public MemoryAdmissionQueue(MemoryAccount memory, Executor executor) {
@@ -33,7 +33,7 @@ public final class MemoryAdmissionQueue {
     this.executor = executor;
   }
 
-  /** Counts the bytes until the work's stage has completed. */
+  /** Starts the work when there is room, and charges the bytes until its stage has completed. */
   public <T> CompletionStage<T> run(long bytes, Supplier<CompletionStage<T>> work) {
     return turn(bytes)
         .thenCompose(admitted -> work.get())

@@ -51,7 +51,7 @@ public final class MemoryBudget {
     }
   }
 
-  /** For tests and tools. */
+  /** Returns a budget that is practically unlimited, for tests and tools. */
   public static MemoryBudget unlimited() {
     return new MemoryBudget(1L << 50);
   }
@@ -112,7 +112,7 @@ public final class MemoryBudget {
         .reduce(pools.get(MemoryCategory.INDEXES).usedRatio(), Math::max);
   }
 
-  /** The highest report of an open account. */
+  /** Returns the highest fraction of this limit that any open account reports as used. */
   public synchronized double usedRatio(CapacityLimit limit) {
     return shares.values().stream()
         .flatMap(share -> share.accounts.stream())

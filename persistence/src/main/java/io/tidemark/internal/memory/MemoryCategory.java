@@ -13,9 +13,9 @@ public enum MemoryCategory {
   /** The index of idempotency keys. */
   KEYS(0),
   TIMERS(0),
-  /** Where the last record of each state machine and entity is. */
+  /** The indexes that locate the last record of each state machine and entity. */
   INDEXES(0),
-  /** Stored replies for retries. */
+  /** The replies that client sessions store in order to answer retries. */
   SESSIONS(0),
   /** The last batches of idempotent producers. */
   PRODUCERS(0),
@@ -23,16 +23,16 @@ public enum MemoryCategory {
   COORDINATORS(0),
   /** The states of state machines, which can be loaded again. */
   MACHINES(20),
-  /** Requests and answers at the ports for clients. */
+  /** The requests and responses in transit on the ports for clients. */
   REQUESTS(20),
   /** Records that were read for queries, recoveries and loads. */
   READS(10),
-  /** Calls and records that wait for their turn or for the disk. */
+  /** Requests and records that are waiting to be processed or written to disk. */
   WRITES(15),
   TAIL_CACHE(10),
   /** Objects of backups, restores and tiered topics. */
   ARCHIVE(15),
-  /** The keys of a cleaning pass, and copies of indexes for checkpoints. */
+  /** The key maps of compaction passes, and copies of indexes for checkpoints. */
   COMPACTION(10);
 
   final int percent;
@@ -57,12 +57,12 @@ public enum MemoryCategory {
     };
   }
 
-  /** Its name in metrics and messages. */
+  /** Returns the category's name in metrics and messages. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** The name of the limit that it counts against. */
+  /** Returns the name of the pool that this category draws on. */
   public String pool() {
     return isResident() ? "resident" : label();
   }

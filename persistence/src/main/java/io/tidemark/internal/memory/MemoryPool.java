@@ -14,7 +14,7 @@ record MemoryPool(LongSupplier limit, AtomicLong used, AtomicInteger accounts) {
     this(limit, new AtomicLong(), new AtomicInteger());
   }
 
-  /** Negative above the limit. */
+  /** Returns the free bytes, which are negative if the limit is exceeded. */
   long free() {
     return limit.getAsLong() - used.get();
   }

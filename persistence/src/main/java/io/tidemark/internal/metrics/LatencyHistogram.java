@@ -51,7 +51,10 @@ public final class LatencyHistogram {
     return count;
   }
 
-  /** How many of them took at most so long. Exact when {@code nanos} is one below a power of 2. */
+  /**
+   * Returns how many durations were at most {@code nanos}. The result is exact when {@code nanos}
+   * is one below a power of 2.
+   */
   public long countUpTo(long nanos) {
     long found = 0;
     for (int bucket = 0; bucket < counts.length && upperBound(bucket) <= nanos; bucket++) {
@@ -60,7 +63,6 @@ public final class LatencyHistogram {
     return found;
   }
 
-  /** All durations together. */
   public long sumNanos() {
     return sumNanos;
   }

@@ -19,7 +19,7 @@ public final class LatencyRecorder {
   }
 
   /**
-   * @param nanos from 0
+   * @param nanos the duration, which must not be negative
    */
   public void record(long nanos) {
     counts[LatencyHistogram.bucketOf(nanos)].increment();
@@ -27,7 +27,6 @@ public final class LatencyRecorder {
     maxNanos.accumulate(nanos);
   }
 
-  /** The durations up to now. */
   public LatencyHistogram snapshot() {
     long[] sums = new long[counts.length];
     for (int i = 0; i < sums.length; i++) {

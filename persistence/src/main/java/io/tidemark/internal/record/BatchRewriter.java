@@ -30,7 +30,7 @@ public final class BatchRewriter {
   /** The first offset that no finished batch covers. */
   private long base;
 
-  /** The latest batch that was added. It gives the epoch, and the timestamp of an empty batch. */
+  /** The latest input batch, which supplies the leader epoch, and an empty batch's timestamp. */
   private RecordBatch source;
 
   private long lastOffset;
@@ -38,7 +38,7 @@ public final class BatchRewriter {
   private long baseTimestamp;
   private long maxTimestamp;
 
-  /** The codec and the type of the timestamps. */
+  /** The attributes of the batch being built: its compression codec and timestamp type. */
   private int attributes;
 
   /**
@@ -61,7 +61,7 @@ public final class BatchRewriter {
     BatchRewriter rewriter = new BatchRewriter(batch.baseOffset(), 0);
     rewriter.begin(batch);
     for (RecordReader record = batch.reader(); record.next(); ) {
-      // An empty key, an empty value, and no headers.
+      // Three zero bytes encode an empty key, an empty value and no headers.
       rewriter.add(record, record.offset() < offset ? ByteBuffer.allocate(3) : record.body());
     }
     rewriter.attributes = batch.attributes();
@@ -69,7 +69,7 @@ public final class BatchRewriter {
     return rewriter.finished.remove();
   }
 
-  /** Adds the survivors to batches without a producer. */
+  /** Adds a batch's surviving records to merged batches, which have no producer ID. */
   public void merge(RecordBatch batch, Predicate<RecordReader> survives) {
     if (source != null && source.leaderEpoch() != batch.leaderEpoch()) {
       coverTo(batch.baseOffset());
@@ -80,7 +80,8 @@ public final class BatchRewriter {
         continue;
       }
       if (batch.recordCount() == 1 && record.bodyBytes() > batchBytes) {
-        // Compressing it again would take time, and could make it larger than the topic allows.
+        // Copy a batch with one large record, because compressing it again would take time and
+        // could make it larger than the topic allows.
         copy(batch, false);
         return;
       }
@@ -109,7 +110,7 @@ public final class BatchRewriter {
     return batch.attributes() & (BatchLayout.COMPRESSION_MASK | BatchLayout.LOG_APPEND_TIME_BIT);
   }
 
-  /** All records of such a batch have the same timestamp. */
+  /** Returns whether the batch being built uses log append time, and so has only one timestamp. */
   private boolean hasAppendTime() {
     return (attributes & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
   }
@@ -137,8 +138,8 @@ public final class BatchRewriter {
   }
 
   /**
-   * Adds the offsets [{@code from}, {@code until}) of a cleaned batch. It stays as it is if it has
-   * no others.
+   * Adds the offsets [{@code from}, {@code until}) of a compacted batch. A batch that lies entirely
+   * within that range is copied.
    */
   public void keepPart(RecordBatch batch, long from, long until) {
     if (batch.baseOffset() >= from && batch.nextOffset() <= until) {
@@ -169,7 +170,7 @@ public final class BatchRewriter {
     emit(new BatchHeaderWriter(copy), batch.attributes() & ~cleared, withProducer);
   }
 
-  /** Finishes batches up to this offset. Removed offsets widen the last batch with records. */
+  /** Finishes batches until they cover all offsets below {@code end}, including removed ones. */
   public void coverTo(long end) {
     while (base < end) {
       finish(base + Math.min(end - base, WIDEST), false);

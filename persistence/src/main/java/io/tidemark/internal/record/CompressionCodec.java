@@ -77,7 +77,8 @@ enum CompressionCodec {
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      // Kafka's clients read only one frame, and each would need buffers of its own.
+      // Accept only one frame. Kafka's clients read no more than that, and each further frame would
+      // allocate its own buffers.
       InputStream frames = new ByteBufferInputStream(payload);
       try (InputStream in = new LZ4FrameInputStream(frames, true)) {
         ByteBuffer records = readAll(in, payload.remaining(), maxBytes);
@@ -169,7 +170,8 @@ enum CompressionCodec {
   abstract ByteBuffer decompress(ByteBuffer payload, int maxBytes);
 
   /**
-   * The buffer grows with the decompressed data, and never by a declared size that may be wrong.
+   * Reads a decompressing stream. The buffer grows with the actual data, so that a forged size
+   * field cannot cause a huge allocation.
    */
   private static ByteBuffer readAll(InputStream in, int packedBytes, int maxBytes)
       throws IOException {

@@ -17,7 +17,9 @@ public record FileRegion(Source file, long position, int bytes) {
     long transfer(long position, long count, Target target) throws IOException;
   }
 
-  /** Takes as many bytes as it can at once, and returns their number. */
+  /**
+   * The destination of a transfer, which takes as many bytes as it can and returns their number.
+   */
   public interface Target {
     long transferFrom(FileChannel file, long position, long count) throws IOException;
   }

@@ -18,10 +18,7 @@ public final class GrowableByteArray extends OutputStream {
   /** The longest array that every JVM can allocate. */
   static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
-  /**
-   * Without a pool, an array is given away without a copy only if its unused part is at most this
-   * fraction of its content.
-   */
+  /** Without a pool, the content is copied if the array's unused part exceeds a quarter of it. */
   private static final int MAX_EMPTY = 4;
 
   private static final byte[] NONE = new byte[0];
@@ -49,7 +46,7 @@ public final class GrowableByteArray extends OutputStream {
     pool = null;
   }
 
-  /** The receiver of an array must return it to the pool. */
+  /** Creates a buffer with pooled arrays. Whoever detaches an array must return it to the pool. */
   GrowableByteArray(ByteArrayPool pool, int initialBytes, int start) {
     this.start = start;
     this.pool = pool;

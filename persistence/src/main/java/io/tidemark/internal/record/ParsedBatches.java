@@ -16,7 +16,7 @@ public final class ParsedBatches {
   private List<RecordBatch> list;
 
   /**
-   * @param buffer nobody may change it, or its position
+   * @param buffer the batches; neither its content nor its position may change afterwards
    */
   public ParsedBatches(ByteBuffer buffer) {
     this.buffer = buffer;

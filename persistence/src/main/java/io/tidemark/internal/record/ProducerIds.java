@@ -30,7 +30,7 @@ public final class ProducerIds {
 
   private ProducerIds() {}
 
-  /** Returns the ID with the number of another principal. */
+  /** Returns the producer ID with its principal number replaced by the given one. */
   public static long of(int principal, long producerId) {
     return (long) principal << COUNTER_BITS | (producerId & ((1L << COUNTER_BITS) - 1));
   }
@@ -40,10 +40,11 @@ public final class ProducerIds {
   }
 
   /**
-   * Chooses the producers that a full log forgets: the oldest ones of the principal that has most.
-   * It takes a hundredth of them, so that the next new producers need no search.
+   * Chooses the producers to evict from a log that has too many: the longest idle ones of the
+   * principal with the most producers. It evicts a hundredth of that principal's producers at once,
+   * so that the next new producers need no search.
    *
-   * @param lastOffset where a producer was last active
+   * @param lastOffset returns the offset at which a producer was last active
    */
   public static List<Long> toForget(Stream<Long> candidates, ToLongFunction<Long> lastOffset) {
     List<Long> most = List.of();

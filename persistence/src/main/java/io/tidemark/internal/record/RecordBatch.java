@@ -250,12 +250,12 @@ public final class RecordBatch {
     return new RecordBatch(copy.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch));
   }
 
-  /** Returns whether it may be changed, and keeps little else in memory. */
+  /** Returns whether the batch is in a writable array that is not much larger than the batch. */
   public boolean fillsItsArray() {
     return bytes.hasArray() && bytes.array().length - sizeInBytes() < sizeInBytes() / 4;
   }
 
-  /** Sets the offset and epoch in its own bytes, which no other view may share. */
+  /** Sets the base offset and leader epoch in place. No other view may share the batch's bytes. */
   ByteBuffer stamp(long baseOffset, int leaderEpoch) {
     checkDelta();
     return bytes.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch).duplicate();
@@ -277,7 +277,10 @@ public final class RecordBatch {
     return withTime(attributes() & (COMPRESSION_MASK | TRANSACTIONAL_BIT), maxTimestamp);
   }
 
-  /** Copies the batch only if it changes. Its bytes belong to its producer, who may retry. */
+  /**
+   * Returns a batch with these attributes and this timestamp. Changes are made in a copy, because
+   * the producer may send the original bytes again.
+   */
   private RecordBatch withTime(int attributes, long maxTimestamp) {
     if (attributes == attributes() && maxTimestamp == maxTimestamp()) {
       return this;
@@ -378,7 +381,7 @@ public final class RecordBatch {
     }
   }
 
-  /** Checks the only value that setting the offsets depends on. */
+  /** Rejects a negative last offset delta, which would give later batches overlapping offsets. */
   private void checkDelta() {
     if (lastOffsetDelta() < 0) {
       throw corrupt("negative last offset delta %s".formatted(lastOffsetDelta()));

@@ -166,7 +166,10 @@ public final class RecordBatchBuilder {
     return packed;
   }
 
-  /** Also clears the producer's fields: a repeated sequence would look like a retry. */
+  /**
+   * Resets the builder, including the producer's fields, because a batch that repeated the previous
+   * sequence number would look like a retry.
+   */
   private void clear() {
     records.clear();
     count = 0;

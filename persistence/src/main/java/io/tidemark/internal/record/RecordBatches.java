@@ -91,8 +91,8 @@ public final class RecordBatches {
 
   /**
    * Parses and validates a producer's batches before the leader appends them. Searches and
-   * retention rely on a batch's header. So a batch whose header has another largest timestamp than
-   * its records, or flags that only a broker sets, is returned as a corrected copy.
+   * retention rely on batch headers, so a batch is returned as a corrected copy if its header has
+   * the wrong maximum timestamp, or flags that only a broker may set.
    *
    * @param maxRecordBatchBytes the topic's maximum batch size in bytes
    * @throws RecordTooLargeException if a batch is larger, its records exceed {@link
@@ -105,10 +105,11 @@ public final class RecordBatches {
   }
 
   /**
-   * The same for a caller that limits its work.
+   * Validates a producer's batches, and reports their decompressed sizes so that the caller can
+   * limit its work.
    *
-   * @param needsKeys whether the topic is compacted
-   * @param decompressed gets the size of each batch's records
+   * @param needsKeys whether each record must have a key, as in a compacted topic
+   * @param decompressed receives the size of each batch's records
    */
   public static List<RecordBatch> validateProduced(
       ByteBuffer batches, int maxRecordBatchBytes, boolean needsKeys, IntConsumer decompressed) {

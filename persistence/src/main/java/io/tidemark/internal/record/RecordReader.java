@@ -132,7 +132,6 @@ public final class RecordReader {
     return read == count;
   }
 
-  /** The current record. */
   public Record record() {
     return new Record(offset(), timestamp(), key(), value(), headers());
   }
@@ -199,7 +198,7 @@ public final class RecordReader {
     return find(name) != ABSENT;
   }
 
-  /** The position behind the name of the last such header. */
+  /** Returns the position of the value's length in the last header with this name, or −1. */
   private int find(String name) {
     int found = ABSENT;
     int after = position;
@@ -214,9 +213,7 @@ public final class RecordReader {
     return found;
   }
 
-  /**
-   * Whether these bytes are the text. Other bytes than ASCII are negative, and equal no character.
-   */
+  /** Returns whether the bytes spell the text. Non-ASCII bytes are negative, and so never match. */
   private boolean isAscii(String text, int at, int length) {
     boolean isSame = text.length() == length;
     for (int i = 0; isSame && i < length; i++) {
@@ -300,7 +297,8 @@ public final class RecordReader {
   }
 
   /**
-   * Nearly all varints have one or two bytes, and starting a loop costs more than reading these.
+   * Reads a varint. The first two bytes are read without a loop, because nearly all varints are
+   * that short.
    */
   private int readVarint(int limit) {
     int first = readByte(limit);

@@ -126,7 +126,9 @@ public record RecordSlice(
     return (int) Varint.get(bytes);
   }
 
-  /** Runs on the write path, so it only jumps from one length field to the next. */
+  /**
+   * Finds the slice boundaries. It runs on the write path, so it skips over the records' content.
+   */
   private static final class Splitter {
     private final ByteBuffer bytes;
     private final int maxBytes;

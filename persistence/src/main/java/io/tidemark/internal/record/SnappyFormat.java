@@ -61,7 +61,8 @@ final class SnappyFormat {
     while (in.hasRemaining()) {
       int length = inBlocks ? blockLength(in) : in.remaining();
       int unpacked = Snappy.uncompressedLength(packed, in.position(), length);
-      // New versions of snappy-java check this, too. The application may bring an older one.
+      // Reject an impossible size before memory is allocated for it. Recent versions of snappy-java
+      // check this too, but the application may use an older one.
       if (unpacked < 0 || unpacked > (long) length * MAX_RATIO) {
         throw new IOException(
             "%s compressed bytes cannot contain %s bytes, as they declare"

@@ -25,13 +25,13 @@ public record TransactionMarker(
   private static final short ABORT = 0;
   private static final short COMMIT = 1;
 
-  /** A marker without a number. */
+  /** Creates a marker without a transaction number. */
   public TransactionMarker(
       long producerId, short producerEpoch, boolean commit, int coordinatorEpoch) {
     this(producerId, producerEpoch, commit, coordinatorEpoch, UNNUMBERED);
   }
 
-  /** Returns whether its producer has got beyond the transaction that this marker ends. */
+  /** Returns whether this marker is numbered, and ends a transaction before the given one. */
   public boolean isBefore(long laterTransaction) {
     return transaction != UNNUMBERED && transaction < laterTransaction;
   }

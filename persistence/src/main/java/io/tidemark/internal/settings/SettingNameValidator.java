@@ -18,13 +18,16 @@ import java.util.TreeSet;
 public final class SettingNameValidator {
   private static final String ROOT = "tidemark";
 
-  /** Settings that have no default, or none in the module persistence. */
+  /** Valid settings that have no default, or whose default is in another module. */
   private static final List<String> REQUIRED =
       List.of("tidemark.broker.id", "tidemark.broker.storage", "tidemark.controller.voters");
 
   /**
-   * Configuration blocks that extend one of Akka's and may be copied: the start of their names, and
-   * other blocks that define their settings.
+   * Describes configuration blocks, such as those of plugins and dispatchers, that accept the
+   * settings of other blocks.
+   *
+   * @param block a regular expression for the path prefix of these blocks
+   * @param known the path prefixes of the blocks whose settings they accept
    */
   private record Plugins(String block, List<String> known) {}
 
@@ -46,7 +49,7 @@ public final class SettingNameValidator {
               List.of(
                   "tidemark.snapshot-store.", "akka.persistence.snapshot-store-plugin-fallback.")));
 
-  /** The modules that an application may lack, by their blocks of settings. */
+  /** Maps a block of settings to its module, so that an error can name a missing dependency. */
   private static final Map<String, String> MODULES =
       Map.of(
           "tidemark.kafka", "tidemark-kafka-protocol",

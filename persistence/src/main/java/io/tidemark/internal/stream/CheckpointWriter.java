@@ -27,9 +27,7 @@ public final class CheckpointWriter {
     fields.list(epochs.entries(), (to, it) -> to.number(it.epoch()).number(it.startOffset()));
   }
 
-  /**
-   * Leaves work on a copy to the thread that calls {@link #finish}, so that requests need not wait.
-   */
+  /** Defers work on the copied data to {@link #finish}, so that it does not delay requests. */
   public void defer(Runnable work) {
     deferred.add(work);
   }

@@ -19,7 +19,7 @@ public final class FieldReader {
   private int position;
 
   /**
-   * @param bytes it reads them in place, and does not change their position
+   * @param bytes the input, which is read in place without changing its position
    */
   public FieldReader(ByteBuffer bytes) {
     this.in = bytes;

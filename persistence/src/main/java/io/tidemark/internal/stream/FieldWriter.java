@@ -22,7 +22,7 @@ public final class FieldWriter {
   }
 
   /**
-   * @param expectedBytes it grows if they are not enough
+   * @param expectedBytes the initial capacity of the buffer
    */
   public FieldWriter(int expectedBytes) {
     out = ByteBuffer.allocate(expectedBytes);
@@ -49,7 +49,7 @@ public final class FieldWriter {
     return this;
   }
 
-  /** Bytes without a length, as the last field. */
+  /** Writes bytes without a length prefix, so they must be the last field. */
   public FieldWriter rest(ByteBuffer value) {
     int at = out.position();
     int length = value.remaining();

@@ -75,7 +75,8 @@ public record StateCheckpoint(
     CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
     Origin origin = readOrigin(in);
-    // The checksum comes last, so it cannot prevent the allocations below.
+    // Limit the sizes before allocating. The checksum is verified only at the end, so a damaged
+    // file could otherwise exhaust the heap.
     if (bytes > heapBytes / 4) {
       throw new IOException("its %s bytes exceed a quarter of the heap".formatted(bytes));
     }

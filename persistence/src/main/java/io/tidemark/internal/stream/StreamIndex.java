@@ -22,7 +22,10 @@ import java.util.function.ToIntFunction;
  * full, and halves when it is less than a quarter full. This class is not thread-safe.
  */
 public final class StreamIndex {
-  /** The longs of an entry: two of the hash, the number, and the offset + 1. All 0 when free. */
+  /**
+   * The number of longs in a slot: two for the key's hash, the sequence number, and the offset plus
+   * 1. All are 0 in a free slot.
+   */
   static final int WORDS = 4;
 
   static final int ENTRY_BYTES = WORDS * Long.BYTES;
@@ -35,7 +38,7 @@ public final class StreamIndex {
   private UUID salt;
   private KeyHash hash;
 
-  /** Null without groups. */
+  /** Computes the group of a key; null if this index does not group its keys. */
   private ToIntFunction<ByteBuffer> groups;
 
   private long[] table;
@@ -56,8 +59,9 @@ public final class StreamIndex {
   }
 
   /**
-   * An index for {@link #forEachIn}. A key's group replaces 32 bits of its hash. A copy has no
-   * groups, and is only good for a checkpoint.
+   * Creates an index that assigns each key to a group, for {@link #forEachIn}. The group's number
+   * replaces 32 bits of the key's hash. A copy of such an index lacks the grouping function, so it
+   * can be written to a checkpoint but cannot look up keys.
    */
   public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groups) {
     StreamIndex index = new StreamIndex(salt);
@@ -65,14 +69,17 @@ public final class StreamIndex {
     return index;
   }
 
-  /** Returns {@link StreamHead#NONE} for an unknown key. No method changes the key's position. */
+  /**
+   * Returns the location of the key's latest record, or {@link StreamHead#NONE} for an unknown key.
+   * Like all methods here, it leaves the key buffer's position unchanged.
+   */
   public StreamHead get(ByteBuffer key) {
     int at = find(key);
     return isFree(at) ? StreamHead.NONE : new StreamHead(table[at + NUMBER], table[at + END] - 1);
   }
 
   /**
-   * @param head with an offset of 0 or more
+   * @param head the key's latest record, whose offset must not be negative
    */
   public void put(ByteBuffer key, StreamHead head) {
     if (head.offset() < 0) {
@@ -89,7 +96,10 @@ public final class StreamIndex {
     table[at + END] = head.offset() + 1;
   }
 
-  /** Closes the gap, so that no search ends early (Knuth, volume 3, algorithm 6.4 R). */
+  /**
+   * Removes a key, and shifts later entries back so that no lookup stops early at the freed slot
+   * (Knuth, volume 3, algorithm 6.4 R).
+   */
   public void remove(ByteBuffer key) {
     int gap = find(key);
     if (isFree(gap)) {
@@ -135,17 +145,16 @@ public final class StreamIndex {
     }
   }
 
-  /** The number of streams. */
   public int size() {
     return size;
   }
 
-  /** The heap that it takes. */
+  /** Returns the heap size of the table. */
   public long bytes() {
     return (long) table.length * Long.BYTES;
   }
 
-  /** The bytes of its next growth, if so many more streams cause one; else 0. */
+  /** Returns the bytes that the next resize adds if this many new keys trigger one, or else 0. */
   public long growthFor(int streams) {
     return (long) size + streams >= slots() * 85L / 100 ? bytes() / 4 : 0;
   }
@@ -155,9 +164,7 @@ public final class StreamIndex {
     return new StreamIndex(salt, table.clone(), size);
   }
 
-  /**
-   * Continues with the salt and the entries of another index, which must not be used afterwards.
-   */
+  /** Adopts the salt and the entries of another index, which must not be used afterwards. */
   void takeOver(StreamIndex other) {
     salt = other.salt;
     hash = other.hash;
@@ -210,14 +217,14 @@ public final class StreamIndex {
     return find(hash.first(), secondOf(key));
   }
 
-  /** For the key that was hashed last. */
+  /** Returns the second half of the hash, with the group. The key must have just been hashed. */
   private long secondOf(ByteBuffer key) {
     return groups == null
         ? hash.second()
         : (hash.second() << Integer.SIZE) | Integer.toUnsignedLong(groups.applyAsInt(key));
   }
 
-  /** The entry with this hash, or the free one in which it belongs. */
+  /** Returns the position of the slot with this hash, or of the free slot in which it belongs. */
   private int find(long first, long second) {
     int at = home(first);
     while (!isFree(at) && (table[at] != first || table[at + 1] != second)) {

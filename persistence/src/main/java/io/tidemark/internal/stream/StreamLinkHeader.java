@@ -48,7 +48,7 @@ public record StreamLinkHeader(long previous, long number) {
     return all;
   }
 
-  /** The beginning of a header's value, with room for further fields of the stream's owner. */
+  /** Encodes the link as a header value, leaving room for the caller to append further fields. */
   public ByteBuffer fields(int laterBytes) {
     ByteBuffer value =
         ByteBuffer.allocate(Varint.sizeOf(previous) + Varint.sizeOf(number) + laterBytes);
@@ -57,7 +57,7 @@ public record StreamLinkHeader(long previous, long number) {
     return value;
   }
 
-  /** The fields behind the link, which must exist. */
+  /** Returns a reader for the fields that follow the link. The headers must contain a link. */
   public static FieldReader laterFields(List<Header> headers) {
     FieldReader in = fieldsIn(headers);
     in.number();
@@ -65,7 +65,7 @@ public record StreamLinkHeader(long previous, long number) {
     return in;
   }
 
-  /** Returns null without such a header, or if it is too short. Later fields are skipped. */
+  /** Returns the link in a record's headers, or null if it is missing or too short. */
   public static StreamLinkHeader in(List<Header> headers) {
     FieldReader in = fieldsIn(headers);
     try {

@@ -28,7 +28,7 @@ import java.util.List;
  */
 public record StreamWalk(
     long offset, long minOffset, long minNumber, int maxBytes, int maxValueBytes) {
-  /** With the next limit, it bounds the work for a page whatever the links and batches are. */
+  /** This limit and the next bound the work for one page, however its records are scattered. */
   private static final int MAX_RECORDS = 4_096;
 
   private static final int MAX_READ_BYTES = 16 << 20;
@@ -48,7 +48,7 @@ public record StreamWalk(
     return offset < 0;
   }
 
-  /** The rest of this walk, after one of its pages. */
+  /** Returns the walk that continues after the given page. */
   public StreamWalk after(StreamPage page) {
     return new StreamWalk(page.next(), page.minOffset(), minNumber, maxBytes, maxValueBytes);
   }
@@ -56,8 +56,9 @@ public record StreamWalk(
   /**
    * Reads the next page.
    *
-   * @return null if a link leads to no record of the stream. That is never the end of a history: a
-   *     later record may have replaced it, so start again at the stream's head
+   * @return null if a link does not lead to a record of the key. This never means that the history
+   *     has ended: a later record may have superseded the missing one, so start again at the key's
+   *     latest record
    */
   public StreamPage read(Batches log) throws IOException {
     RecordBatchBuilder page = new RecordBatchBuilder(Compression.NONE, 1_024);
@@ -106,10 +107,10 @@ public record StreamWalk(
     private final Batches log;
     private RecordBatch batch;
 
-    /** The offset of the first record, which is above the base offset in a part of a batch. */
+    /** The offset of the batch's first record, which exceeds the base offset in a partial batch. */
     private long firstOffset;
 
-    /** The batch's records, once a second one is needed. */
+    /** The batch's decoded records; null until a second record is needed from the same batch. */
     private List<Record> records;
 
     private long readBytes;
@@ -128,7 +129,7 @@ public record StreamWalk(
       }
       batch = log.at(offset);
       records = null;
-      // Streams are never compressed, so the size of a batch limits the work for it.
+      // Streams are never compressed, and decompressing a batch would bypass the limit on bytes.
       if (batch == null || batch.compression() != Compression.NONE) {
         return null;
       }

@@ -18,23 +18,29 @@ public enum ActorFailurePolicy {
   /** The node shuts down. For an actor whose state can only be rebuilt by restarting the node. */
   FAIL_NODE,
 
-  /** It restarts with backoff. The node fails if {@link #MAX_RESTARTS} in a row do not help. */
+  /**
+   * The actor restarts with backoff. The node shuts down if {@link #MAX_RESTARTS} restarts in a row
+   * do not help.
+   */
   RESTART,
 
   /**
-   * It restarts with backoff, without a limit. For an actor that serves only one partition of an
-   * application's state, or monitoring. Otherwise, one bad record could shut down every node that
-   * processes it.
+   * The actor restarts with backoff, without a limit. Use this for monitoring, and for an actor
+   * that serves only one partition of an application's state, where one bad record could otherwise
+   * shut down every node that processes it.
    */
   KEEP_RESTARTING,
 
-  /** It stops. Its owner notices that, and starts another one or fails the waiting calls. */
+  /** The actor stops. Its owner then starts another one, or fails the pending requests. */
   OWNER_DECIDES;
 
   /** With the backoff below, this many restarts take about half a minute. */
   static final int MAX_RESTARTS = 10;
 
-  /** Longer than the longest backoff, so that rare failures do not add up. */
+  /**
+   * How long an actor must run without failing before its restarts are forgotten, so that rare
+   * failures do not add up. It exceeds the longest backoff.
+   */
   private static final Duration RESET_BACKOFF_AFTER = Duration.ofSeconds(15);
 
   private static final BackoffSupervisorStrategy BACKOFF =
@@ -42,8 +48,8 @@ public enum ActorFailurePolicy {
           .withResetBackoffAfter(RESET_BACKOFF_AFTER);
 
   /**
-   * Returns the behavior to spawn. An actor may stop itself. Any other stop cannot be undone, and
-   * fails the node unless the owner decides.
+   * Wraps a behavior in this policy. The actor may stop itself, but any other stop is permanent,
+   * and so shuts the node down unless the policy is {@code OWNER_DECIDES}.
    */
   public <T> Behavior<T> supervise(Behavior<T> actor) {
     return switch (this) {

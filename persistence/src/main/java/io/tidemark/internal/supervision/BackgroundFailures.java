@@ -23,15 +23,18 @@ import java.util.function.LongSupplier;
  * <p>The list is bounded and thread-safe. Logging the failure is left to the task.
  */
 public final class BackgroundFailures implements Extension {
-  /** Further work is listed when it fails again after an entry was cleared. */
+  /** While the list has this many entries, reports about further tasks are dropped. */
   static final int MAX_ENTRIES = 100;
 
   static final int MAX_CHARS = 500;
 
-  /** Longer than any backoff, so that work that keeps failing is listed without a gap. */
+  /**
+   * How long a brief report stays listed. It exceeds any backoff, so that a task that keeps failing
+   * is listed without a gap.
+   */
   static final Duration BRIEFLY = Duration.ofMinutes(1);
 
-  /** Both texts are as they were reported, but at most {@link #MAX_CHARS} long. */
+  /** A failing task's name and the reason, each truncated to {@link #MAX_CHARS} characters. */
   public record Failure(String work, String reason) {}
 
   private record Entry(Failure failure, boolean expires, long reportedNanos) {}
@@ -57,9 +60,9 @@ public final class BackgroundFailures implements Extension {
   }
 
   /**
-   * Lists the work until {@link #clear}. A further report replaces the reason.
+   * Lists a task as failing until {@link #clear} is called. A further report replaces the reason.
    *
-   * @param work its name as the subject of a sentence, such as "Outbox 'orders'"
+   * @param work the task's name as the subject of a sentence, such as "Outbox 'orders'"
    */
   public void report(String work, String reason) {
     put(work, reason, false);
@@ -69,7 +72,7 @@ public final class BackgroundFailures implements Extension {
     report(work, reasonOf(cause));
   }
 
-  /** Lists the work for a minute at most. For retries that cannot see their own success. */
+  /** Lists a task as failing for one minute, for callers that never learn of a later success. */
   public void reportBriefly(String work, String reason) {
     put(work, reason, true);
   }
@@ -78,12 +81,12 @@ public final class BackgroundFailures implements Extension {
     reportBriefly(work, reasonOf(cause));
   }
 
-  /** The work has succeeded, or no longer runs on this node. Cheap enough for each success. */
+  /** Removes a task that has succeeded or no longer runs here. Cheap enough for every success. */
   public void clear(String work) {
     entries.remove(work);
   }
 
-  /** Sorted by the work's name. */
+  /** Returns the current failures, sorted by the task's name. */
   public List<Failure> current() {
     removeExpired();
     return entries.values().stream()
@@ -111,7 +114,8 @@ public final class BackgroundFailures implements Extension {
   }
 
   private static String shortened(String text) {
-    // The report's encoder rejects half of a surrogate pair; this replaces it.
+    // Truncating can split a surrogate pair, which the status report's encoder would reject. The
+    // round trip through UTF-8 replaces the remaining half.
     String start = text.substring(0, Math.min(text.length(), MAX_CHARS));
     return new String(start.getBytes(UTF_8), UTF_8);
   }

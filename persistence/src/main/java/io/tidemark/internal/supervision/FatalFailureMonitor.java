@@ -30,7 +30,10 @@ import org.slf4j.Logger;
 public final class FatalFailureMonitor implements Extension, ThreadFactory {
   private static final Logger LOG = EscapingLogger.of(FatalFailureMonitor.class);
 
-  /** Akka's actors may stop a moment before it is visible that their member leaves. */
+  /**
+   * The delay before a watched actor's stop counts as a failure. Akka may stop its actors a moment
+   * before it becomes visible that this node is leaving the cluster.
+   */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private static final class Id extends AbstractExtensionId<FatalFailureMonitor> {
@@ -46,7 +49,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   private final CompletableFuture<NodeFailure> failure = new CompletableFuture<>();
   private volatile BooleanSupplier isLeaving = () -> false;
 
-  /** Null until it is needed. */
+  /** The actor that watches the indispensable actors; null until the first one is registered. */
   private ActorRef watcher;
 
   private FatalFailureMonitor(ExtendedActorSystem system) {
@@ -57,7 +60,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     return Id.INSTANCE.get(system);
   }
 
-  /** Completes with the first reason, on the thread that has failed. */
+  /** Returns a stage that completes with the first failure, on the thread that reports it. */
   public CompletionStage<NodeFailure> failure() {
     return failure;
   }
@@ -86,15 +89,18 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     }
   }
 
-  /** Whether actors are expected to stop. */
-  @SuppressWarnings("deprecation") // Only this shows a termination without the shutdown's phases.
+  /** Returns whether the node is shutting down or leaving, so that actors are expected to stop. */
+  @SuppressWarnings("deprecation") // Only isTerminated() shows an uncoordinated termination.
   public boolean isEnding() {
     return system.guardian().isTerminated()
         || CoordinatedShutdown.get(system).getShutdownReason().isPresent()
         || isLeaving.getAsBoolean();
   }
 
-  /** Akka stops some actors of a leaving member before the shutdown begins. */
+  /**
+   * Sets the test for whether this node is leaving the cluster. Akka then stops some actors before
+   * the shutdown begins, which must not count as a failure.
+   */
   public void endsWhen(BooleanSupplier memberIsLeaving) {
     isLeaving = memberIsLeaving;
   }
@@ -117,7 +123,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     return thread;
   }
 
-  /** Starts such a thread. */
+  /** Starts a daemon thread that fails the node if its task throws. */
   public void start(String name, Runnable task) {
     Thread thread = newThread(task);
     thread.setName(name);

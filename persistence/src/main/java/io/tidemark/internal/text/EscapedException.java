@@ -82,7 +82,7 @@ public final class EscapedException extends RuntimeException {
     }
   }
 
-  /** The frames of a deserialized exception come from outside, too. */
+  /** Escapes a stack frame, because the frames of a deserialized exception are untrusted too. */
   private static StackTraceElement escape(StackTraceElement frame) {
     return new StackTraceElement(
         UntrustedText.escape(frame.getClassName()),

@@ -34,7 +34,7 @@ public record EscapingPrinter(PrintStream stream) {
         Locale.ROOT, format, Arrays.stream(arguments).map(EscapingPrinter::escape).toArray());
   }
 
-  /** Numbers and times keep their types, which their format specifiers need. */
+  /** Escapes an argument. A safe one keeps its type, which numeric and time specifiers need. */
   private static Object escape(Object argument) {
     String text = String.valueOf(argument);
     return UntrustedText.isSafe(text) ? argument : UntrustedText.escape(text);

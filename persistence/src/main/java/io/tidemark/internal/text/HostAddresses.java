@@ -31,7 +31,8 @@ public final class HostAddresses {
 
   /** Returns the host in the form that the JDK reports for the peer of a connection. */
   public static String canonical(String host) {
-    // A zone names a network interface, which the JDK would ask the operating system for.
+    // Leave an address with a zone ID unchanged, because the JDK would look up that network
+    // interface in the operating system.
     if (!host.contains(":") || host.contains("%")) {
       return host;
     }

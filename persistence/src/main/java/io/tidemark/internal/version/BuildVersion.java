@@ -20,7 +20,7 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
   public static final BuildVersion CURRENT =
       new BuildVersion(ownVersion(), FeatureLevel.MIN, FeatureLevel.MAX);
 
-  /** Reads a resource, because in a fat jar the manifest has the application's version. */
+  /** Reads the version from a resource, because a fat jar's manifest has the application's. */
   private static String ownVersion() {
     try (InputStream in = BuildVersion.class.getResourceAsStream("version.txt")) {
       return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).trim();
@@ -36,7 +36,7 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
   /**
    * Says why this build cannot run at a level, and which versions can. Empty if it can.
    *
-   * @param owner what has the level, as in "the cluster"
+   * @param owner names the cluster or directory that is at this level, as in "the cluster"
    */
   public Optional<String> misfit(String owner, FeatureLevel level) {
     if (level.number() == 0 || supports(level.number())) {
@@ -55,7 +55,7 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
                     : ""));
   }
 
-  /** As in "levels 1 to 2". */
+  /** Describes the supported levels for messages, as in "levels 1 to 2". */
   public String levels() {
     return minLevel == maxLevel
         ? "only level " + minLevel

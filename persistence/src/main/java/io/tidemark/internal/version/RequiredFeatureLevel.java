@@ -50,7 +50,7 @@ public final class RequiredFeatureLevel {
     return since == null || since.ignorable() ? 1 : since.value();
   }
 
-  /** Looks into records, collections and maps. Returns at least 1. */
+  /** Returns the level that a value needs, at least 1, searching records, collections and maps. */
   public static int of(Object value) {
     if (value instanceof Collection<?> elements) {
       int level = 1;

@@ -24,7 +24,7 @@ record S3ExceptionTranslator(S3Location location) {
       }
     }
     String url = location.urlOf(name);
-    // Only this code means that an object is lost. A proxy, too, may answer with 404.
+    // Only this error code proves that an object is missing. A bare 404 may come from a proxy.
     if (failure instanceof AwsServiceException refusal && codeOf(refusal).equals("NoSuchKey")) {
       return ObjectStoreException.missing(url);
     }
@@ -35,7 +35,10 @@ record S3ExceptionTranslator(S3Location location) {
     return new ObjectStoreException("cannot %s %s: %s".formatted(action, url, reason), failure);
   }
 
-  /** The JDK drops the body of an answer that rejects an upload. Then only the status is known. */
+  /**
+   * Returns the S3 error code, or else the HTTP status. Only the status is known for a rejected
+   * upload, because the JDK discards the body of that response.
+   */
   private static String codeOf(AwsServiceException refusal) {
     return refusal.awsErrorDetails() == null || refusal.awsErrorDetails().errorCode() == null
         ? "HTTP " + refusal.statusCode()

@@ -15,9 +15,9 @@ import java.util.Map;
 record S3Location(String bucket, String prefix, URI endpoint, String region) {
 
   /**
-   * No error repeats the URL, because a wrong one may contain a secret.
+   * Parses the URL. Error messages never quote it, because an invalid URL may contain a secret.
    *
-   * @param environment may name the endpoint, as for the other tools of AWS
+   * @param environment the environment variables, which may set the endpoint as for other AWS tools
    * @throws IllegalArgumentException when the URL is wrong
    */
   static S3Location parse(URI url, Map<String, String> environment) {

@@ -55,12 +55,12 @@ final class S3ObjectStore implements ObjectStore {
   private final AwsCredentialsProvider credentials;
   private final Duration timeout;
 
-  /** Made at the first call, because the search for the region may use the network. */
+  /** Created on first use, because determining the region may need the network. */
   private volatile S3Client client;
 
   /**
-   * @param credentials are closed with the store
-   * @param timeout for a call with all its retries
+   * @param credentials the provider of credentials, which is closed with the store
+   * @param timeout the time limit for one request, including its retries
    */
   S3ObjectStore(S3Location location, AwsCredentialsProvider credentials, Duration timeout) {
     this.location = location;
@@ -126,7 +126,10 @@ final class S3ObjectStore implements ObjectStore {
         });
   }
 
-  /** A wrong or incomplete answer must fail here. Otherwise a sound object would seem damaged. */
+  /**
+   * Reads a response's body. It fails if the server has ignored the range or sent too few bytes,
+   * because an intact object would otherwise appear damaged.
+   */
   private static ByteBuffer read(
       GetObjectResponse answer, InputStream body, long position, int maxBytes, String url)
       throws IOException {
@@ -158,7 +161,7 @@ final class S3ObjectStore implements ObjectStore {
         folder,
         request,
         new BoundedListing(this, folder, after, limit),
-        // Consoles and copying tools mark folders with empty objects.
+        // Skip the empty objects with which consoles and copying tools mark folders.
         page -> page.contents().stream().map(S3Object::key).filter(key -> !key.endsWith("/")));
   }
 
@@ -220,7 +223,8 @@ final class S3ObjectStore implements ObjectStore {
                           .destinationKey(key(to))));
     } catch (ObjectStoreException e) {
       if (e.getCause() instanceof S3Exception) {
-        // Servers report a missing source differently for a copy, but uniformly for a read.
+        // Read the source to find out whether it is missing. Servers report that in different ways
+        // for a copy, but uniformly for a read.
         get(from, 0, 1);
       }
       throw e;
@@ -232,7 +236,7 @@ final class S3ObjectStore implements ObjectStore {
     try {
       call("delete", name, s3 -> s3.deleteObject(it -> it.bucket(bucket()).key(key(name))));
     } catch (ObjectStoreException e) {
-      // Unlike Amazon's, some stores report that the object is gone already.
+      // Deleting a missing object must succeed, but some S3-compatible stores report an error.
       if (!e.isLost()) {
         throw e;
       }
@@ -270,7 +274,7 @@ final class S3ObjectStore implements ObjectStore {
           S3Client.builder()
               .region(region())
               .credentialsProvider(credentials)
-              // Many other stores reject the checksums and chunks that the SDK sends by default.
+              // Many S3-compatible stores reject the SDK's default checksums and chunked encoding.
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(it -> it.chunkedEncodingEnabled(false))
@@ -280,7 +284,7 @@ final class S3ObjectStore implements ObjectStore {
                       .connectionTimeout(CONNECT_TIMEOUT)
                       .socketTimeout(SILENCE_TIMEOUT));
       if (location.endpoint() != null) {
-        // Few other stores have a host name for each bucket.
+        // Use path-style URLs, because few S3-compatible stores have a host name per bucket.
         builder.endpointOverride(location.endpoint()).forcePathStyle(true);
       }
       client = builder.build();
@@ -294,7 +298,7 @@ final class S3ObjectStore implements ObjectStore {
           ? Region.of(location.region())
           : new DefaultAwsRegionProviderChain().getRegion();
     } catch (SdkClientException noneIsSet) {
-      // Most other stores accept it. Amazon's error says if the bucket is elsewhere.
+      // Most S3-compatible stores accept this region, and Amazon S3 reports a wrong one.
       return Region.US_EAST_1;
     }
   }

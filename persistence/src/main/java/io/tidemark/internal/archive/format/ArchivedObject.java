@@ -24,17 +24,23 @@ import java.util.function.Supplier;
 public record ArchivedObject(
     PartitionFolder folder, ObjectName name, ObjectTrailer trailer, ByteBuffer content) {
 
-  /** The most that one read gets, unless a batch is larger. */
+  /** The maximum size of a range, the unit of a download, unless a single batch is larger. */
   public static final int RANGE_BYTES = 4 << 20;
 
-  /** A larger trailer takes a second read, after its size has been checked. */
+  /**
+   * How much of a trailer is downloaded at first. A larger trailer takes a second read, after its
+   * declared size has been checked.
+   */
   private static final int USUAL_TRAILER_BYTES = 1 << 20;
 
   public static ArchivedObject open(PartitionFolder folder, ObjectName name) {
     return of(folder, name, name.bytes(), download(folder, name, name.bytes()));
   }
 
-  /** Reads the bytes for {@link #of}. Their number is bounded, however large the object is. */
+  /**
+   * Downloads the bytes for {@link #of}: the batches from the position on, and at most 1 MiB of the
+   * trailer, however large the stored object is.
+   */
   public static ByteBuffer download(PartitionFolder folder, ObjectName name, int position) {
     return folder.get(name, position, name.bytes() - position + USUAL_TRAILER_BYTES);
   }
@@ -57,7 +63,7 @@ public record ArchivedObject(
         || !trailer.fits(name)) {
       throw folder.damaged(name, "it has the content of another object");
     }
-    // A slice would keep the trailer's bytes in memory as long as any batch.
+    // Copy the batches, because a slice would also keep the trailer's bytes in memory.
     ByteBuffer content =
         position == 0
             ? ByteBuffer.allocate(batches).put(bytes.slice().limit(batches)).flip()
@@ -74,11 +80,14 @@ public record ArchivedObject(
     if (declared < USUAL_TRAILER_BYTES || declared > ObjectTrailer.maxBytesOf(name)) {
       throw folder.oversized(name);
     }
-    // If anything follows the trailer, the additional byte makes the checksum fail.
+    // Read one extra byte, so that the checksum fails if anything follows the trailer.
     return folder.get(name, name.bytes(), (int) declared + 1).slice();
   }
 
-  /** Anybody can compute a checksum, so bytes with a correct one may still be malformed. */
+  /**
+   * Runs a parser, and reports its failure as damage. A correct checksum does not rule out
+   * malformed bytes, because anybody who can write to the store can compute one.
+   */
   private static <T> T parse(PartitionFolder folder, ObjectName name, Supplier<T> parser) {
     try {
       return parser.get();
@@ -93,12 +102,12 @@ public record ArchivedObject(
     return trailer.ranges().size();
   }
 
-  /** The range that has this offset of the object. */
+  /** Returns the index of the range that contains the offset. */
   public int rangeOf(long offset) {
     return BinarySearch.first(trailer.ranges(), it -> it.end() > offset);
   }
 
-  /** The batches of a range, from 0, after a check of all their bytes. */
+  /** Returns the batches of the range with this index, after verifying the range's checksum. */
   public ByteBuffer read(int index) {
     ObjectTrailer.Range range = trailer.ranges().get(index);
     ByteBuffer batches =
@@ -136,7 +145,7 @@ public record ArchivedObject(
    * The producers and open transactions at an offset. Within a merged object, this reads the
    * batches.
    *
-   * @param offset not below the first of the name's ends
+   * @param offset not below the lowest offset at which a reader can stop using the object
    */
   public ProducerStates producersAt(long offset) {
     if (offset == trailer.state().endOffset()) {
@@ -158,7 +167,7 @@ public record ArchivedObject(
    * Returns the event with which a replica adopts all records up to this object's end without
    * downloading them. The replica's local log then begins at that offset.
    *
-   * @param range the log; it includes this object
+   * @param range the offsets and epochs of the log, which must include this object
    */
   public RemotePartInstalled installFor(LogRange range) {
     return new RemotePartInstalled(

@@ -18,15 +18,16 @@ public record LogRange(long start, long end, LeaderEpochs epochs) {
     return new LogRange(log.startOffset(), end, log.epochs());
   }
 
-  /** A leader's log, with all that it will append. */
+  /** Returns the range of a leader's log, including all records that it will append later. */
   public static LogRange ledAs(LogState log) {
     return new LogRange(log.startOffset(), Long.MAX_VALUE, log.epochs());
   }
 
   /**
-   * Returns whether the object has records of this range, and no others at its offsets. Two logs
-   * with the same epoch at an offset are equal up to there (log matching, Raft §5.3). So uploads of
-   * deposed leaders need no fencing.
+   * Returns whether the object overlaps this range and has the same records there. Comparing the
+   * epoch of the last common offset is enough, because two logs with the same epoch at an offset
+   * are equal up to there (log matching, Raft §5.3). Uploads by deposed leaders therefore need no
+   * fencing.
    */
   public boolean includes(ObjectName object) {
     long until = Math.min(object.end(), end);
@@ -35,8 +36,8 @@ public record LogRange(long start, long end, LeaderEpochs epochs) {
   }
 
   /**
-   * The part of an object that belongs to this log; null for none. After an unclean election, a log
-   * may have only the first of the objects that were merged.
+   * Returns the part of an object that belongs to this log, or null if none does. After an unclean
+   * election, the log may share only the beginning of a merged object.
    */
   public ObjectName partOf(ObjectName object) {
     if (includes(object)) {

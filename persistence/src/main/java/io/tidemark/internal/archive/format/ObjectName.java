@@ -42,10 +42,10 @@ public record ObjectName(
     Base base,
     List<End> ends) {
 
-  /** The batches before this offset have this epoch. */
+  /** An offset at which a reader can stop, and the leader epoch of the batches just before it. */
   public record End(long offset, int epoch) {}
 
-  /** An object as a leader uploads it. */
+  /** Creates the name of an original upload, which has not been merged. */
   public ObjectName(
       long end, long first, int epoch, long maxTimestamp, long uploadedAt, int bytes, Base base) {
     this(end, first, epoch, maxTimestamp, uploadedAt, bytes, base, List.of(new End(end, epoch)));
@@ -55,8 +55,9 @@ public record ObjectName(
    * A copy of a compacted log from its start to its cleaned high watermark. Parts of two bases must
    * not be mixed, because one may lack a tombstone that the other needs.
    *
-   * @param leaderEpoch that of the leader that uploaded it
-   * @param pass when that leader rewrote its log, in ms since 1970; 0 if it copied the log
+   * @param leaderEpoch the epoch of the leader that uploaded the base
+   * @param pass when that leader last compacted its log, in ms since 1970; 0 if it copied the
+   *     compacted log instead
    */
   public record Base(long end, int leaderEpoch, long pass) {
     /** Older bases first. */
@@ -73,8 +74,8 @@ public record ObjectName(
               + "(?:-(\\d+)-(\\d+)-(\\d+)\\.base|((?:_\\d+-\\d+)*)\\.log)");
 
   /**
-   * The name of an empty object. It says that objects up to this offset and this epoch were deleted
-   * on purpose.
+   * Returns the name of a deletion marker: an empty object which records that the objects up to
+   * this offset and epoch were deleted on purpose.
    */
   public static ObjectName deletedBelow(long offset, int epoch) {
     return new ObjectName(offset, offset, epoch, 0, 0, 0, null);
@@ -147,12 +148,14 @@ public record ObjectName(
     return ends.get(BinarySearch.first(ends, it -> it.offset > offset)).epoch;
   }
 
-  /** Returns whether a log can use the object up to this offset, and continue without it. */
+  /** Returns whether a reader can stop at this offset, which requires the producer state there. */
   public boolean canEndAt(long offset) {
     return first < offset && ends.get(0).offset <= offset && offset <= end;
   }
 
-  /** The same object, of which only the batches below this offset count. */
+  /**
+   * Returns a name that refers to only those of this object's batches that are below the offset.
+   */
   public ObjectName upTo(long offset) {
     return offset == end
         ? this
@@ -184,7 +187,10 @@ public record ObjectName(
     return first == end;
   }
 
-  /** The time from which retention counts. A timestamp in the future does not delay it. */
+  /**
+   * Returns the time from which retention counts the object's age. It is never after the upload, so
+   * that a record with a future timestamp cannot delay retention.
+   */
   public long agesFrom() {
     return maxTimestamp == 0 ? uploadedAt : Math.min(maxTimestamp, uploadedAt);
   }
@@ -208,7 +214,7 @@ public record ObjectName(
             : "-" + base.end() + "-" + base.leaderEpoch() + "-" + base.pass() + ".base");
   }
 
-  /** With leading zeros, so that names sort as their offsets do. */
+  /** Formats an offset with leading zeros, so that names sort by offset. */
   static String digitsOf(long offset) {
     String digits = Long.toString(offset);
     return "0".repeat(19 - digits.length()) + digits;

@@ -37,8 +37,11 @@ public record ObjectTrailer(
   private static final int ENTRY_BYTES = 32;
 
   /**
+   * One entry of the index, which describes consecutive batches that are downloaded together.
+   *
    * @param end the offset after its last batch
-   * @param crc CRC32C of its bytes. That of a batch covers neither its offset nor its epoch
+   * @param crc the CRC32C of the range's bytes. It is needed because a batch's own checksum covers
+   *     neither its offset nor its epoch
    */
   public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
 
@@ -73,7 +76,7 @@ public record ObjectTrailer(
             || (earliest != null && earliest.endOffset() == name.ends().get(0).offset()));
   }
 
-  /** An estimate. */
+  /** Estimates how much heap this trailer takes. */
   public long heapBytes() {
     return 4L * stateBytes() + (long) ENTRY_BYTES * (ranges.size() + aborted.entries().size());
   }

@@ -25,7 +25,7 @@ public record PartitionFolder(ObjectStore store, String path) {
     return new PartitionFolder(store, cluster + "/" + topic + "-" + partition + "/");
   }
 
-  /** The objects that end at this offset or later, by their end offsets. */
+  /** Lists the objects that end at this offset or later, sorted by end offset. */
   public List<ObjectName> list(long fromEnd, int limit) {
 
     return store.list(path, path + ObjectName.digitsOf(fromEnd), limit).stream()
@@ -40,7 +40,8 @@ public record PartitionFolder(ObjectStore store, String path) {
   }
 
   public void put(ObjectName name, List<ByteBuffer> content) {
-    // Readers would take a larger object for damaged, after replicas have begun to rely on it.
+    // Reject an oversized object now. Readers would treat it as damaged, but only after replicas
+    // had begun to rely on it.
     if (content.stream().mapToLong(ByteBuffer::remaining).sum() > maxBytesOf(name)) {
       throw new ObjectStoreException(
           "cannot write %s: the state of the partition's producers and transactions exceeds %s bytes"

@@ -21,13 +21,16 @@ import java.util.UUID;
  * symbolic link below the root is followed (see {@link StoreDirectory}).
  */
 final class DirectoryObjectStore implements ObjectStore {
-  /** Begins the names of files that are being written. */
+  /** The name prefix of files that are still being written. */
   private static final String UNFINISHED = ".unfinished-";
 
   /** An unfinished file of this age was left by a crash. */
   private static final long ABANDONED_MS = 86_400_000;
 
-  /** The JDK keeps a native buffer for each thread, as large as its largest read or write. */
+  /**
+   * The most bytes to read or write in one call, because the JDK keeps a native buffer for each
+   * thread that is as large as that thread's largest transfer.
+   */
   private static final int STEP_BYTES = 256 << 10;
 
   private static final int WRITE_ATTEMPTS = 5;
@@ -45,7 +48,8 @@ final class DirectoryObjectStore implements ObjectStore {
         write(directory, fileNameOf(name), content);
         return;
       } catch (IOException e) {
-        // When two nodes create the same folder, one may replace the other's while it is empty.
+        // Retry if the folder has vanished. When two nodes create the same folder, one may replace
+        // the other's while it is still empty.
         if (!(e instanceof NoSuchFileException) || attempt == WRITE_ATTEMPTS) {
           throw failed("write", name, e);
         }
@@ -55,7 +59,7 @@ final class DirectoryObjectStore implements ObjectStore {
 
   private static void write(StoreDirectory directory, String file, List<ByteBuffer> content)
       throws IOException {
-    // Two nodes may write the same object.
+    // Use a unique temporary name, because two nodes may write the same object at once.
     String unfinished = UNFINISHED + UUID.randomUUID();
     try {
       try (FileChannel out = directory.createFile(unfinished)) {
@@ -129,7 +133,10 @@ final class DirectoryObjectStore implements ObjectStore {
     return list(folder, true, new BoundedListing(this, folder, "", Integer.MAX_VALUE));
   }
 
-  /** Also deletes abandoned files, because nobody else sees them. */
+  /**
+   * Adds a directory's objects or folders to the listing. It also deletes abandoned temporary
+   * files, which are hidden from listings and would otherwise stay forever.
+   */
   private static void collect(
       StoreDirectory directory, String folder, boolean wantsFolders, BoundedListing listing)
       throws IOException {
@@ -158,7 +165,7 @@ final class DirectoryObjectStore implements ObjectStore {
           }
         }
       } catch (NoSuchFileException deletedMeanwhile) {
-        // It is not part of the listing.
+        // Leave out an entry that was deleted after the directory was read.
       }
     }
   }
@@ -195,7 +202,7 @@ final class DirectoryObjectStore implements ObjectStore {
     return name.substring(name.lastIndexOf('/') + 1);
   }
 
-  /** Descends from the root, one directory at a time, to the name's last slash. */
+  /** Opens the folder that contains the named object, one level at a time to avoid links. */
   private StoreDirectory openFolderOf(String name, boolean forWriting) throws IOException {
     String[] parts = StoreLimits.requireValidName(name).split("/", -1);
     if (forWriting) {
@@ -218,7 +225,8 @@ final class DirectoryObjectStore implements ObjectStore {
       createFolder(parent, name);
     }
     try (StoreDirectory folder = parent.openDirectory(name)) {
-      // Whoever has created an empty folder may not have flushed its parent yet.
+      // The creator of an empty folder may not have flushed its parent yet, and a power loss would
+      // then remove the folder with the new object.
       if (!folder.entries().iterator().hasNext()) {
         parent.flush();
       }
@@ -228,8 +236,9 @@ final class DirectoryObjectStore implements ObjectStore {
   }
 
   /**
-   * Java can only create a directory by its path, in which a link may have appeared meanwhile. The
-   * folder is therefore created in the root, whose path is trusted, and then moved to its parent.
+   * Creates a folder in the root, whose path is trusted, and then moves it to its parent. Java can
+   * create a directory only by its path, and somebody could have put a symbolic link into the
+   * parent's path meanwhile.
    */
   private synchronized void createFolder(StoreDirectory parent, String name) throws IOException {
     Path unfinished = root.resolve(UNFINISHED + UUID.randomUUID());

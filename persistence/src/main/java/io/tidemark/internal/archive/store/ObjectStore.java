@@ -16,13 +16,13 @@ import java.util.List;
  */
 public interface ObjectStore extends AutoCloseable {
 
-  /** Writes the remaining bytes of the buffers durably and atomically. Does not change them. */
+  /** Writes the buffers' remaining bytes durably and atomically, leaving the buffers unchanged. */
   void put(String name, List<ByteBuffer> content);
 
   /**
    * Reads {@code maxBytes}, or fewer if the object ends earlier.
    *
-   * @param maxBytes from 1; {@link Integer#MAX_VALUE} reads to the end
+   * @param maxBytes at least 1; {@link Integer#MAX_VALUE} reads to the end
    */
   ByteBuffer get(String name, long position, int maxBytes);
 
@@ -30,8 +30,9 @@ public interface ObjectStore extends AutoCloseable {
    * The full names of the objects in a folder and below it, in ascending order.
    *
    * @param folder empty, or ends with {@code /}
-   * @param after only greater names count; empty for all
-   * @param limit fewer names mean that there are no more; it may exceed the store's page size
+   * @param after only names that sort after this one are returned; empty for all
+   * @param limit the maximum number of names, which may exceed the store's page size. A shorter
+   *     result means that there are no more
    */
   List<String> list(String folder, String after, int limit);
 
@@ -43,10 +44,10 @@ public interface ObjectStore extends AutoCloseable {
 
   void copy(String from, String to);
 
-  /** Succeeds if the object does not exist. */
+  /** Deletes the object. It is not an error if the object does not exist. */
   void delete(String name);
 
-  /** Where a person finds the object. It contains no credentials. */
+  /** Returns the object's location for use in messages, without any credentials. */
   String urlOf(String name);
 
   @Override

@@ -14,7 +14,7 @@ public interface ObjectStoreProvider {
   String scheme();
 
   /**
-   * Does not contact the store, so that a node starts while the store is unreachable.
+   * Opens the store without contacting it, so that a node can start while it is unreachable.
    *
    * @param config the actor system's whole configuration
    * @throws IllegalArgumentException when the URL or a setting is wrong

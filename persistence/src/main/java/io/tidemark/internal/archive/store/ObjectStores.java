@@ -13,7 +13,7 @@ public final class ObjectStores {
   private ObjectStores() {}
 
   /**
-   * Does not contact the store.
+   * Opens the store without contacting it.
    *
    * @param url a directory's path, a {@code file:} URL, or the URL of a provider
    * @param config the actor system's whole configuration

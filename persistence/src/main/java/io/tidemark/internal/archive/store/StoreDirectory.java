@@ -35,7 +35,7 @@ import java.util.Set;
  */
 record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Closeable {
 
-  /** Follows links, because the operator has configured this path. */
+  /** Opens the store's root. Links are followed here, because the operator configured this path. */
   @SuppressWarnings("StreamResourceLeak") // Closing the result closes the stream.
   static StoreDirectory openRoot(Path root) throws IOException {
     return new StoreDirectory(root, Files.newDirectoryStream(root.resolve(".")));
@@ -86,7 +86,8 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
 
   FileChannel openForReading(String name) throws IOException {
     try {
-      // If the file has just become a named pipe, opening it only for reading would block forever.
+      // Open for writing as well. If somebody has just replaced the file with a named pipe, a
+      // read-only open would block forever.
       return open(name, Set.of(READ, WRITE, NOFOLLOW_LINKS));
     } catch (FileSystemException e) {
       if (e instanceof NoSuchFileException || !attributesOf(name).isRegularFile()) {
@@ -97,7 +98,7 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
     }
   }
 
-  /** Never opens an existing file, which could be a hard link to a file outside of the store. */
+  /** Creates a file. It fails on an existing one, which could be a hard link out of the store. */
   FileChannel createFile(String name) throws IOException {
     return open(name, Set.of(WRITE, CREATE_NEW), DurableFiles.permissions(path, "rw-------"));
   }

@@ -33,10 +33,13 @@ public final class VerifiedSharedStore implements ObjectStore {
   private final BooleanSupplier hasOtherNodes;
   private final BooleanSupplier hasBackups;
 
-  /** Never set for a directory, because a mount can end at any time. */
+  /**
+   * Whether another node's object was seen, which ends the checks. It is never set for a directory,
+   * which can be unmounted at any time.
+   */
   private volatile boolean isShared;
 
-  /** Nodes that start together need a moment to write their objects. */
+  /** Whether a check still waits for other nodes' objects, as nodes that start together must. */
   private volatile boolean isStartingUp = true;
 
   private volatile boolean isClosed;
@@ -80,7 +83,8 @@ public final class VerifiedSharedStore implements ObjectStore {
   }
 
   private void requireUsable() {
-    // Nothing interrupts the calling threads, so they outlive their node.
+    // Fail after a shutdown, because nothing interrupts a thread that is waiting for other nodes,
+    // and it would keep using the store.
     if (isClosed) {
       throw new ObjectStoreException("node %s has stopped".formatted(self), null);
     }
@@ -103,7 +107,8 @@ public final class VerifiedSharedStore implements ObjectStore {
       requireUsable();
       return;
     }
-    // Read first: another thread may end the wait with a newer listing than this one has.
+    // Read the flag before listing. Otherwise another thread could end the startup phase with a
+    // newer listing, and this thread would fail on its outdated one.
     int maxAttempts = isStartingUp ? STARTUP_ATTEMPTS : 1;
     for (int attempts = 1; !announce(); attempts++) {
       if (attempts == maxAttempts) {

@@ -32,7 +32,7 @@ final class LogFileChecker {
 
   private static final int OPEN_FILES = 2;
 
-  /** Entries of an atomic write whose end has not been seen. */
+  /** An entry that is withheld from the visitor until its atomic write has been read completely. */
   private record Pending(StoredEntry entry, Path file, long position) {}
 
   private final Path folder;
@@ -45,7 +45,9 @@ final class LogFileChecker {
   private long highest;
   private long entries;
 
-  /** The last entry given to the visitor, over all attempts. */
+  /**
+   * The last sequence number given to the visitor, so that a repeated check skips those entries.
+   */
   private long visited;
 
   /** The segment in which the last complete atomic write ends, and the position there. */
@@ -53,7 +55,7 @@ final class LogFileChecker {
 
   private long goodEnd;
 
-  /** The first invalid entry in that segment. */
+  /** The sequence number and the byte position at which the scan found no further valid entry. */
   private long badSequenceNr;
 
   private long badAt;

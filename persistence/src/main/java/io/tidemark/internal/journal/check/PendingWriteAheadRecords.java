@@ -16,7 +16,9 @@ import java.util.TreeMap;
  */
 final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
   /**
-   * @param from the lowest sequence number that waits
+   * The writes of one log that are waiting to be replayed.
+   *
+   * @param from the lowest sequence number in these writes
    */
   private record Waiting(int records, long from) {
     private Waiting and(Waiting other) {
@@ -56,8 +58,8 @@ final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
   }
 
   /**
-   * Entries that are missing in a log's segments are not damage if they may be in a write-ahead
-   * file.
+   * Adds a log's pending writes to the result of its check. Entries that are missing from the
+   * segments no longer count as damage if they may be in a write-ahead file.
    */
   LogCheckResult completing(String folder, LogCheckResult found) {
     Waiting own = byFolder.get(folder);

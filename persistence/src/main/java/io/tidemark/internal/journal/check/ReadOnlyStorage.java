@@ -36,11 +36,11 @@ import java.util.stream.Stream;
 public final class ReadOnlyStorage {
   /** Whether another process may be changing the directory. */
   public enum UsageState {
-    /** The last process closed it. */
+    /** The last process closed the directory cleanly. */
     CLOSED,
-    /** A process holds its lock. */
+    /** A process holds the directory's lock. */
     IN_USE,
-    /** No process seems to hold its lock, but the last process did not close it. */
+    /** No process seems to hold the lock, but the directory was not closed cleanly. */
     NOT_CLOSED
   }
 
@@ -50,14 +50,14 @@ public final class ReadOnlyStorage {
   /** Attempts to read a file that another process may be changing. */
   private static final int MAX_ATTEMPTS = 4;
 
-  /** Maximum number of segments that may be deleted while a log is read. */
+  /** How often a log's check may run into a concurrently deleted segment before it gives up. */
   private static final int MAX_DELETED_SEGMENTS = 1_000;
 
   private final Path path;
   private final DirectoryIdentity identity;
   private final SnapshotFiles snapshots;
 
-  /** Null until the first use. */
+  /** The writes that are pending in the write-ahead files; null until they are first needed. */
   private PendingWriteAheadRecords waiting;
 
   private ReadOnlyStorage(Path path, DirectoryIdentity identity) {
@@ -88,7 +88,6 @@ public final class ReadOnlyStorage {
     return identity;
   }
 
-  /** The current state of use. */
   public UsageState use() throws IOException {
     Path lock = path.resolve(DirectoryLock.FILE);
     if (Files.exists(lock) && isLocked(lock)) {
@@ -99,7 +98,10 @@ public final class ReadOnlyStorage {
     return closed ? UsageState.CLOSED : UsageState.NOT_CLOSED;
   }
 
-  /** Compares only inodes, because the device numbers can differ between the kernel's lists. */
+  /**
+   * Returns whether a process has locked the file. Only the inode is compared, because the device
+   * numbers in the kernel's list of locks can differ from the file's.
+   */
   private static boolean isLocked(Path file) throws IOException {
     if (!Files.isReadable(LOCKS)) {
       return DirectoryLock.isHeld(file.toAbsolutePath().getParent());
@@ -230,7 +232,7 @@ public final class ReadOnlyStorage {
                 content.map(SnapshotFiles.Content::manifest).orElse(""),
                 content.map(it -> ByteBuffer.wrap(it.payload())).orElse(null)));
       } catch (NoSuchFileException deletedMeanwhile) {
-        // A deleted file does not count.
+        // A running node has deleted the snapshot since it was listed, which is not damage.
 
       }
     }

@@ -15,7 +15,10 @@ import java.nio.file.Path;
  *     checked in the order of their IDs
  */
 record ScrubPosition(long beganAtMs, String lastLog) {
-  /** A missing or damaged file, or one from the future, starts a new scrub. */
+  /**
+   * Reads the stored position. Starts a new scrub if the file is missing or damaged, or if its
+   * start time is in the future.
+   */
   static ScrubPosition read(Path file, long nowMs) {
     try {
       String[] fields = new String(DurableFiles.read(file), StandardCharsets.UTF_8).split(" ", 2);

@@ -36,16 +36,15 @@ public final class StorageScrubber {
   /** Share of the interval that a scrub plans to use; the rest is a reserve for slower disks. */
   private static final double INTERVAL_SHARE = 0.8;
 
-  /** Bytes between two pauses. */
   private static final long BYTES_BETWEEN_PAUSES = 1 << 20;
 
   /**
-   * A scrub that is behind its plan after a restart spreads the rest over this share of the
-   * interval.
+   * The minimum share of the interval over which the remaining reads are spread, so that a scrub
+   * that is behind schedule after a restart does not read at full speed.
    */
   private static final double CATCH_UP_SHARE = 0.05;
 
-  /** Limits the writes of the position, because a node may have millions of small logs. */
+  /** Limits how often one scrub stores its position, because a node may have millions of logs. */
   private static final int SAVES_PER_ROUND = 1_000;
 
   private static final String WORK = "The scrub of the disk";
@@ -182,7 +181,7 @@ public final class StorageScrubber {
       try {
         bytes += Files.size(file);
       } catch (NoSuchFileException deletedMeanwhile) {
-        // A deleted file does not count.
+        // The file was deleted since it was listed, so the scrub will not read it.
 
       }
     }
@@ -205,7 +204,7 @@ public final class StorageScrubber {
     } catch (IOException | NewerFormatException e) {
       LOG.warn(
           "Scrub cannot read the log of [{}]; the next scrub tries again: {}", id, e.toString());
-      // A log may be deleted while it is read.
+      // Do not report a failure that is merely caused by the log's deletion during the read.
       if (Files.exists(logs.folder(id))
           && !(e instanceof NoSuchFileException || e instanceof ClosedChannelException)) {
         onFailure.accept(e);
@@ -214,7 +213,8 @@ public final class StorageScrubber {
   }
 
   /**
-   * Reads the files directly, without opening the log: there may be far more logs than are in use.
+   * Returns the first damage in a log. A log that is not in use is checked without opening it,
+   * because the disk may hold far more logs than are in use.
    */
   private Optional<DamageReport> damageOf(String id) throws IOException {
     if (!logs.isOpen(id)) {
@@ -258,8 +258,8 @@ public final class StorageScrubber {
 
   private void report(String id, DamageReport damage) throws IOException {
     if (damage.kind() != DamageReport.Kind.MISSING_FILE && !DurableFiles.exists(damage.file())) {
-      // The log was moved to the folder of damaged logs while it was read, and a new log took
-      // its place.
+      // The file is gone, for example because the log was quarantined during the read. A report
+      // would start a repair of the new log that has taken its place.
       return;
     }
     LOG.error(

@@ -18,7 +18,7 @@ public final class DiskOperationTimer {
     stepBeganAt = IDLE;
   }
 
-  /** 0 while the writer is idle. */
+  /** Returns how long the current operation has been running, or 0 while the writer is idle. */
   public long busyNanos() {
     long began = stepBeganAt;
     return began == IDLE ? 0 : System.nanoTime() - began;

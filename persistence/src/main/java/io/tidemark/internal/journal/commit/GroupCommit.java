@@ -38,19 +38,19 @@ public final class GroupCommit {
   private static final int MAX_INLINE_BYTES = 2 << 20;
 
   /**
-   * Largest such write, in bytes, for which space is zeroed ahead. Many logs with small writes can
-   * then be flushed later without changing their files' sizes. Larger writes would cost too much,
-   * since they write these bytes twice.
+   * The largest write, in bytes, after which file space is preallocated with zeros when the policy
+   * does not flush. Many logs with small writes can then be flushed later without changing their
+   * files' sizes. For larger writes, writing each byte twice would cost too much.
    */
   private static final int MAX_PREZEROED_BYTES = 16 * 1024;
 
-  /** If a small write into the page cache takes longer than this, the disk is overloaded. */
+  /** If a write on the caller's thread takes longer than this, the disk counts as overloaded. */
   private static final long SLOW_NANOS = 20_000_000;
 
-  /** How long only the writer's thread writes after such a slow write. */
+  /** How long callers leave all writes to the writer thread after one of theirs was slow. */
   private static final long INLINE_PAUSE_NANOS = 200_000_000;
 
-  /** From this many bytes in a group on, a log is flushed by itself. */
+  /** A log that receives at least this many bytes in one group bypasses the write-ahead file. */
   static final int LARGE = 128 * 1024;
 
   /**
@@ -165,7 +165,8 @@ public final class GroupCommit {
   }
 
   /**
-   * Returns whether the writes only copy bytes into the page cache.
+   * Returns whether the writes may run on the caller's thread, because they only copy bytes into
+   * the page cache.
    *
    * @param entries entries of a single log
    */
@@ -185,7 +186,7 @@ public final class GroupCommit {
   }
 
   /**
-   * Commits one quick write immediately.
+   * Commits writes on the caller's thread. The caller must have checked them with {@code isQuick}.
    *
    * @throws IOException as for {@link SegmentLog#append}
    */
@@ -208,7 +209,10 @@ public final class GroupCommit {
     }
   }
 
-  /** Each task can be tried on its own, because a log that has failed rejects all later writes. */
+  /**
+   * Appends one task's entries and records any failure. Continuing with the next task cannot leave
+   * a gap, because a log that has failed rejects all later writes.
+   */
   private void append(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
     try {
       for (EncodedAtomicWrite entries : task.entries()) {

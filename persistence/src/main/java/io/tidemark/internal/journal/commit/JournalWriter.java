@@ -36,7 +36,7 @@ public final class JournalWriter {
   private static final Logger LOG = EscapingLogger.of(JournalWriter.class);
 
   /**
-   * The tasks of one round.
+   * The tasks that the writer thread takes from the queue at one time.
    *
    * @param small small writes, committed as a group
    * @param last a large write or an action that runs after them; null if there is none
@@ -190,7 +190,8 @@ public final class JournalWriter {
     for (Round round = take(); !round.isEmpty(); round = take()) {
       Round next = round;
       if (round.small.size() == 1 && round.last == null) {
-        // Nothing else waits, so this thread also runs the actors that send the acknowledgement.
+        // With only one small write to commit, this thread also runs the actors that pass on the
+        // acknowledgement, which saves waking another thread.
         Trampoline.run(() -> run(next));
       } else {
         run(next);
@@ -247,7 +248,10 @@ public final class JournalWriter {
     return next;
   }
 
-  /** Small writes overtake large writes of other logs, but never an action. */
+  /**
+   * Takes the next round from the queue. Small writes may overtake the large writes of other logs,
+   * but never an action such as a recovery.
+   */
   private Round next() {
     List<Task> small = new ArrayList<>();
     Task last = null;

@@ -47,7 +47,10 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private static final long RETRY_MILLIS = 1_000;
   private static final int GROWTH = 8;
 
-  /** How many files failed logs may keep in use before the other logs get no new file. */
+  /**
+   * The limit on files that are retained because a log cannot be flushed. Above it, no new
+   * write-ahead file is started.
+   */
   private static final int MAX_RETAINED_FILES = 8;
 
   private final Path folder;
@@ -68,10 +71,13 @@ public final class WriteAheadLog implements LostWriteReplayer {
 
   private long lastFlushed;
 
-  /** The log of the last record. The next record repeats it, in case the last one gets lost. */
+  /**
+   * The log folder and sequence number of the last write. The next record repeats them, so that
+   * replay can tell which log is affected if the last record is damaged.
+   */
   private String lastOwner = "/0";
 
-  /** The other file, when all its logs are flushed. It has a name that no start replays. */
+  /** The settled file that is ready for reuse, or null. Its suffix excludes it from replay. */
   private Path spare;
 
   private boolean settling;
@@ -79,7 +85,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   /** Whether the file that is settling must be deleted instead of reused. */
   private boolean erasing;
 
-  /** When to try again after creating a file has failed; monotonic clock. */
+  /** When a new file may be started again after an I/O error, on the monotonic clock. */
   private long retryAtNanos = System.nanoTime();
 
   /**
@@ -143,8 +149,9 @@ public final class WriteAheadLog implements LostWriteReplayer {
   }
 
   /**
-   * Stops using the file, and deletes it as soon as all other logs are flushed. Needed when a log
-   * starts again empty: otherwise the old log's writes would be reported as missing in the new one.
+   * Stops using the active file, and deletes it as soon as its logs are flushed. This is needed
+   * after a log is deleted or reset, because a replay would otherwise report the old log's writes
+   * as missing from the new log.
    */
   void retire() {
     if (active != null) {
@@ -213,8 +220,9 @@ public final class WriteAheadLog implements LostWriteReplayer {
   }
 
   /**
-   * Reuses a file, because its disk space is already allocated and a flush then only writes data.
-   * The new name and the new salt make its old records invalid.
+   * Starts the next write-ahead file, reusing the given file unless it is null. Reuse makes flushes
+   * faster, because the disk space is already allocated. The new name and checksum salt invalidate
+   * the old records.
    */
   private Segment begin(Path used) throws IOException {
     SegmentHeader header = SegmentHeader.create(last + 1, lastFlushed, GROWTH * capacity);
@@ -254,14 +262,19 @@ public final class WriteAheadLog implements LostWriteReplayer {
   }
 
   /**
-   * @param reusable whether the file can be reused
+   * Flushes the file's logs in the background, after which the file is reused or deleted.
+   *
+   * @param reusable whether the file may become the spare
    */
   private synchronized void settle(Segment file, Set<SegmentLog> logs, boolean reusable) {
     settling |= reusable;
     background.execute(() -> settleAll(file, logs, reusable));
   }
 
-  /** A log that fails keeps the file in use; the other logs get a new file. */
+  /**
+   * Flushes the logs that have writes in the file. If one of them fails, the file is retained for
+   * that log, but no longer keeps the writer from starting a new file.
+   */
   private void settleAll(Segment file, Set<SegmentLog> logs, boolean reusable) {
     List<SegmentLog> left = unsettled(logs);
     Path settled = reusable && left.isEmpty() ? rename(file) : null;
@@ -281,7 +294,9 @@ public final class WriteAheadLog implements LostWriteReplayer {
     return kept;
   }
 
-  /** Returns null when the rename fails. */
+  /**
+   * Renames a settled file so that it is not replayed. Returns the new path, or null on failure.
+   */
   private Path rename(Segment file) {
     Path settled = file.file.resolveSibling(file.file.getFileName() + WriteAheadReplay.SETTLED);
     try {

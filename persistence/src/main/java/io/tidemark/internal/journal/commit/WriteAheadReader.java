@@ -49,7 +49,7 @@ public final class WriteAheadReader {
           record.payload());
     }
 
-    /** What this record repeats about the previous one. */
+    /** Returns the log and sequence number of the previous write, which each record repeats. */
     private static Entry before(StoredEntry record) {
       int slash = record.eventManifest().indexOf('/');
       return new Entry(
@@ -67,8 +67,8 @@ public final class WriteAheadReader {
     /**
      * Reports that records from this position on were flushed but cannot be read.
      *
-     * @param entry an entry without data if only one record is affected; null when its log is
-     *     unknown
+     * @param entry identifies the affected log, without data, if only one record is unreadable;
+     *     null when the log is unknown
      */
     void damaged(Path file, long position, Entry entry) throws IOException;
   }

@@ -108,7 +108,8 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
             }
           });
     }
-    // Recovery flushes only the last segments, and these files are reused after it.
+    // Flush the replayed bytes now. Recovery flushes only the last segments, and afterwards the
+    // write-ahead files with the only durable copy may be overwritten.
     replay.force();
   }
 

@@ -139,7 +139,7 @@ public record DirectoryIdentity(
     return next;
   }
 
-  /** Writes an identity in another cluster. */
+  /** Writes a new identity that assigns the directory to another cluster. */
   DirectoryIdentity forked(Path directory, UUID id, UUID cluster, long newGeneration)
       throws IOException {
     var next =
@@ -276,7 +276,10 @@ public record DirectoryIdentity(
         directory.resolve(META), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** Checksum of the preceding lines. A damaged directory ID would look like another disk. */
+  /**
+   * Computes the file's checksum, without which a damaged directory ID would be mistaken for a
+   * replaced disk.
+   */
   private static String checksum(String lines) {
     CRC32C crc = new CRC32C();
     crc.update(lines.getBytes(StandardCharsets.UTF_8));

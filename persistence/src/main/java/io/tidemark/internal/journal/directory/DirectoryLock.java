@@ -40,8 +40,8 @@ public final class DirectoryLock implements AutoCloseable {
   private final FileChannel channel;
 
   /**
-   * Identifies the lock file, even if its name later refers to another file; null where files have
-   * no key.
+   * The lock file's file key, which reveals that the file has been replaced; null if the file
+   * system has no such keys.
    */
   private final Object key;
 
@@ -94,7 +94,7 @@ public final class DirectoryLock implements AutoCloseable {
 
   private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
     try {
-      // Windows lets nobody else read locked bytes, so lock a byte behind the content.
+      // Lock a byte beyond the content, because Windows lets no other process read locked bytes.
       FileLock lock = channel.tryLock(MAX_BYTES, 1, shared);
       return lock != null;
     } catch (OverlappingFileLockException otherClassLoader) {

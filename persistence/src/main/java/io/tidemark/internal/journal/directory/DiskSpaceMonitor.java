@@ -36,7 +36,9 @@ public final class DiskSpaceMonitor {
 
   private static final int LEAST_SHARE = 8;
 
-  /** Space is low below this many times the reserve, or below a fraction of a large disk. */
+  /**
+   * The reserve is created at the latest when the free space falls to this multiple of its size.
+   */
   private static final int SCARCE = 16;
 
   private static final int SCARCE_SHARE = 20;
@@ -70,7 +72,7 @@ public final class DiskSpaceMonitor {
     look();
   }
 
-  /** Releases the reserve for a start if the disk has less free space than the reserve holds. */
+  /** Deletes the reserve file if less than its size is free, so that the node has room to start. */
   static void makeRoom(Path directory) throws IOException {
     Path reserve = directory.resolve(RESERVE);
     if (DurableFiles.exists(reserve)
@@ -79,7 +81,10 @@ public final class DiskSpaceMonitor {
     }
   }
 
-  /** Call this several times a second, because a disk can fill up quickly. */
+  /**
+   * Measures the free space, and creates or releases the reserve. Call this several times a second,
+   * because a disk can fill up quickly.
+   */
   public final void look() throws IOException {
     long free = store.getUsableSpace();
     long used = store.getTotalSpace() - store.getUnallocatedSpace();
@@ -164,12 +169,14 @@ public final class DiskSpaceMonitor {
     return freeBytes <= 0;
   }
 
-  /** Free bytes without the reserve, at the last look; negative while the reserve is in use. */
+  /**
+   * Returns the last measured free bytes minus the reserve; negative while the reserve is in use.
+   */
   public long freeBytes() {
     return freeBytes;
   }
 
-  /** From 0 to 100, at the last look. */
+  /** Returns how much of the disk was in use at the last measurement, from 0 to 100. */
   public int usedPercent() {
     return usedPercent;
   }

@@ -62,7 +62,7 @@ record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
 
   /** Returns empty when the text is damaged. */
   static Optional<LastRunState> decode(String text) {
-    // After the checksum there may be the rest of an older, longer text.
+    // The file is overwritten in place, so the rest of an older text may follow the checksum.
     int end = text.indexOf("\n" + CHECKSUM) + 1;
     if (end == 0 || !text.startsWith(checksum(text.substring(0, end)), end + CHECKSUM.length())) {
       return Optional.empty();

@@ -24,10 +24,7 @@ import java.util.stream.Collectors;
  * next start adds them again from the existing folders.
  */
 public final class LogFolderManifest {
-  /**
-   * The dot makes it different from any persistence ID's folder, also on file systems that ignore
-   * case.
-   */
+  /** The leading dot keeps this name from colliding with the folder of any persistence ID. */
   public static final String FILE = ".manifest";
 
   private static final String SUSPECT = "!";
@@ -91,7 +88,7 @@ public final class LogFolderManifest {
     String content = read(file);
     Collection<String> present = folders(journal);
     Collection<String> known = new TreeSet<>(present);
-    // A crash may have cut off the text after the last line break.
+    // Ignore an incomplete last line, which a crash can leave and which would look like a lost log.
     content.substring(0, content.lastIndexOf('\n') + 1).lines().forEach(known::add);
     String complete = lines(known);
     if (!complete.equals(content)) {

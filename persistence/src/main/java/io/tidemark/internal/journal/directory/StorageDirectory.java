@@ -53,10 +53,10 @@ public final class StorageDirectory implements AutoCloseable {
   private final StartCondition start;
   private final boolean flushedBefore;
 
-  /** Lines of the journal's list of folders. */
+  /** The manifest's lines for the logs that are gone or may lack entries. */
   private final List<String> missing;
 
-  /** Read without the lock, which is held while the disk writes. */
+  /** Volatile, so that readers need not wait for the monitor, which is held during disk writes. */
   private volatile DirectoryIdentity identity;
 
   private LastRunState runState;
@@ -91,7 +91,8 @@ public final class StorageDirectory implements AutoCloseable {
     try {
       DurableFiles.createDirectory(path);
       if (DurableFiles.exists(path.resolve(DirectoryIdentity.META))) {
-        // Before the lock and the reserve, so that a build that does not fit changes no file.
+        // Check the format and the feature level before touching the lock or the reserve file, so
+        // that an incompatible release changes nothing.
         DirectoryIdentity.read(path);
       }
       lock = DirectoryLock.take(path);
@@ -158,8 +159,8 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /**
-   * The last process may have been killed after it created or removed a folder, but before it
-   * flushed the change.
+   * Flushes the top-level directories, because the last process may have been killed after creating
+   * or removing a folder, but before making that change durable.
    */
   private static void flushDirectoryEntries(Path path) throws IOException {
     DurableFiles.forceDirectory(path);
@@ -247,14 +248,14 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  /** Records a generation that the directory must never join. */
+  /** Records the generation of a forced quorum recovery that this node must never join. */
   public synchronized void refuseGeneration(long generation) throws IOException {
     if (open && generation > identity.refusedGeneration()) {
       identity = identity.refusing(path, generation);
     }
   }
 
-  /** Moves the directory to another cluster. Its logs stay. */
+  /** Assigns the directory to another cluster, keeping its logs. */
   public synchronized void fork(UUID directoryId, UUID clusterId, long generation)
       throws IOException {
     identity = identity.forked(path, directoryId, clusterId, generation);
@@ -268,8 +269,8 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /**
-   * Gives the directory a new ID, so that the cluster counts it as empty. Its logs stay: they may
-   * be the last copies.
+   * Gives the directory a new ID, so that the cluster treats it as an empty disk. The logs are
+   * kept, because they may hold the last copies of some records.
    */
   public synchronized void renew(long generation) throws IOException {
     if (open) {

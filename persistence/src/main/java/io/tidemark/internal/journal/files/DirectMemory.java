@@ -17,7 +17,7 @@ import java.util.List;
 public final class DirectMemory {
   private static final String OPTION = "-XX:MaxDirectMemorySize=";
 
-  /** In bytes, or {@link Long#MAX_VALUE} if the JVM was given no limit. */
+  /** The JVM's limit on direct memory in bytes, or {@link Long#MAX_VALUE} if none was given. */
   public static final long LIMIT =
       limitIn(ManagementFactory.getRuntimeMXBean().getInputArguments());
 
@@ -50,7 +50,7 @@ public final class DirectMemory {
     return IS_SCARCE ? ByteBuffer.allocate(bytes) : ByteBuffer.allocateDirect(bytes);
   }
 
-  /** Has the effect and the result of one read or write of the whole buffer. */
+  /** Performs one read or write of the buffer, in small slices if direct memory is scarce. */
   public static int transfer(ByteBuffer buffer, Transfer transfer) throws IOException {
     return IS_SCARCE ? inSlices(buffer, transfer) : transfer.apply(buffer, 0);
   }

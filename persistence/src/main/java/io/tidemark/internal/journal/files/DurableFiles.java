@@ -88,13 +88,13 @@ public final class DurableFiles {
     try {
       forceDirectory(parent);
     } catch (AccessDeniedException e) {
-      // In that case, somebody else created the directory for us.
+      // Without access to the parent, assume that somebody else created the directory beforehand.
     }
   }
 
   /**
-   * Unlike {@link Files#exists}, this fails when the disk fails. It does not report the file as
-   * missing.
+   * Returns whether the file exists. Unlike {@link Files#exists}, this throws on a disk error
+   * instead of reporting the file as missing.
    */
   public static boolean exists(Path file) throws IOException {
     try {
@@ -124,7 +124,7 @@ public final class DurableFiles {
           folders.add(entry);
         }
       } catch (NoSuchFileException deletedMeanwhile) {
-        // It is not part of the listing.
+        // Leave out an entry that was deleted after the directory was read.
       }
     }
     return folders;

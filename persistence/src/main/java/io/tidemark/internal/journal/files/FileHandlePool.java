@@ -96,8 +96,8 @@ public final class FileHandlePool implements AutoCloseable {
     try {
       return action.run();
     } catch (FileSystemException e) {
-      // Java has no exception class for "too many open files", and none for a full disk. So any
-      // other disk error may be that one.
+      // Java has no exception class for "too many open files", so any unspecific file system error
+      // may mean that. Close unused handles and retry to find out.
       int half = Math.max(2, size() / 2);
       if (e.getClass() != FileSystemException.class || !closeUnusedAbove(half)) {
         throw e;
@@ -108,10 +108,7 @@ public final class FileHandlePool implements AutoCloseable {
     }
   }
 
-  /**
-   * Closing handles has helped, so the process may open fewer files than expected. Keeps the pool
-   * smaller for a while.
-   */
+  /** Lowers the pool's limit for a while, after the process has run out of file descriptors. */
   private synchronized void trimTo(int handles) {
     limit = Math.min(limit, handles);
     raiseAtNanos = System.nanoTime() + REDUCED_LIMIT_NANOS;
@@ -218,7 +215,7 @@ public final class FileHandlePool implements AutoCloseable {
     }
   }
 
-  /** Runs the operation, during which the folder's files are open only while somebody uses them. */
+  /** Closes the folder's handles, and pools no new ones while the operation runs. */
   public void withoutPooling(Path folder, DiskOperation operation) throws IOException {
     unpooledFolders.add(folder);
     try {
@@ -233,7 +230,10 @@ public final class FileHandlePool implements AutoCloseable {
     return handles.keySet().stream().map(Key::file).filter(it -> it.startsWith(folder)).toList();
   }
 
-  /** Returns null if there is no handle, or if its last user will close it. */
+  /**
+   * Removes a handle from the pool, and returns it for the caller to close. Returns null if there
+   * is no handle, or if its last user will close it.
+   */
   private synchronized Handle takeUnused(Key key) {
     Handle handle = handles.get(key);
     if (handle == null) {

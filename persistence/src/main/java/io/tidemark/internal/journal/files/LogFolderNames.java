@@ -34,8 +34,8 @@ public final class LogFolderNames {
       throw new IllegalArgumentException("A persistence id must not be empty");
     }
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(persistenceId)) {
-      // Encoding would replace it by a question mark, so two different IDs could get the same
-      // name.
+      // UTF-8 encoding turns an unpaired surrogate into a question mark, so two different IDs could
+      // get the same folder.
       throw new IllegalArgumentException(
           "A persistence id must be valid Unicode; this one contains half of a surrogate pair: "
               + persistenceId.codePoints().limit(50).mapToObj(Integer::toHexString).toList());
@@ -59,7 +59,10 @@ public final class LogFolderNames {
     return StrayFiles.isStray(name) || WINDOWS_DEVICE.matcher(name).matches();
   }
 
-  /** Refuses a folder whose name lacks an escape, because its log would otherwise appear empty. */
+  /**
+   * Rejects a folder with a name that should have been percent-encoded. The journal looks under the
+   * encoded name, so the log would appear empty.
+   */
   public static void requirePortable(Path folder) throws IOException {
     String name = folder.getFileName().toString();
     if (isReserved(name) || name.endsWith(".")) {

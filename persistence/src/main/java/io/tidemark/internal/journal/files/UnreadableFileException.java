@@ -25,8 +25,9 @@ public final class UnreadableFileException extends IOException implements LogDam
   }
 
   /**
-   * Runs a read, and turns its failure into this exception. Failures that say nothing about the
-   * disk stay as they are. So does a missing file: only the caller knows whether it must exist.
+   * Runs a read, and turns its failure into this exception. A closed channel or a lack of file
+   * descriptors says nothing about the disk, and is rethrown unchanged. So is a missing file,
+   * because only the caller knows whether the file must exist.
    */
   public static <T> T reading(Path file, long position, FileHandlePool.Opening<T> read)
       throws IOException {
@@ -35,7 +36,7 @@ public final class UnreadableFileException extends IOException implements LogDam
     } catch (NoSuchFileException | ClosedChannelException e) {
       throw e;
     } catch (IOException e) {
-      // Java has no exception class for this error.
+      // Running out of file descriptors is not damage, but Java has no exception class for it.
       boolean lacksHandles = String.valueOf(e.getMessage()).contains("Too many open files");
       throw lacksHandles ? e : new UnreadableFileException(file, position, e);
     }

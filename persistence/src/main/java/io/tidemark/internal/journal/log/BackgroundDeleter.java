@@ -34,7 +34,7 @@ public final class BackgroundDeleter {
   private final ScheduledExecutorService background;
   private final BackgroundFailures failures;
 
-  /** Monotonic clock; only the background thread uses it. */
+  /** When the current pause ends, on the monotonic clock. Only the background thread uses it. */
   private long pausedUntilNanos = System.nanoTime();
 
   private boolean failing;

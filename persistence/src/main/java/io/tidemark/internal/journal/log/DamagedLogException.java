@@ -56,12 +56,10 @@ public final class DamagedLogException extends IOException implements LogDamage 
         persistenceId, segment.file, 0, segment.header.firstSequenceNr(), "missing file", true);
   }
 
-  /** Description of the damage. */
   public String what() {
     return what;
   }
 
-  /** The damaged file. */
   public Path file() {
     return file;
   }

@@ -43,8 +43,8 @@ record IndexedBlock(Segment segment, IndexRow row) {
     try {
       return row.slice() == null ? readEntries(search, buffer) : readSlice(search, buffer);
     } catch (IOException e) {
-      // Compaction or a repair may have replaced the file. If not, the caller's ordinary read
-      // reports the error.
+      // Compaction or a repair may have replaced the file. If the file is really unreadable, the
+      // caller's slower fallback read reports the error.
       return null;
     }
   }

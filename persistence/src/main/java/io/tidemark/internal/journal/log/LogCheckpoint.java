@@ -67,14 +67,14 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
         : new LogCheckpoint(deleted, durable, last.end(), last.header.salt());
   }
 
-  /** Returns whether this is the segment that was checked up to {@link #position}. */
+  /** Returns whether this checkpoint's position is in the segment, so recovery can start there. */
   boolean endIn(Segment segment) {
     return position > 0 && salt == segment.header.salt() && position <= segment.allocated();
   }
 
   /**
-   * All entries up to here were valid and on disk. Returns 0 for a checkpoint from {@link #claim},
-   * whose entries may be lost.
+   * Returns the sequence number up to which all entries were valid and on disk. Returns 0 for a
+   * checkpoint from {@link #claim}, whose entries may be lost.
    */
   long checked() {
     return position > 0 ? durable : 0;

@@ -42,7 +42,7 @@ final class LogCheckpointWriter {
     return checkpoint.deleted();
   }
 
-  /** The log must be flushed up to this checkpoint. */
+  /** Writes the checkpoint if it has changed. The caller must have flushed the log that far. */
   void store(LogCheckpoint reached) throws IOException {
     if (reached.durable() > 0 && !reached.equals(checkpoint)) {
       checkpoint = files.opening(() -> write(reached));
@@ -50,7 +50,9 @@ final class LogCheckpointWriter {
   }
 
   /**
-   * @param assumed null to write the current checkpoint
+   * Rewrites the checkpoint file during a repair.
+   *
+   * @param assumed the checkpoint to write, or null to write the current checkpoint
    */
   void restore(LogCheckpoint assumed) throws IOException {
     LogCheckpoint restored = assumed == null ? checkpoint : assumed;

@@ -52,7 +52,7 @@ final class LogContext {
     lostWrites.add(source);
   }
 
-  /** Restores lost entries of a failed log. */
+  /** Restores the entries that a failed log may have lost, from the write-ahead files. */
   void replayLost(Path log) throws IOException {
     for (LostWriteReplayer each : lostWrites) {
       each.replay(log, files);
@@ -64,7 +64,10 @@ final class LogContext {
     return foldersMade.incrementAndGet();
   }
 
-  /** Flushes this folder and all that were created before it. */
+  /**
+   * Makes the creation of the log folder with this number durable by flushing the parent directory,
+   * unless a flush for another log has already covered it.
+   */
   synchronized void forceFolder(long number) throws IOException {
     if (number > foldersForced) {
       long upTo = foldersMade.get();

@@ -11,10 +11,10 @@ package io.tidemark.internal.journal.log;
  * #acknowledged}.
  */
 final class LogEndSequenceNumbers {
-  /** The last entry that readers can see. */
+  /** The sequence number of the last entry that readers can see. */
   private volatile long acknowledged;
 
-  /** The last entry in the log. */
+  /** The sequence number of the last appended entry. */
   private long highest;
 
   /**
@@ -29,14 +29,14 @@ final class LogEndSequenceNumbers {
   /** The first sequence number of the next write. It is above highest + 1 after rejected events. */
   private long expected;
 
-  /** Recovery found that the log ends here and is completely on disk. */
+  /** Records that recovery found this last sequence number, and flushed all entries up to it. */
   void found(long last) {
     highest = last;
     durable = last;
     settled = last;
   }
 
-  /** The writer has learned the log's end from recovery, and can write again. */
+  /** Resets the expected sequence number, because a recovered actor continues at the log's end. */
   void writerRecovered() {
     expected = highest + 1;
   }

@@ -61,8 +61,8 @@ final class LogFailure {
   }
 
   /**
-   * The files are repaired. The log still rejects writes until its writer has asked for the log's
-   * end.
+   * Records that the files are repaired. The log still rejects writes until its persistent actor
+   * has recovered, and has thereby learned where the log ends.
    */
   void filesRepaired() {
     repaired = true;

@@ -51,7 +51,8 @@ final class LogFailureRecovery {
   LogRecovery.Recovered reopen(long known, long settled) throws IOException {
     try {
       if (DurableFiles.exists(folder)) {
-        // The folder may have been created for a write that failed before the flush.
+        // A failed write may have created the folder without flushing the parent directory, in
+        // which case a power loss could still remove the folder.
         DurableFiles.forceEntryOf(folder);
       }
       context.replayLost(folder);
@@ -59,7 +60,8 @@ final class LogFailureRecovery {
       LogFolderManifest.trust(folder);
       return recovered;
     } catch (DamagedLogException e) {
-      // A later process cannot know what was acknowledged here.
+      // Record how far entries were acknowledged. Otherwise, recovery after a restart could mistake
+      // the damage for an interrupted write and silently truncate the log.
       LogCheckpoint.claim(folder, known);
       report(e);
       throw e;

@@ -78,13 +78,16 @@ final class LogFiles {
     SegmentChain old = segments;
     forget(null);
     if (old != null) {
-      // Reads in progress then take the files for deleted, and not for damaged.
+      // Reads in progress then treat the missing files as deleted instead of reporting damage.
       old.all().clear();
     }
     context.files().forgetAllIn(folder);
   }
 
-  /** From now on the log has no files, and never opens those of a successor with the same ID. */
+  /**
+   * Leaves the log open and empty, so that it never opens the files of a new log with the same
+   * persistence ID.
+   */
   void stayEmpty() {
     forget(new SegmentChain(persistenceId, folder, context, List.of()));
   }

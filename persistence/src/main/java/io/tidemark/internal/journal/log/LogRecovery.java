@@ -64,17 +64,21 @@ public final class LogRecovery {
    */
   private final List<Path> staleIndexFiles = new ArrayList<>();
 
-  /** Everything up to here was flushed at some time. */
+  /**
+   * The highest sequence number that is known to have been flushed or acknowledged. An unreadable
+   * entry at or below it is damage.
+   */
   private long durable;
 
   /**
-   * The last complete atomic write: its last segment, its end in that segment, and its last entry.
+   * The index of the segment in which the valid entries end. {@code goodEnd} is the byte position
+   * after the last complete atomic write in that segment.
    */
   private int goodSegment;
 
   private long goodEnd;
 
-  /** Whether only zeros follow that write in its segment, so that they need not be read again. */
+  /** Whether only zeros follow the valid entries, so that their segment needs no further search. */
   private boolean endsInZeros;
 
   private long scanned;
@@ -133,7 +137,10 @@ public final class LogRecovery {
     return new Recovered(List.copyOf(segments), checkpoint, highest, truncatedBytes, scanned);
   }
 
-  /** A power loss can remove a segment that was not flushed, and leave the next one. */
+  /**
+   * Recovers a log whose oldest segment is missing. A power loss can remove an unflushed segment
+   * and leave the next one, so this is damage only if the missing entries had been flushed.
+   */
   private Recovered withoutBeginning() throws IOException {
     goodEnd = SegmentHeader.SIZE;
     scanBeyond();
@@ -213,7 +220,8 @@ public final class LogRecovery {
   }
 
   /**
-   * Returns the last segment, or an earlier one if that was not flushed before the next one began.
+   * Returns the index of the segment at which the scan starts: the last segment whose predecessor
+   * is known to be completely flushed, or else the first segment.
    */
   private int firstToScan() {
     int index = segments.size() - 1;

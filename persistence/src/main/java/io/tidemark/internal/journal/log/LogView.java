@@ -77,7 +77,10 @@ public record LogView(
     }
   }
 
-  /** Checks that each segment's file exists, with its header. An open handle would hide both. */
+  /**
+   * Checks that each segment's file exists and has the right header. The files are opened anew,
+   * because a read through a pooled handle would not notice a deleted or replaced file.
+   */
   void checkFiles() throws IOException {
     for (Segment segment : segments.values()) {
       long first = segment.header.firstSequenceNr();

@@ -14,12 +14,12 @@ final class ReadBufferPool {
   /** Enough for the usual largest event with its headers. */
   private static final int BYTES = (1 << 20) + (8 << 10);
 
-  /** Further readers at the same time get a buffer on the heap. */
+  /** The maximum number of direct buffers. Any further concurrent readers get heap buffers. */
   private static final int MAX_BUFFERS = DirectMemory.IS_SCARCE ? 0 : 8;
 
   private static final int HEAP_BYTES = 128 << 10;
 
-  /** The last one first, because it may still be in the processor's cache. */
+  /** Used as a stack, because the most recently released buffer may still be in the CPU cache. */
   private static final Deque<ByteBuffer> FREE = new ArrayDeque<>();
 
   private static int created;

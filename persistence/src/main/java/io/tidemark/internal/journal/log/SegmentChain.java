@@ -94,7 +94,8 @@ final class SegmentChain {
       return last;
     }
     long before = last == null ? 0 : last.header.capacity();
-    // Segments do not grow when they end before they are half full.
+    // If a segment is rolled before it is half full, base the next size on the bytes used.
+    // Otherwise, frequent early rolls would create ever larger, mostly empty files.
     long capacity =
         Math.max(
             sizes.next(rollsEarly && last.end() <= before / 2 ? last.end() : before),
@@ -170,7 +171,10 @@ final class SegmentChain {
     return sequenceNr == highest || segments.containsKey(sequenceNr + 1);
   }
 
-  /** Puts a flushed segment in the place of all that begin with one of its entries. */
+  /**
+   * Replaces all segments that begin within the repaired segment's range of sequence numbers. The
+   * repaired segment must already be flushed.
+   */
   void replace(Segment repaired, long lastSequenceNr) throws IOException {
     long first = repaired.header.firstSequenceNr();
     List<Segment> old = List.copyOf(segments.subMap(first, true, lastSequenceNr, true).values());

@@ -42,7 +42,8 @@ public final class SegmentLog {
   private boolean removed;
 
   /**
-   * Held during a flush. So a thread that finds nothing to flush knows that the flush is complete.
+   * Held during a flush, so that a thread that finds nothing left to flush cannot return while
+   * another thread is still flushing those entries.
    */
   private final Object flushLock = new Object();
 
@@ -75,7 +76,7 @@ public final class SegmentLog {
 
   /**
    * Flushes all acknowledged entries in their segments, even after earlier failures. A failed log
-   * still rejects writes until its writer has recovered it.
+   * still rejects writes until its persistent actor has recovered.
    */
   public void settle() throws IOException {
     synchronized (flushLock) {
@@ -101,8 +102,8 @@ public final class SegmentLog {
   }
 
   /**
-   * Starts the log again empty after its files have been moved. Rejects writes that were already in
-   * progress.
+   * Moves the log's files away with the given operation, and resets the log to empty. Writes that
+   * were already in progress are rejected.
    */
   public void resetToEmpty(DiskOperation removal) throws IOException {
     synchronized (flushLock) {
@@ -118,8 +119,8 @@ public final class SegmentLog {
   }
 
   /**
-   * Ends the log after its files have been moved. Background work may still hold this object: it
-   * finds an empty log that rejects writes.
+   * Moves the log's files away with the given operation, and closes the log for good. Background
+   * tasks that still hold this object find an empty log that rejects writes.
    */
   void remove(DiskOperation removal) throws IOException {
     synchronized (flushLock) {
@@ -146,8 +147,9 @@ public final class SegmentLog {
   /**
    * Appends the entries in the page cache.
    *
-   * @param zeroAhead whether to zero space ahead, which makes flushes after each write faster
-   * @return the place of the entries; null for a write that the plugin rejected
+   * @param zeroAhead whether to fill the file with zeros beyond the write, which makes flushes
+   *     after each write faster
+   * @return where the entries were written; null for a write that the plugin rejected
    * @throws WriteRejectedException when the write does not follow the last sequence number, or the
    *     log has failed before; nothing was written
    * @throws IOException when the write failed; recovery then finds out how much of it is on disk
@@ -227,8 +229,8 @@ public final class SegmentLog {
   }
 
   /**
-   * Flushes the names of the segments that have new entries. A write-ahead file depends on that: it
-   * can restore lost bytes of a segment, but not a lost segment.
+   * Flushes the directory entries of new segment files. This is needed even for writes that are in
+   * a write-ahead file, which can restore the lost bytes of a segment but not a lost segment file.
    */
   public void forceNames() throws IOException {
     try {
@@ -394,7 +396,7 @@ public final class SegmentLog {
    * Rewrites the {@link LogCheckpoint} file during a repair. An open log knows its checkpoint, and
    * ignores the argument.
    *
-   * @param assumed for a log that cannot be opened
+   * @param assumed the checkpoint to write if the log cannot be opened
    */
   public void restoreMarks(LogCheckpoint assumed) throws IOException {
     synchronized (flushLock) {

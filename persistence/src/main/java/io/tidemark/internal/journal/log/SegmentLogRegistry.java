@@ -71,7 +71,8 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     SegmentLog log = log(persistenceId);
     log.remove(
         () -> {
-          // First, because a listed folder that is missing counts as a lost log.
+          // Update the manifest first. If a crash left the folder listed but missing, the next
+          // start would report a lost log.
           LogFolderManifest.remove(log.folder());
           removal.run();
         });
@@ -126,7 +127,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     return block == null ? null : block.read(search);
   }
 
-  /** The logs that were truncated, with the number of bytes. */
+  /** Returns how many bytes of unfinished writes recovery has truncated, by persistence ID. */
   public Map<String, Long> cuts() {
     Map<String, Long> cuts = new HashMap<>();
     for (SegmentLog log : logs.values()) {

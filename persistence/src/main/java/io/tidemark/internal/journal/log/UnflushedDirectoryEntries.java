@@ -19,7 +19,7 @@ final class UnflushedDirectoryEntries {
   private long segmentsCreated;
   private long segmentsFlushed;
 
-  /** Number of this folder among all new folders; 0 if it is on disk. */
+  /** The number that the log's folder got at its creation; 0 once that creation is durable. */
   private long folderNr;
 
   UnflushedDirectoryEntries(Path folder, LogContext context) {
@@ -35,7 +35,7 @@ final class UnflushedDirectoryEntries {
     segmentsCreated++;
   }
 
-  /** Flushes all names that were added before this call. */
+  /** Flushes the directory entries of the folder and the segments created before this call. */
   void force() throws IOException {
     long upTo;
     long newFolder;

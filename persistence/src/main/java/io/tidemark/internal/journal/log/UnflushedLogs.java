@@ -22,7 +22,7 @@ public final class UnflushedLogs {
     this.background = background;
   }
 
-  /** Called on the writers' threads. */
+  /** Registers a log that has unflushed writes. Called on the journal's writer threads. */
   public void add(SegmentLog log) {
     logs.add(log);
     if (log.hasMuchUnforced()) {

@@ -95,7 +95,6 @@ public final class StorageCounters implements StorageMetrics {
     }
   }
 
-  /** The current statistics. */
   public Snapshot snapshot() {
     return new Snapshot(
         commits.sum(),

@@ -117,7 +117,7 @@ public final class EventsByPersistenceIdSource extends GraphStage<SourceShape<Ev
     private boolean reading;
     private boolean drained;
 
-    /** Last sequence number of a stream of current events; known after its first page. */
+    /** The last sequence number to emit; −1 until a query for current events has read a page. */
     private long end = live ? to : -1;
 
     Logic() {

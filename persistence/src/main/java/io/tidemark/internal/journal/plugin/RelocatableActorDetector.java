@@ -17,11 +17,14 @@ import java.util.Set;
  * actors if the cluster has, or is configured to have, more than one node.
  */
 final class RelocatableActorDetector {
-  /** By name, because an application may lack these modules. */
+  /**
+   * The classes of actors whose children may move to another node. They are given by name, because
+   * their modules may not be on the class path.
+   */
   private static final Set<String> PARENTS =
       Set.of("akka.cluster.sharding.ShardRegion", "akka.cluster.singleton.ClusterSingletonManager");
 
-  /** With several entries in one of these, other nodes will join even if none has yet. */
+  /** Settings in which more than one entry shows that other nodes will join the cluster. */
   private static final List<String> NODE_LISTS =
       List.of("akka.cluster.seed-nodes", "tidemark.controller.voters");
 

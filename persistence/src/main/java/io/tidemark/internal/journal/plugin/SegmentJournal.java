@@ -50,7 +50,10 @@ import scala.runtime.BoxedUnit;
 public final class SegmentJournal extends AsyncWriteJournal {
   public static final String BLOCKING = "tidemark.blocking-dispatcher";
 
-  /** With more waiting requests, the writers get groups that are worth waking them. */
+  /**
+   * When more requests than this are waiting for serialization, writes are queued for the writer
+   * threads instead of committed directly, because the groups are then worth waking a thread.
+   */
   private static final int BACKLOG = 64;
 
   private final String path;
@@ -61,7 +64,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private final Executor replays;
   private final ElasticThreadPool.TaskQueue serializers;
 
-  /** A recovery or a deletion must not pass a write that is being serialized. */
+  /** Keeps a recovery or a deletion from overtaking a write that is still being serialized. */
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
   private final Object replyLock = new Object();
@@ -141,7 +144,11 @@ public final class SegmentJournal extends AsyncWriteJournal {
     }
   }
 
-  /** Replicas are sharded, too, but each stays on the node that has its log. */
+  /**
+   * Returns whether the actor would lose its events in this journal, because the storage is
+   * temporary or the actor may move to another node. Replicas' logs are exempt: they are sharded
+   * too, but stay on their node.
+   */
   private boolean isRefused(ActorRef persistentActor) {
     return !storesReplicatedLogs
         && (storage.isTemporary() || relocatableActors.contains(persistentActor));
@@ -176,7 +183,8 @@ public final class SegmentJournal extends AsyncWriteJournal {
       }
     }
     if (!storesReplicatedLogs) {
-      // An interrupt that a serializer has left would close the file.
+      // Clear any interrupt left by an application's serializer, which would close the file channel
+      // during the write.
       Thread.interrupted();
     }
     if (entries.isEmpty()) {
@@ -208,7 +216,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
     }
   }
 
-  /** Starts a call when the writer has all earlier writes of the ID, and none of the later ones. */
+  /**
+   * Submits a call to the ID's writer after all earlier writes of the ID, and before later ones.
+   */
   private <T> CompletionStage<T> inTurn(
       String persistenceId, Function<JournalWriter, CompletionStage<T>> call) {
     JournalWriter writer = writers.of(persistenceId);
@@ -247,7 +257,10 @@ public final class SegmentJournal extends AsyncWriteJournal {
     return highest;
   }
 
-  /** Akka reads the highest sequence number first, and that waits for all accepted writes. */
+  /**
+   * Replays without waiting for pending writes. That is safe because Akka first reads the highest
+   * sequence number, which does wait for them.
+   */
   @Override
   public Future<Void> doAsyncReplayMessages(
       String persistenceId,

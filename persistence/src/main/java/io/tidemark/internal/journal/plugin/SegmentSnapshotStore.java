@@ -65,7 +65,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
   private final Executor serializers;
 
-  /** Runs in the actor, so that no file changes after it has stopped. */
+  /** Runs file access inside this actor, so that no file changes after the actor has stopped. */
   private final Executor disk;
 
   private final int keep;

@@ -34,7 +34,7 @@ final class BatchSalvager {
 
   private record RangeRequest(Path folder, MissingRange range) {}
 
-  /** Where the latest answers ended, because their receivers ask for the rest next. */
+  /** Where recent reads ended, so that the request for the rest of a range needs no new search. */
   private final Map<RangeRequest, FilePosition> resumePositions = new LinkedHashMap<>();
 
   /**
@@ -86,7 +86,7 @@ final class BatchSalvager {
     return rest == range ? new byte[0] : found.toByteArray();
   }
 
-  /** Empty when the event is unreadable, or a later pass has deleted it. */
+  /** Returns a compacted event's batches, or none if the event is unreadable or deleted. */
   private List<RecordBatch> cleanedBatches(Path folder, long sequenceNr) throws IOException {
     Path file = null;
     for (Path each : DamagedSegment.filesIn(folder)) {
@@ -119,7 +119,7 @@ final class BatchSalvager {
     out.writeBytes(bytes);
   }
 
-  /** Returns whether later segments need not be read. */
+  /** Copies the range's batches from one segment. Returns whether the search is finished. */
   private boolean collect(
       DamagedSegment segment,
       long position,
@@ -141,7 +141,8 @@ final class BatchSalvager {
           write(batch, found);
           rest = rest.after(batch);
         }
-        // Until then, a truncation may still bring the batch in a later segment.
+        // Keep searching until the offset is known to be committed. Before that, the log may have
+        // been truncated and have received the wanted batch in a later segment.
         wasCommitted = event.highWatermark() > range.from() && batch.leaderEpoch() >= range.epoch();
       }
     }
@@ -185,7 +186,7 @@ final class BatchSalvager {
     return 0;
   }
 
-  /** −1 when the segment has no readable batch. */
+  /** Returns the base offset of the first readable batch, or −1 if the segment has none. */
   private static long firstOffsetIn(Path segment, FileHandlePool files) throws IOException {
     BatchesAppended first =
         nextIn(DamagedSegment.open(files, segment).cursorAt(SegmentHeader.SIZE));

@@ -38,13 +38,16 @@ import org.slf4j.Logger;
 final class LogRepairAttempt implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(LogRepairAttempt.class);
 
-  /** What the events up to some sequence number tell about those that follow. */
+  /** What the repair has learned from the events so far, and needs to rebuild lost ones. */
   private static final class ReplayState {
     private LogState state;
     private long nextOffset;
     private long highWatermark;
 
-    /** Akka's replay drops the events of a writer that returns after another one. */
+    /**
+     * The writer UUID of the last event, which replacement events reuse. With a new UUID, Akka's
+     * replay filter would drop the original writer's later events.
+     */
     private String writer = "repair";
 
     void pass(StoredEntry entry) {
@@ -76,7 +79,7 @@ final class LogRepairAttempt implements AutoCloseable {
   private final RepairBaseState base;
   private ReplayState replayed = new ReplayState();
 
-  /** The events up to here are done; −1 before the first step. */
+  /** The last sequence number that has been checked or repaired; −1 before the first step. */
   private long checkedUpTo = -1;
 
   /**
@@ -84,14 +87,17 @@ final class LogRepairAttempt implements AutoCloseable {
    */
   private ReplayState replayedIfSkipped;
 
-  /** The copy in progress, its source, and the lost events at its end; null when there is none. */
+  /**
+   * The replacement segment being written, or null. The next fields hold the cursor in the damaged
+   * segment and the lost events that are being rebuilt.
+   */
   private RepairedSegment repaired;
 
   private EntryCursor source;
   private LostEvents lost;
   private LostCleanedEvent lostCleaned;
 
-  /** Whether a segment has stayed as it is for lack of cleaned batches. */
+  /** Whether a damaged segment was skipped because no replica supplied its compacted batches. */
   private boolean lacksCleaned;
 
   /** Whether {@link #source} is at an entry that has not been copied yet. */
@@ -167,7 +173,8 @@ final class LogRepairAttempt implements AutoCloseable {
 
   private RepairProgress checkNext() throws IOException {
     boolean isOpen = log.isOpen();
-    // Before the files are listed, so that they have all events up to this end.
+    // Read the end before listing the files. Otherwise, events in a segment that is created in
+    // between would appear to be lost.
     long end = isOpen ? log.acknowledged() : base.durable();
     checkedUpTo = Math.max(checkedUpTo, log.deleted());
     Path file = null;
@@ -212,7 +219,10 @@ final class LogRepairAttempt implements AutoCloseable {
     return beginCopy(file, first, isLast && isOpen ? sealedEndAfter(first) : last);
   }
 
-  /** The log may have begun further segments since its files were listed. */
+  /**
+   * Seals the log's last segment, and returns the last sequence number of the segment that begins
+   * at {@code first}. The log may have started further segments since its files were listed.
+   */
   private long sealedEndAfter(long first) throws IOException {
     long end = log.seal();
     for (Path file : DamagedSegment.filesIn(log.folder())) {
@@ -288,7 +298,9 @@ final class LogRepairAttempt implements AutoCloseable {
         ByteBuffer.wrap(content.payload()));
   }
 
-  /** Null when their batches are unknown. */
+  /**
+   * Plans the replacement of lost events, or returns null if their batches cannot be determined.
+   */
   private LostEvents lostEvents(long first, long last) throws IOException {
     LogState state = replayed.state;
     long known = state.sequenceNr();
@@ -296,13 +308,17 @@ final class LogRepairAttempt implements AutoCloseable {
       long upTo = Math.min(last, known);
       return LostEvents.within(state, first, upTo, replayed.nextOffset, firstBatchIn(upTo, known));
     }
-    // An older snapshot may need deleted events, until a lost event moves the start.
+    // If the state still needs deleted events, a lost event may have advanced the log's start, and
+    // fetched batches cannot replace such an event.
     return first == known + 1 && state.firstLiveSequenceNr() > base.deleted()
         ? LostEvents.following(state, last, firstBatchIn(last, Long.MAX_VALUE))
         : null;
   }
 
-  /** The first readable live batch in the events after one, up to another; null for none. */
+  /**
+   * Returns the first readable, untruncated batch in the events above {@code after} and up to
+   * {@code upTo}, or null if there is none.
+   */
   private RecordBatch firstBatchIn(long after, long upTo) throws IOException {
     List<Path> all = DamagedSegment.filesIn(log.folder());
     for (int i = 0; i < all.size() && after < upTo; i++) {

@@ -53,7 +53,8 @@ public final class LogStateRecovery {
     try {
       return replay(persistenceId, snapshot);
     } catch (IllegalStateException e) {
-      // A repair restores only the batches of lost events. Later events may need the others, too.
+      // A repair restores only batches, and no other kind of lost event. Without the snapshot that
+      // the repair saved, later events may therefore not fit the state.
       throw new MissingSnapshotException(persistenceId, e);
     }
   }
@@ -73,7 +74,10 @@ public final class LogStateRecovery {
     return state[0];
   }
 
-  /** The payload is valid only during the visit, but a state may keep some of its bytes. */
+  /**
+   * Decodes an event. Events without batches are copied first, because the log's state may keep
+   * their bytes while the journal reuses the buffer.
+   */
   static LogEvent eventIn(ByteBuffer payload) {
     LogEvent event = LogEventCodec.decode(payload.duplicate());
     if (event instanceof BatchesAppended || event instanceof LogEvent.BatchesCleaned) {

@@ -40,7 +40,7 @@ final class RepairBaseState {
 
   /**
    * @param latest the last state that the log's actor had in this process
-   * @param corrections replaces that state
+   * @param corrections receives a corrected state, which replaces {@code latest}
    */
   RepairBaseState(
       SegmentLog log, SnapshotFiles snapshots, LogState latest, Consumer<LogState> corrections)
@@ -99,7 +99,10 @@ final class RepairBaseState {
     return LogState.EMPTY;
   }
 
-  /** Events before the first file count as deleted, as far as the state does not need them. */
+  /**
+   * Works out how far a log that cannot be opened was deleted and flushed. Events before the first
+   * segment file count as deleted, except for those that the state still needs.
+   */
   private void inferCheckpoint() throws IOException {
     LogCheckpoint checkpoint;
     try {
@@ -149,7 +152,10 @@ final class RepairBaseState {
     snapshots.delete(log.persistenceId, older);
   }
 
-  /** Stores the state, because a repaired segment lacks the lost events that had no batches. */
+  /**
+   * Saves the state as a snapshot, unless that is already done. Replay could not rebuild it,
+   * because a repair does not restore lost events that had no batches.
+   */
   void save() throws IOException {
     if (!isSaved) {
       saveAt(System.currentTimeMillis());

@@ -44,15 +44,15 @@ public final class ReplicaLogRepairer {
   private final BatchSalvager salvager = new BatchSalvager();
   private final Map<String, LogRepairAttempt> attempts = new ConcurrentHashMap<>();
 
-  /** Each step holds the read lock, so steps of different logs do not wait for each other. */
+  /** Lets {@code close} wait for the running steps, which share the read lock. */
   private final ReadWriteLock steps = new ReentrantReadWriteLock();
 
   private final LongAdder supplied = new LongAdder();
   private volatile boolean closed;
 
   /**
-   * @param latest the last state that a log's actor had in this process
-   * @param corrections replaces that state
+   * @param latest returns, by persistence ID, the last state that a log's actor had in this process
+   * @param corrections stores a state that a repair has corrected in its place
    */
   public ReplicaLogRepairer(
       SegmentLogRegistry logs,
@@ -128,7 +128,8 @@ public final class ReplicaLogRepairer {
   }
 
   /**
-   * Waits only briefly for a step: it may hang at a bad sector, and other logs need their flush.
+   * Abandons all repairs. It waits only briefly for a running step, because a read that hangs at a
+   * bad sector must not keep the shutdown from flushing the other logs.
    */
   public void close() throws InterruptedException {
     closed = true;

@@ -41,7 +41,7 @@ public final class DamagedSegment extends Segment {
       size = UnreadableFileException.reading(file, 0, () -> Files.size(file));
       bytes = SegmentHeader.bytesIn(file);
     } catch (UnreadableFileException | NoSuchFileException e) {
-      // The file's name has the facts of the header that a reader needs.
+      // Continue without the header: the file name also has the first sequence number and the salt.
     }
     SegmentHeader.check(file, bytes);
     SegmentHeader header = SegmentHeader.of(file, bytes, size).orElseThrow();
@@ -65,7 +65,7 @@ public final class DamagedSegment extends Segment {
     if (tryToRead(into, position)) {
       return;
     }
-    // One bad sector fails a whole large read.
+    // Retry page by page, so that one bad sector does not lose the data around it.
     for (long at = position; into.hasRemaining(); ) {
       int length = (int) Math.min(into.remaining(), PAGE - at % PAGE);
       ByteBuffer page = ByteBuffer.allocate(length);

@@ -17,12 +17,15 @@ public record EncodedAtomicWrite(
     long lastSequenceNr,
     ByteBuffer bytes,
     Boundary boundary) {
-  /** Allows the log to delete all earlier entries from the disk, without any later one. */
+  /** Separates a write from earlier entries on disk, so that their files can be deleted. */
   public enum Boundary {
     NONE,
     /** The write begins a new segment. */
     SEGMENT,
-    /** It also deletes the write-ahead files, which may have copies of earlier entries. */
+    /**
+     * The write begins a new segment, and the write-ahead files are deleted, because they may hold
+     * copies of earlier entries.
+     */
     ALL_FILES
   }
 

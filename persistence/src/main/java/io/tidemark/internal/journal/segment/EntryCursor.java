@@ -36,7 +36,7 @@ public final class EntryCursor {
         ByteBuffer.allocate((int) Math.min(CHUNK, Math.max(0, limit - position))));
   }
 
-  /** The same with a buffer of the caller's. */
+  /** Creates a cursor that reads into the caller's buffer. */
   public EntryCursor(Segment segment, long position, long limit, ByteBuffer buffer) {
     this.segment = segment;
     this.position = position;
@@ -44,7 +44,7 @@ public final class EntryCursor {
     this.chunk = buffer.limit(0);
   }
 
-  /** For a reader that stops after a few entries. */
+  /** Reduces the read-ahead, for a reader that stops after a few entries. */
   public void readLittleAhead() {
     ahead = LITTLE;
   }
@@ -83,7 +83,10 @@ public final class EntryCursor {
     return false;
   }
 
-  /** Keeps the bytes from the position on, so that no byte is read twice. */
+  /**
+   * Makes this many bytes from the current position available in the buffer, reusing those that are
+   * already there. Returns false if the file ends before that.
+   */
   private boolean load(int bytes) throws IOException {
     if (position >= chunkAt && position + bytes <= chunkAt + chunk.limit()) {
       return true;
@@ -145,7 +148,7 @@ public final class EntryCursor {
     return Short.toUnsignedInt(chunk.getShort(field(offset)));
   }
 
-  /** Valid only until the cursor moves. */
+  /** Returns the current entry's serialized event, which is valid only until the cursor moves. */
   public ByteBuffer payload() {
     return chunk.slice(payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
   }

@@ -99,7 +99,7 @@ public final class EntryEncoder {
     }
   }
 
-  /** Keeps the buffer's position and all bytes before it. */
+  /** Grows the buffer to at least this capacity, keeping its position and content. */
   private void reserve(int capacity) {
     if (capacity > EntryFormat.LONGEST) {
       throw new IllegalArgumentException(
@@ -123,8 +123,8 @@ public final class EntryEncoder {
   }
 
   /**
-   * Returns the encoded entries. The queue's limit counts their bytes, so a small write must not
-   * occupy a large buffer.
+   * Returns the encoded entries. A small write is first moved out of a large buffer, because the
+   * write queue's memory limit counts only the bytes in use.
    */
   public ByteBuffer finish() {
     bytes.flip();

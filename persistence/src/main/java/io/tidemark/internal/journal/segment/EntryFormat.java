@@ -84,7 +84,9 @@ public final class EntryFormat {
     return (int) crc.getValue();
   }
 
-  /** Computes the same checksum from the payload's checksum, which is already known. */
+  /**
+   * Computes an entry's checksum from its payload's known checksum, without reading the payload.
+   */
   private static int crcAround(ByteBuffer bytes, int at, int length, int salt) {
     int payloadLength = bytes.getInt(at + PAYLOAD_LENGTH);
     int payloadAt = at + FIXED + stringsLength(bytes, at);

@@ -33,7 +33,7 @@ public final class IndexFile {
   /** Smaller files are read into the heap, because they are not worth a memory mapping. */
   private static final int MIN_MAPPED_BYTES = 8 << 10;
 
-  /** Half of what Linux allows a process by default. A JVM crashes when it has no mappings left. */
+  /** About half of Linux's default limit on a process's memory mappings, at which a JVM crashes. */
   private static final int MAX_MAPPINGS = 32_000;
 
   private IndexFile() {}
@@ -45,8 +45,7 @@ public final class IndexFile {
    * @return false after a disk error
    */
   public static boolean write(Segment segment, BackgroundFailures failures) {
-    // The writer that fills a segment and a snapshot's checkpoint may write the index at the
-    // same time.
+    // A segment roll and a checkpoint may both write the index, through the same temporary file.
     synchronized (segment.index) {
       try {
         if (segment.index.isComplete()) {
@@ -125,8 +124,8 @@ public final class IndexFile {
   }
 
   /**
-   * Loads the index of a segment that may get further writes, and adds the entries before the
-   * position that the file lacks. The caller adds the later entries.
+   * Loads the index of a segment that may receive further writes, and adds any entries before the
+   * position that are missing from the index file. The caller adds the later entries.
    */
   public static void recover(Segment segment, long position) {
     load(segment, false);
@@ -135,11 +134,12 @@ public final class IndexFile {
   }
 
   /**
-   * Returns false after a disk error. Reporting damage is left to the read that needs the entry.
+   * Indexes the remaining entries up to the limit, and returns false after a disk error. Reporting
+   * damage is left to the read that needs the entry.
    */
   private static boolean addEntries(Segment segment, long limit) {
     EntryCursor cursor = new EntryCursor(segment, segment.index.end(), limit);
-    // Usually, the index lacks nothing.
+    // The index is usually complete already, so a large read would be wasted.
     cursor.readLittleAhead();
     try {
       while (cursor.advance()) {

@@ -37,7 +37,9 @@ public record IndexRow(
     return new IndexRow(sequenceNr, position, firstOffset, cleaned, (int) (end - position), null);
   }
 
-  /** The checksum includes the segment's salt, so that a row of another segment is never valid. */
+  /**
+   * Writes this row. Its checksum includes the segment's salt, to detect rows of other segments.
+   */
   void put(ByteBuffer rows, int number, int salt) {
     ByteBuffer out = rows.slice(number * BYTES, BYTES);
     RecordSlice part = slice == null ? NO_SLICE : slice;
@@ -52,7 +54,7 @@ public record IndexRow(
 
   /** Returns null if the row is damaged. */
   static IndexRow get(ByteBuffer rows, int number, int salt) {
-    // A copy, because a disk error while the JVM computes the checksum of mapped memory is fatal.
+    // Copy the row first, because a disk error while checksumming mapped memory crashes the JVM.
     ByteBuffer in = ByteBuffer.allocate(BYTES).put(0, rows, number * BYTES, BYTES);
     if (in.getInt(CRC_AT) != checksum(in, number, salt)) {
       return null;

@@ -80,7 +80,7 @@ public final class PreallocatedSegment {
     return zeroed;
   }
 
-  /** Deletes the file of an empty log to free its space. */
+  /** Deletes the spare file, to free its space when the log has become empty. */
   public void drop() {
     if (made != null) {
       made.thenRun(this::remove);

@@ -43,7 +43,7 @@ public final class RepairedSegment implements AutoCloseable {
     return last;
   }
 
-  /** The sequence number of the entry that is needed now. */
+  /** Returns the sequence number that the next appended entry must have. */
   public long next() {
     return next;
   }
@@ -63,7 +63,7 @@ public final class RepairedSegment implements AutoCloseable {
         false,
         into -> into.put(entry.payload().duplicate()));
     ByteBuffer bytes = encoder.finish();
-    // No entry of this file is visible before all are flushed.
+    // Each entry can declare the whole segment durable, because the file is flushed before its use.
     EntryFormat.seal(bytes, draft.salt(), next - 1, last);
     int length = bytes.remaining();
     DurableFiles.writeFully(channel, bytes, size);
@@ -72,13 +72,13 @@ public final class RepairedSegment implements AutoCloseable {
     next++;
   }
 
-  /** The segment is full: a log that ends with it begins a new one. */
+  /** Returns a header whose capacity is the file's size, so that appends start a new segment. */
   private SegmentHeader header() {
     return new SegmentHeader(
         draft.firstSequenceNr(), draft.durableSequenceNr(), size, draft.salt());
   }
 
-  /** Call it after the last entry, and before {@link #moveIntoPlace}. */
+  /** Writes the header and flushes. Call it after the last entry, before {@link #moveIntoPlace}. */
   public void force() throws IOException {
     DurableFiles.writeFully(channel, header().encode(), 0);
     channel.force(true);
@@ -94,13 +94,14 @@ public final class RepairedSegment implements AutoCloseable {
     return segment;
   }
 
-  /** Puts each flushed segment of the folder in the place of the old one. */
+  /** Replaces old segments with all repaired segments in the folder that are completely flushed. */
   public static void finishReplacements(Path folder, FileHandlePool files) throws IOException {
     List<Path> all = DurableFiles.list(folder);
     for (Path staged : all) {
       String name = staged.getFileName().toString();
       if (name.endsWith(STAGED)) {
-        // An earlier process may not have flushed the rename.
+        // Make the rename durable before deleting the old segment, or a power loss could lose both.
+        // A process that crashed may not have flushed the directory.
         DurableFiles.forceDirectory(folder);
         for (Path old : all) {
           if (old.toString().endsWith(SegmentFiles.SUFFIX)
@@ -117,7 +118,7 @@ public final class RepairedSegment implements AutoCloseable {
     }
   }
 
-  /** Deletes the file, unless it is in place. */
+  /** Closes the file, and deletes it if it has not been moved into place. */
   @Override
   public void close() throws IOException {
     channel.close();

@@ -28,7 +28,9 @@ public class Segment implements FileRegion.Source {
   public final Path file;
   public final SegmentHeader header;
 
-  /** The names of its folder and file. */
+  /**
+   * The path relative to the journal's directory, by which write-ahead records name the segment.
+   */
   public final String place;
 
   public final SparseIndex index;
@@ -92,7 +94,7 @@ public class Segment implements FileRegion.Source {
   }
 
   /**
-   * Writes the sealed entries. Does not change the buffer's position.
+   * Writes entries that have their final checksums, without changing the buffer's position.
    *
    * @param zeroAhead whether to zero space for later writes if none is left
    * @return the entries' position
@@ -177,7 +179,8 @@ public class Segment implements FileRegion.Source {
             }
             return taken;
           } catch (ClosedChannelException e) {
-            // The pool would try again, but the target may have taken some of the bytes.
+            // Wrap the exception so that the handle pool does not retry the transfer, which could
+            // send some bytes twice.
             throw new IOException("the transfer from " + file + " was interrupted", e);
           }
         });

@@ -18,9 +18,9 @@ public final class SegmentFiles {
   private SegmentFiles() {}
 
   /**
-   * The file's name. Names sort like their sequence numbers. The salt makes every name unique. So a
-   * thread that still flushes or removes an old file cannot hit a new one with the same first
-   * entry.
+   * Returns a segment's file name, which sorts by sequence number. The salt makes the name unique,
+   * so that a thread that is still flushing or removing an old file cannot affect a new file with
+   * the same first sequence number.
    */
   static String fileName(long firstSequenceNr, int salt) {
     return String.format(Locale.ROOT, "%019d-%08x%s", firstSequenceNr, salt, SUFFIX);

@@ -69,8 +69,8 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
   }
 
   /**
-   * Reads the header of a segment file. Restores a damaged header from the file's name and the
-   * entries. So a new segment need not be flushed before its first entry is.
+   * Reads the header of a segment file. A damaged header is rebuilt from the file's name and size,
+   * so a new segment's header need not be flushed before its first entry is.
    *
    * @param bytes the first bytes of the file
    * @return empty when the file is not a segment, or a newer version wrote it

@@ -12,7 +12,7 @@ package io.tidemark.internal.journal.segment;
 public record SegmentSizes(long initial, long max) {
   private static final long SMALLEST_STEP = 64 * 1024;
 
-  /** Writing many zeros to the disk at once would delay other writes. */
+  /** The most bytes to zero at once, because more would delay other writes. */
   private static final long LARGEST_STEP = 512 * 1024;
 
   private static final int LEAST_WRITES_IN_STEP = 8;

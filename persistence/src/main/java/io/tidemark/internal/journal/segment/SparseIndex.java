@@ -92,7 +92,8 @@ public final class SparseIndex {
   }
 
   private boolean fitsOpenRun(int length, boolean hasRecords, boolean dense) {
-    // A search by offset skips the rows that begin without records.
+    // Start a new row at the first entry with records, because a search by offset skips rows that
+    // begin without records.
     if (openRun == null || (hasRecords && !openRun.hasRecords())) {
       return false;
     }

@@ -141,7 +141,8 @@ public final class SnapshotFiles {
     if (isWhole(bytes)) {
       NewerFormatException.check("snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION);
     }
-    // The caller may delete the events before this snapshot.
+    // The caller may delete the events that this snapshot covers, so a power loss must not be able
+    // to remove the file.
     DurableFiles.forceDirectory(folder(persistenceId));
     return contentOf(bytes, key);
   }

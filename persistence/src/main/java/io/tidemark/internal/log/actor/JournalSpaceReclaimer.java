@@ -45,12 +45,14 @@ final class JournalSpaceReclaimer {
     this.journal = journal;
   }
 
-  /** Returns whether the journal has enough dead bytes that a snapshot should free them. */
+  /**
+   * Returns whether enough records have been removed since the last snapshot to justify another.
+   */
   boolean isWorthFreeing(LogState state) {
     return hasMoreDeadThan(newer, state);
   }
 
-  /** Returns whether one more snapshot is needed before the dead bytes can be deleted. */
+  /** Returns whether one more snapshot is needed before the removed records can be deleted. */
   boolean awaitsSecond(LogState state) {
     return hasMoreDeadThan(older, state);
   }
@@ -65,8 +67,8 @@ final class JournalSpaceReclaimer {
   }
 
   /**
-   * Counts only snapshots of this actor's lifetime, because it is unknown which older ones still
-   * exist.
+   * Notes a new snapshot, and deletes the events that are no longer needed. Snapshots from before
+   * the actor's start do not count, because it is unknown which of them still exist.
    */
   void snapshotTaken(long sequenceNr, LogState state) {
     older = newer;
@@ -87,7 +89,10 @@ final class JournalSpaceReclaimer {
             akka.actor.ActorRef.noSender());
   }
 
-  /** Only reports a failure; the next deletion also deletes what this one left. */
+  /**
+   * Spawns an actor that reports a failed deletion. It need not retry, because the next deletion
+   * covers the same events.
+   */
   private akka.actor.ActorRef spawnReplyHandler() {
     return Adapter.toClassic(
         context.spawnAnonymous(

@@ -38,17 +38,17 @@ public final class LatestLogStates implements Extension {
     return Map.copyOf(states);
   }
 
-  /** The state no longer describes the log. */
+  /** Drops the state of a log that has been deleted or quarantined. */
   public void forget(String persistenceId) {
     states.remove(persistenceId);
   }
 
-  /** {@link LogState#EMPTY} when the log has not been recovered since the start. */
+  /** Returns the latest state, or {@link LogState#EMPTY} if the log has not been recovered yet. */
   public LogState of(String persistenceId) {
     return states.getOrDefault(persistenceId, LogState.EMPTY);
   }
 
-  /** Ignores an older state, such as that of an actor whose recovery has failed. */
+  /** Stores the state unless a newer one is known, as it may be after a failed recovery. */
   public void reached(String persistenceId, LogState state) {
     states.merge(persistenceId, state, (a, b) -> a.sequenceNr() > b.sequenceNr() ? a : b);
   }

@@ -75,8 +75,8 @@ public final class PartitionLog
   public record Persisted(LogState state) implements Notice {}
 
   /**
-   * Maximum number of bytes between two snapshots, and so in a recovery. Logs above one TiB have
-   * longer intervals.
+   * The number of appended bytes between two snapshots, which bounds what a recovery has to replay.
+   * Logs above one TiB have longer intervals.
    */
   public static final long SNAPSHOT_INTERVAL_BYTES = 64L << 20;
 

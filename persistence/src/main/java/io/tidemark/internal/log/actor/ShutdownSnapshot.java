@@ -21,7 +21,9 @@ final class ShutdownSnapshot {
   /** Replaying less than this at the next start is cheaper than a snapshot. */
   private static final long MIN_BYTES = 256 << 10;
 
-  /** The handover of leaderships follows, and must not wait for a slow disk. */
+  /**
+   * Limits the wait for the snapshot, so that a slow disk cannot hold up the leadership handoff.
+   */
   private static final long WAIT_MS = 1_000;
 
   private long bytesSinceSnapshot;

@@ -8,23 +8,25 @@ import io.tidemark.internal.log.LogEvent;
  * next compacted batches.
  */
 public sealed interface CleanerProgress {
-  /** The step has only read. */
+  /** The step has no result yet, so the replica only needs to run the next step. */
   record Reading() implements CleanerProgress {}
 
   /**
-   * The mark phase is complete. Further steps sweep. Sizes are those of uncompressed records.
+   * The search for superseded records (the mark phase) is complete, and any further steps rewrite
+   * the log (the sweep). Sizes are those of uncompressed records.
    *
    * @param firstDirty records from this offset on have replaced nothing in this pass
-   * @param youngTimestamp that record's timestamp if it is younger than the minimum compaction lag;
-   *     otherwise {@link Long#MIN_VALUE}
-   * @param partial whether the memory for marks was used up, so that another pass must follow
+   * @param youngTimestamp the timestamp of the first record that is within the minimum compaction
+   *     lag; {@link Long#MIN_VALUE} if the pass met none
+   * @param partial whether the bit set of superseded records ran out of memory, so that another
+   *     pass must follow
    */
   record Marked(
       long firstDirty, long youngTimestamp, boolean partial, Bytes bytes, Erasable erasable)
       implements CleanerProgress {}
 
   /**
-   * What a pass has found that the erasure deadline applies to.
+   * Describes the data found by a pass that must be erased within the maximum compaction lag.
    *
    * @param data whether a sweep removes deleted, overwritten or aborted data of the application
    * @param remains whether a sweep removes expired tombstones with the application's keys, or
@@ -36,14 +38,14 @@ public sealed interface CleanerProgress {
   record Erasable(boolean data, boolean remains, boolean keepsTombstones, long blockedSince) {}
 
   /**
-   * Sizes of a pass's records.
+   * The total sizes of the records that a pass has read, by category.
    *
-   * @param dead those that a sweep removes
+   * @param dead the records that a sweep would remove
    * @param tombstones the tombstones that would stay, and could then begin to expire
-   * @param dirty those from {@link Marked#firstDirty} on
+   * @param dirty the records from {@link Marked#firstDirty} on
    */
   record Bytes(long all, long dead, long tombstones, long dirty) {}
 
-  /** The event must be written before the next step. */
+  /** Carries the next compacted batches, which the replica must persist before the next step. */
   record Swept(LogEvent.BatchesCleaned event) implements CleanerProgress {}
 }

@@ -21,7 +21,7 @@ public record CleanerSizes(int map, int replacedRecords, int read, int event, in
   private static final int LEAST_EVENT = 32 << 10;
   private static final int EVENTS = 512;
 
-  /** These sizes, or a smaller map and fewer marks. */
+  /** Returns these sizes with the key map and the bit set reduced to fit into the given memory. */
   public CleanerSizes within(long memory) {
     return new CleanerSizes(
         (int) Math.min(map, memory / 3 * 2),
@@ -31,7 +31,10 @@ public record CleanerSizes(int map, int replacedRecords, int read, int event, in
         batch);
   }
 
-  /** A fetch of one record reads its whole event, which should be a small share of the log. */
+  /**
+   * Returns the size of the compacted events for a log of this size. Small logs get small events,
+   * because fetching a single record can read its whole event.
+   */
   int eventFor(long logBytes) {
     return (int) Math.min(event, Math.max(LEAST_EVENT, logBytes / EVENTS));
   }

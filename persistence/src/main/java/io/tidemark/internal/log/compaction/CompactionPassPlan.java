@@ -36,12 +36,12 @@ public record CompactionPassPlan(
   public record Retained(
       long fromOffset, long afterTimestamp, boolean tombstones, boolean isInternal) {}
 
-  /** The first offset that has not replaced older records yet. */
+  /** Returns the first offset whose record has not yet been used to remove older records. */
   long firstDirty() {
     return Math.max(log.startOffset(), log.cleaning().range().firstDirty());
   }
 
-  /** Returns whether readers of committed records never see this batch. It replaces nothing. */
+  /** Returns whether the batch is a control batch or was aborted, and so supersedes no records. */
   boolean isHidden(RecordBatch batch) {
     return batch.isControl()
         || batch.isTransactional()

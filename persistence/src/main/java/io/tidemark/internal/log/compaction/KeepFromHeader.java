@@ -17,9 +17,9 @@ public final class KeepFromHeader {
   public static final String NAME = "tidemark.keep-from";
 
   /**
-   * In an internal topic, a record with a value and this header replaces nothing. Each event has
-   * it, so its name is short, and its value is the event's {@code StreamLinkHeader}. In other
-   * topics it has no meaning.
+   * The name of a header that, in an internal topic, keeps a record from superseding any others.
+   * Every event of an entity carries it, so the name is short, and its value doubles as the event's
+   * {@code StreamLinkHeader}. In other topics, the header has no meaning.
    */
   public static final String KEEP_ALL = "+";
 
@@ -39,14 +39,14 @@ public final class KeepFromHeader {
   }
 
   /**
-   * The record replaces those of its key below the result. A value of another size than 8 bytes
-   * counts as 0.
+   * Returns the offset below which the record supersedes the records with the same key. A header
+   * value that is not 8 bytes long counts as 0.
    */
   static long of(RecordReader record, boolean isInternal) {
     return isInternal && record.hasHeader(KEEP_ALL) ? 0 : of(record.header(NAME), record.offset());
   }
 
-  /** The same for a record of an internal topic. */
+  /** Returns the offset below which a record of an internal topic supersedes its key's records. */
   public static long of(Record record) {
     ByteBuffer value = null;
     for (Header header : record.headers()) {

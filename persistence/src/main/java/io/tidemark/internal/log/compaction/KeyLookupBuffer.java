@@ -37,10 +37,13 @@ final class KeyLookupBuffer {
   }
 
   /**
-   * @param record has a key
-   * @param number its place in {@link ReplacedRecords}
-   * @param replacesBelow only for filling the map
-   * @return whether there is no room for another one
+   * Hashes a record's key and queues it for the next lookup.
+   *
+   * @param record must have a key
+   * @param number the record's bit in {@link ReplacedRecords}
+   * @param replacesBelow the offset below which the record supersedes others; used only while the
+   *     table is being filled
+   * @return whether the buffer is now full
    */
   boolean add(RecordReader record, long number, long replacesBelow) {
     hash.hash(record.key());
@@ -56,7 +59,10 @@ final class KeyLookupBuffer {
     return size == CAPACITY;
   }
 
-  /** Removes all entries, and loads their slots. They are valid until the next {@link #add}. */
+  /**
+   * Empties the buffer and returns its entries, after prefetching their slots in the table. The
+   * entries are valid until the next {@link #add}.
+   */
   List<Entry> take(KeyOffsetMap keys) {
     for (int i = 0; i < size; i++) {
       keys.prefetch(entries.get(i).first);

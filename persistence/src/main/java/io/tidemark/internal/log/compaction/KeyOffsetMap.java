@@ -9,14 +9,14 @@ import java.util.Arrays;
  * fixed memory limit.
  */
 final class KeyOffsetMap {
-  /** Two for the hash of the key, and one for the offset. An offset of 0 marks a free slot. */
+  /** Longs per slot: two for the key's hash, and one for the offset, which is 0 in a free slot. */
   private static final int LONGS = 3;
 
   private static final int CACHE_LINE_LONGS = 8;
 
   private static final int FIRST_CAPACITY = 1 << 14;
 
-  /** Large, so that the old slots add little to the new ones while it grows. */
+  /** The growth factor. It is large so that the old array adds little memory during a resize. */
   private static final int GROWTH = 10;
 
   private final int maxCapacity;
@@ -29,7 +29,7 @@ final class KeyOffsetMap {
   private long prefetched;
 
   /**
-   * @param records the map is no larger than this number of keys needs
+   * @param records the highest possible number of keys, which also limits the table's size
    */
   KeyOffsetMap(int maxBytes, long records) {
     this.maxCapacity =
@@ -78,7 +78,7 @@ final class KeyOffsetMap {
     return true;
   }
 
-  /** 0 for an unknown key. */
+  /** Returns the offset below which the key's records are superseded, or 0 for an unknown key. */
   long get(long first, long second) {
     return slots[find(first, second) + 2];
   }

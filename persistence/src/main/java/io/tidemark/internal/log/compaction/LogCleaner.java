@@ -16,7 +16,7 @@ public final class LogCleaner {
   private final CleanerSizes sizes;
   private final ReplacedRecords replaced;
 
-  /** Created by the first step, and dropped after the last one, because its map is large. */
+  /** Exists only during the mark phase, because its key map takes much memory. */
   private MarkPhase mark;
 
   private SweepPhase sweep;
@@ -32,9 +32,9 @@ public final class LogCleaner {
   }
 
   /**
-   * Reads at most once.
+   * Runs the next step of the pass, which reads from the source at most once.
    *
-   * @param source reads the log in the state of the plan
+   * @param source reads the log as it was when the plan was made
    * @param wallClockMs ms since the epoch
    * @throws RuntimeException when the log is unreadable; the pass cannot continue
    */

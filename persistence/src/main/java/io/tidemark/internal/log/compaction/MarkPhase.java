@@ -25,7 +25,7 @@ final class MarkPhase {
   private final ReplacedRecords replaced;
   private final KeyOffsetMap keys;
 
-  /** Empty between steps. */
+  /** The keys that still have to be added to the map or looked up in it. Empty between steps. */
   private final KeyLookupBuffer pendingLookups;
 
   /**
@@ -39,7 +39,10 @@ final class MarkPhase {
   private OffsetRangeScanner scan;
   private boolean filling;
 
-  /** The offsets whose keys are in the map; the end is known when the filling ends. */
+  /**
+   * The range of offsets whose keys are in the map in this round, which is one filling of the map
+   * and one scan of the log. The end is set when the filling stops.
+   */
   private long roundStart;
 
   private long roundEnd;
@@ -53,7 +56,10 @@ final class MarkPhase {
    */
   private long firstYoung = -1;
 
-  /** Counted again in each round; only the last round reads all records. */
+  /**
+   * The index of the next record in the scan. It is reset in each round, as are the sizes below,
+   * and only the last round reads all records.
+   */
   private long recordIndex;
 
   private long allBytes;
@@ -115,7 +121,7 @@ final class MarkPhase {
     }
   }
 
-  /** Returns false if the filling ends within the batch. */
+  /** Adds the batch's keys to the map. Returns false if this round's filling stops in the batch. */
   private boolean fill(RecordBatch batch) {
     for (RecordReader record = batch.reader(); record.next(); ) {
       if (record.offset() < roundStart) {
@@ -143,10 +149,10 @@ final class MarkPhase {
     return true;
   }
 
-  /** Returns false if the map is full, which ends the filling. */
+  /** Moves the buffered keys into the map. Returns false if a full map has ended the filling. */
   private boolean fillWaiting() {
     for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
-      // A young record that finds no room waits for a later pass.
+      // If a record within the minimum compaction lag does not fit, leave it to a later pass.
       if (!keys.raise(record.first, record.second, record.replacesBelow) && firstYoung < 0) {
         beginMarking(record.offset, false);
         return false;
@@ -169,8 +175,9 @@ final class MarkPhase {
   }
 
   /**
-   * Whether the sweep keeps the producer of the batch at a base offset. A copy or a backup that
-   * ends at the pass's high watermark must know the producers as they were there.
+   * Returns a test, by base offset, for the batches whose producer ID, epoch and sequence numbers
+   * the sweep must keep. A copy or a backup that ends at the pass's high watermark needs them to
+   * rebuild the producers' state at that offset.
    */
   LongPredicate keepsProducer() {
     Set<Long> kept = new HashSet<>(remembered);

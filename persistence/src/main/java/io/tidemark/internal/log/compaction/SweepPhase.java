@@ -27,7 +27,7 @@ final class SweepPhase {
   private final OffsetRangeScanner scan;
   private final BatchRewriter out;
 
-  /** The place of the current batch's next record in {@code replaced}. */
+  /** The index of the next record's bit in {@code replaced}. */
   private long recordIndex;
 
   private long tombstonesRemovedBelow;

@@ -61,9 +61,9 @@ public final class LeaderEpochs {
   }
 
   /**
-   * Records that {@code epoch} starts at {@code startOffset}. Removes entries that contradict it,
-   * so those with a higher epoch or with a start at or after it. They belong to a part of the log
-   * that was truncated or left empty.
+   * Records that {@code epoch} starts at {@code startOffset}. Removes the entries that contradict
+   * this by having a higher epoch, or by starting at or after that offset. They belong to a part of
+   * the log that was truncated or left empty.
    */
   public LeaderEpochs assign(int epoch, long startOffset) {
     if (!entries.isEmpty()) {

@@ -20,15 +20,17 @@ public record LogLayout(
 
   public static final long SMALLEST_SPAN = 1 << 20;
 
-  /** As large as the journal's largest files. Smaller spans would not free more disk space. */
+  /**
+   * Matches the journal's largest files. Space is freed file by file, so smaller spans would not
+   * free more of it.
+   */
   static final long LARGEST_SPAN = 64 << 20;
 
-  /** Target number of spans in a log, as long as they are not larger than the limit. */
+  /** The target number of spans. A log gets more once its spans have reached the largest size. */
   private static final int SPANS = 256;
 
   /**
-   * Size of a span before the next one begins. It limits the precision of retention and reads,
-   * whatever the log's size.
+   * Returns the size at which the next span begins. It grows with the log to keep the index small.
    */
   private long spanBytes() {
     long share = bytes() / SPANS;
@@ -45,7 +47,7 @@ public record LogLayout(
         newSpan
             || index.isEmpty()
             || endPosition - index.last().position() >= spanBytes()
-            // A read must find the first event after a truncation without reading dead ones.
+            // Start a span after a truncation, so that reads need not scan the truncated events.
             || isFirstAfterTruncation(sequenceNr);
     return due
         ? new LogLayout(
@@ -101,7 +103,10 @@ public record LogLayout(
     return sequenceNr > 0 && !index.isEmpty() && index.last().sequenceNr() < sequenceNr;
   }
 
-  /** Returns whether a span begins before this event, or the log was truncated after it. */
+  /**
+   * Returns whether removed batches may have outlasted the compaction pass that began with this
+   * event, because a span begins before the event or the log was truncated after it.
+   */
   public boolean hasDeadBatchesAround(long sequenceNr) {
     return !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr
         || truncations.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
@@ -167,7 +172,9 @@ public record LogLayout(
     private static final EventRange NONE = new EventRange(-1, -1, 0);
   }
 
-  /** The place of an offset; an offset before the log's start gives the place of the start. */
+  /**
+   * Returns the events of the span with this offset, or of the first span for an earlier offset.
+   */
   public EventRange placeOf(long offset) {
     return index.isEmpty() ? EventRange.NONE : placeOf(spanOf(offset));
   }

@@ -24,7 +24,7 @@ public record MaxTimestamp(long timestamp, long agesFrom) {
     return maxTimestamp;
   }
 
-  /** Records without either time never expire. */
+  /** A negative time means unknown. If both times are unknown, the records never expire. */
   private static MaxTimestamp of(long timestamp, long appendedAt) {
     long given = timestamp < 0 ? Long.MAX_VALUE : timestamp;
     long latest = appendedAt < 0 ? Long.MAX_VALUE : appendedAt;

@@ -23,7 +23,7 @@ public final class OffsetIndex {
    *
    * @param sequenceNr the event whose first record has {@code offset}
    * @param position total size of the live batches before the span, from the log's first one ever
-   * @param maxTimestamp age of the span's records, as known when the next span began
+   * @param maxTimestamp the newest timestamp in the span, which is set when the next span begins
    * @param maxTimestampSoFar the latest timestamp in this span and all earlier ones. It never
    *     decreases, which allows a binary search
    */
@@ -61,7 +61,7 @@ public final class OffsetIndex {
   /**
    * Starts a new span.
    *
-   * @param newestBefore age of the records in the previous span
+   * @param newestBefore the newest timestamp in the previous span
    */
   OffsetIndex add(long offset, long sequenceNr, long position, MaxTimestamp newestBefore) {
     PVector<Point> ended = isEmpty() ? points : with(points, size() - 1, newestBefore);
@@ -100,7 +100,7 @@ public final class OffsetIndex {
     for (int i = 0; i < dropped; i++) {
       kept = kept.minus(0);
     }
-    // The removed spans may have had the latest timestamp so far.
+    // Recompute the running maximum of the timestamps, which may have come from a removed span.
     for (int i = 0; i < kept.size(); i++) {
       PVector<Point> corrected = with(kept, i, kept.get(i).maxTimestamp());
       if (corrected.get(i).maxTimestampSoFar() == kept.get(i).maxTimestampSoFar()) {

@@ -13,7 +13,9 @@ import java.util.List;
  */
 public final class TruncationHistory {
 
-  /** Records at or above {@code offset} are dead in events before {@code firstLiveSequenceNr}. */
+  /**
+   * Discards the records at or above {@code offset} in events before {@code firstLiveSequenceNr}.
+   */
   public record Truncation(long offset, long firstLiveSequenceNr) {}
 
   public static final TruncationHistory NONE = new TruncationHistory(List.of());
@@ -48,7 +50,8 @@ public final class TruncationHistory {
     for (int i = 0; i < kept.size() && kept.get(i).offset() <= startOffset; i++) {
       last = i;
     }
-    // The last of them still marks dead records of older events above the start.
+    // Keep the last of these truncations, because the batches that it discarded may have offsets
+    // above the log's start, and would become readable again.
     return new TruncationHistory(kept.subList(last, kept.size()));
   }
 

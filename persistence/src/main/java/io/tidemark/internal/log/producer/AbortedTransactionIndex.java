@@ -110,7 +110,7 @@ public final class AbortedTransactionIndex {
     return BinarySearch.first(chunks, chunk -> chunk.last().markerOffset() >= offset);
   }
 
-  /** The borders of the chunks depend on a replica's history, and do not count. */
+  /** Compares only the entries, because replicas may divide them into different chunks. */
   @Override
   public boolean equals(Object other) {
     return other instanceof AbortedTransactionIndex that
@@ -128,8 +128,9 @@ public final class AbortedTransactionIndex {
   }
 
   /**
-   * Consecutive entries, packed. Each is four varints: the distances of its producer ID and its
-   * marker from the previous entry's, and those of its other offsets from its marker. Immutable.
+   * An immutable run of delta-encoded entries. Each entry is four varints: its producer ID and
+   * marker offset relative to the previous entry's, and its other two offsets relative to its own
+   * marker offset.
    */
   static final class Chunk {
     private static final int FULL_BYTES = 512;
@@ -145,7 +146,7 @@ public final class AbortedTransactionIndex {
     }
 
     /**
-     * @param bytes of a chunk with at least one entry
+     * @param bytes an encoded chunk with at least one entry
      */
     static Chunk of(byte[] bytes) {
       List<Entry> entries = unpack(bytes);
@@ -155,7 +156,7 @@ public final class AbortedTransactionIndex {
       return new Chunk(bytes, entries.get(entries.size() - 1));
     }
 
-    /** Nobody may change them. */
+    /** Returns the internal array, which the caller must not modify. */
     byte[] bytes() {
       return bytes;
     }

@@ -32,7 +32,7 @@ public record LogTransactions(
     List<Ended> recent,
     long undoableFrom,
     AbortedTransactionIndex aborted) {
-  /** A transaction without a marker. */
+  /** A transaction that has no commit or abort marker yet. */
   public record Open(short producerEpoch, long firstOffset) {
     public static final Open NONE = new Open((short) -1, Long.MAX_VALUE);
   }
@@ -42,7 +42,7 @@ public record LogTransactions(
     public static final Marker NONE = new Marker((short) -1, -1, -1, TransactionMarker.UNNUMBERED);
   }
 
-  /** The offset of a marker, with its producer's state before it. */
+  /** A marker's offset and its producer's previous state, which a truncation would restore. */
   public record Ended(long producerId, long offset, Open open, Marker previous) {}
 
   public static final LogTransactions NONE =
@@ -73,7 +73,9 @@ public record LogTransactions(
     return first;
   }
 
-  /** {@link Long#MAX_VALUE} when no transaction is open. */
+  /**
+   * Returns the first offset of the oldest open transaction, or {@link Long#MAX_VALUE} for none.
+   */
   public long firstOpenOffset() {
     return firstOf(open, Long.MAX_VALUE);
   }
@@ -88,7 +90,10 @@ public record LogTransactions(
     return first;
   }
 
-  /** Returns whether the log must not forget this producer. */
+  /**
+   * Returns whether the producer has an open transaction or a marker that may still be truncated,
+   * in which case the log must not forget it.
+   */
   boolean needs(long producerId) {
     return isOpen(producerId) || markerOf(producerId).offset() >= undoableFrom;
   }

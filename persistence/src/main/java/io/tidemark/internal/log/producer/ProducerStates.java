@@ -29,12 +29,15 @@ public final class ProducerStates {
   public static final int REMEMBERED = 5;
 
   /**
-   * Maximum number of producers. Beyond it, {@link ProducerIds#toForget} chooses among those that
-   * no transaction needs. That forgets a hundredth, so at least 10,000 stay.
+   * The maximum number of producers. At this limit, {@link ProducerIds#toForget} evicts a hundredth
+   * of the producers that no transaction needs, so at least 10,000 remain.
    */
   static final int MAX_PRODUCERS = EarlierProducers.MAX_IDS;
 
-  /** The longest delivery timeout, and Kafka's {@code producer.id.expiration.ms}. */
+  /**
+   * How long a producer must be idle before it can expire. This matches the longest delivery
+   * timeout, and the default of Kafka's {@code producer.id.expiration.ms}.
+   */
   private static final int SILENT_HOURS = 24;
 
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
@@ -67,7 +70,10 @@ public final class ProducerStates {
 
   private final EarlierProducers earlier;
 
-  /** The high watermark at each of the last hours, oldest first. Each replica has its own. */
+  /**
+   * The high watermark at the end of each of the last 24 hours that this replica has run, oldest
+   * first. Comparing a producer's last offset with these shows how long it has been idle.
+   */
   private final List<Long> hours;
 
   private ProducerStates(
@@ -94,7 +100,10 @@ public final class ProducerStates {
     return new ProducerStates(producers, others, earlier, hours);
   }
 
-  /** Replicas can differ in this, so {@link #equals} ignores it. */
+  /**
+   * Returns what is known about producers whose batches this replica does not have. That can differ
+   * between replicas, so {@link #equals} ignores it.
+   */
   public EarlierProducers earlier() {
     return earlier;
   }

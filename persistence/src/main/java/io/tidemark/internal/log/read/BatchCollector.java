@@ -20,7 +20,7 @@ import java.util.List;
  * positions for a zero-copy transfer.
  */
 abstract class BatchCollector implements JournalEntrySource.Visitor {
-  /** Events and answers of this size suggest a busy log, where more of the same follows. */
+  /** From this size on, an event or a read suggests a busy log, in which more large ones follow. */
   private static final int LARGE = 32 << 10;
 
   /**
@@ -55,7 +55,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     return maxBytes < LARGE;
   }
 
-  /** The offset that the answer needs next. */
+  /** Returns the next offset to collect. */
   long wanted() {
     return Math.max(from, nextOffset);
   }
@@ -78,7 +78,8 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     int eventBytes = payload.remaining();
     LogEvent event = LogEventCodec.decode(payload);
     if (wanted() < log.cleaning().end()) {
-      // The source skips events that a later pass has deleted.
+      // Check that this is the expected event. If a later compaction pass has deleted that event,
+      // the journal silently skips to another one.
       needsSeek =
           sequenceNr == log.cleaning().layout().placeOf(wanted()).from()
               && event instanceof LogEvent.BatchesCleaned cleaned
@@ -98,7 +99,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     return sequenceNr < log.sequenceNr() && !isFull(eventBytes);
   }
 
-  /** Returns false if the answer ends before the last batch. */
+  /** Collects the batches of one event. Returns false if the read has to end within the event. */
   private boolean addAll(
       List<RecordBatch> batches, TruncationHistory truncations, long sequenceNr) {
     int bytesAfter = 0;
@@ -122,13 +123,19 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     return true;
   }
 
-  /** An event that fits only in part is read twice, and the next one is probably like this one. */
+  /**
+   * Returns whether to stop before the next event. With large events, the read stops early if
+   * another one of this size would not fit, because a partly used event has to be read twice.
+   */
   private boolean isFull(int eventBytes) {
     return mayEnd()
         && bytes >= (eventBytes < LARGE ? maxBytes : Math.max(maxBytes / 2, maxBytes - eventBytes));
   }
 
-  /** Some of Kafka's clients never get past an answer that has only removed offsets. */
+  /**
+   * Returns whether the size limit may end the read. Some Kafka clients get stuck on a response
+   * that has only batches emptied by compaction, so the read first tries to find a record.
+   */
   boolean mayEnd() {
     return hasRecord || bytes >= MAX_WITHOUT_RECORD;
   }
@@ -138,9 +145,9 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
   }
 
   /**
-   * Returns false to end the answer before this batch.
+   * Adds the batch to the result, or returns false to end the read before it.
    *
-   * @param bytesAfter between the batch and the end of its event
+   * @param bytesAfter the number of bytes between the end of the batch and the end of its event
    */
   abstract boolean add(RecordBatch batch, int bytesAfter);
 
@@ -165,7 +172,10 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
       return true;
     }
 
-    /** Replaces a buffer that is mostly empty, because limits for memory count only its content. */
+    /**
+     * Returns the collected batches. They are copied out of a mostly empty buffer, because memory
+     * limits count only a buffer's content and not its capacity.
+     */
     ByteBuffer found() {
       return bytes >= found.capacity() * 2L / 5
           ? found.flip()
@@ -175,15 +185,13 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
 
   /** Notes where the batches are stored. */
   static final class Regions extends BatchCollector {
-    /**
-     * Each region costs a call of the kernel. Copying is cheaper if they are smaller on average.
-     */
+    /** The lowest average size at which regions beat copying, since each costs a system call. */
     private static final int LEAST_AVERAGE = 12 << 10;
 
     /** Allows for a few small regions, such as transaction markers. */
     private static final int SMALL_REGIONS = 4;
 
-    /** If small events end an answer below this size, a full answer is copied instead. */
+    /** If too many small regions end a read below this size, the batches are copied instead. */
     private static final int LEAST_ANSWER = 256 << 10;
 
     private final List<FileRegion> found = new ArrayList<>();
@@ -218,7 +226,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
 
     @Override
     boolean hasAnswer() {
-      // The reader may not want more than maxBytes, and only a copy can be shortened.
+      // Several batches above the size limit may have to be trimmed, which requires a copy.
       return super.hasAnswer()
           && (bytes <= maxBytes || batches == 1)
           && (nextOffset >= limit || mayEnd() && bytes >= Math.min(maxBytes / 2, LEAST_ANSWER));

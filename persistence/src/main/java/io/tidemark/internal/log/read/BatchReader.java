@@ -35,9 +35,9 @@ public final class BatchReader {
   private static final int SEARCH_BYTES = 256 << 10;
 
   /**
-   * End positions of the latest reads, because the index has only one point per span. Maps the
-   * offset after each read to the first event that can contain it. An entry stays valid after a
-   * truncation, because later writes get higher sequence numbers.
+   * Maps the offset after each recent read to the first event that can contain that offset, so that
+   * a sequential reader needs no search. An entry stays valid after a truncation, because later
+   * writes get higher sequence numbers.
    */
   private final Map<Long, Long> resumePoints = new LinkedHashMap<>();
 
@@ -47,9 +47,9 @@ public final class BatchReader {
   }
 
   /**
-   * Reads whole batches of the range [{@code from}, {@code limit}). They take at most {@code
-   * maxBytes}, but they continue up to the first record at or after {@code from}. Returns an empty
-   * buffer when the range has no batches. The result never has a gap: if records are deleted
+   * Reads whole batches of the range [{@code from}, {@code limit}). The result exceeds {@code
+   * maxBytes} only if that is needed to reach the first record at or after {@code from}. Returns an
+   * empty buffer when the range has no batches. The result never has a gap: if records are deleted
    * meanwhile, it ends before them or begins after them. Blocks on the disk.
    *
    * @param log the log's state; records that were appended later are not read
@@ -75,7 +75,8 @@ public final class BatchReader {
   }
 
   /**
-   * Like {@link #read}, and with the same checksums, but leaves the batches in their files.
+   * Finds the batches and verifies the checksums like {@link #read}, but returns their positions in
+   * the files, for a zero-copy transfer.
    *
    * @return empty when the events are so small that {@link #read} is cheaper, or when {@code from}
    *     is missing
@@ -132,8 +133,9 @@ public final class BatchReader {
   }
 
   /**
-   * Ignores end positions that were recorded under a later state, because they say nothing about an
-   * older one.
+   * Returns the sequence number at which an earlier read that ended at this offset can be resumed,
+   * or −1. An event that is newer than the given state is ignored, because it is not part of that
+   * state's log.
    */
   private synchronized long endedBefore(long from, LogState log) {
     long sequenceNr = resumePoints.getOrDefault(from, -1L);

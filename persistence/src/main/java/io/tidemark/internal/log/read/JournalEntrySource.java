@@ -20,12 +20,12 @@ public interface JournalEntrySource {
   interface Visitor {
     boolean entry(long sequenceNr, ByteBuffer payload);
 
-    /** Whether it needs only a few KiB, so that reading ahead would be wasted. */
+    /** Returns whether the visitor needs only a few KiB, so that reading ahead would be wasted. */
     default boolean readsLittle() {
       return false;
     }
 
-    /** The same from a source that knows where the payload is stored. */
+    /** Receives an event together with its location in a file, if the source knows the location. */
     default boolean entry(long sequenceNr, ByteBuffer payload, FileRegion stored) {
       return entry(sequenceNr, payload);
     }

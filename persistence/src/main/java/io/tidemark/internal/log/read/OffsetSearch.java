@@ -39,7 +39,8 @@ public record OffsetSearch(long offset, long from, long until, TruncationHistory
    * @param cleaned whether compaction wrote that event
    */
   public boolean canStartAt(long sequenceNr, long firstOffset, boolean cleaned) {
-    // Compaction writes its copies of older records after the appends of a span.
+    // Compacted events at the end of the range hold older offsets. Counting them as starting points
+    // would break the order that the binary search needs.
     return sequenceNr < from
         || (sequenceNr < until
             && firstOffset <= offset

@@ -51,7 +51,10 @@ public final class LostCleanedEvent {
     return new MissingRange(fetchedTo, Math.min(until, end), epoch, true);
   }
 
-  /** Takes the first batches of {@link #missing}. Returns false if they do not fit this log. */
+  /**
+   * Adds another replica's batches for the start of {@link #missing}. Returns false if that
+   * replica's compaction is incompatible with this log's.
+   */
   public boolean add(ReplacementBatches supplied) {
     ReplacementBatches.Pass other = supplied.pass();
     CleanedRange own = log.cleaning().range();
@@ -60,7 +63,8 @@ public final class LostCleanedEvent {
             ? Math.min(other.tombstonesRemovedBelow(), until)
             : 0;
     if (other.firstDirty() < own.firstDirty()
-        // This log may still have the values of such tombstones.
+        // The supplier has removed tombstones whose deleted values may still be in this log, and
+        // those values would come back.
         || lacksTombstonesBelow > own.firstDirty()
         // This log must have the later records that superseded those the supplier removed.
         || other.highWatermark() > log.endOffset()
@@ -76,12 +80,14 @@ public final class LostCleanedEvent {
     return true;
   }
 
-  /** The state that is true for the log with the replacement. It must be stored first. */
+  /**
+   * Returns the log's state after the repair, which must be stored before the replacement event.
+   */
   public LogState log() {
     return log;
   }
 
-  /** Requires that no batch is {@link #missing}. */
+  /** Builds the replacement event. Call this only when no batch is {@link #missing}. */
   public LogEvent replacement(long wallClockMs) {
     CompactionState cleaning = log.cleaning();
     return sequenceNr == cleaning.began()

@@ -25,7 +25,10 @@ import java.util.List;
  * journal.
  */
 public final class LostEvents {
-  /** An event of this size takes no more batches, unless it is the last one of its span. */
+  /**
+   * A replacement event of this size takes no more batches, unless no other lost event is left to
+   * take them before the next index entry.
+   */
   private static final int LARGE = 4 << 20;
 
   private final OffsetIndex index;
@@ -35,7 +38,7 @@ public final class LostEvents {
   private final List<RecordBatch> fetched = new ArrayList<>();
   private long next;
 
-  /** The offset after the batches in the replacements so far, and after the fetched ones. */
+  /** The end offset of the batches that have been put into replacement events. */
   private long placedTo;
 
   private long fetchedTo;
@@ -52,12 +55,13 @@ public final class LostEvents {
   }
 
   /**
-   * Events that the state includes.
+   * Plans the replacement of lost events whose effects the log's state already includes.
    *
-   * @param before the offset after the last live batch before them; 0 when there is none
-   * @param after the first readable live batch after them; null when there is none
-   * @return null when they belong to a pass, or may have batches that were copied from a cleaned
-   *     log
+   * @param before the offset after the last untruncated batch before the events; 0 when there is
+   *     none
+   * @param after the first readable, untruncated batch after the events; null when there is none
+   * @return null when the events belong to a compaction pass, or may have had batches that were
+   *     copied from a compacted log
    */
   public static LostEvents within(
       LogState log, long first, long last, long before, RecordBatch after) {
@@ -69,7 +73,8 @@ public final class LostEvents {
     }
     CompactionState cleaning = log.cleaning();
     long from = Math.max(before, Math.max(log.localStartOffset(), cleaning.end()));
-    // A pass of this log covers all that it has copied from a cleaned part.
+    // Batches copied from a compacted log are read from ordinary appends only until this replica
+    // completes a pass of its own, which rewrites all of them.
     boolean wereCopied = cleaning.began() == 0 && from < Math.min(until, cleaning.highWatermark());
     return cleaning.needsEventIn(first, last) || wereCopied
         ? null
@@ -77,11 +82,12 @@ public final class LostEvents {
   }
 
   /**
-   * Events that directly follow the state. Only their neighbours tell what they were.
+   * Plans the replacement of lost events that directly follow the last event in the log's state.
+   * Their content has to be inferred from that state and the next readable batch.
    *
-   * @param after the first readable batch after them; null when there is none
-   * @return null when they may have truncated or cleaned the log, or their offsets or epochs are
-   *     unknown
+   * @param after the first readable batch after the events; null when there is none
+   * @return null when the events may have truncated or compacted the log, or their offsets or
+   *     epochs are unknown
    */
   public static LostEvents following(LogState log, long last, RecordBatch after) {
     boolean isCleaning = log.cleaning().running() != null || log.isHalfCopied();
@@ -111,23 +117,23 @@ public final class LostEvents {
     return next > last;
   }
 
-  /** The batches to fetch next; they have one epoch. */
+  /** Returns the offsets to fetch next, which all belong to one leader epoch. */
   public MissingRange missing() {
     int epoch = epochs.epochAt(fetchedTo);
     long end = epochs.endOffsetFor(epoch, until).endOffset();
     return new MissingRange(fetchedTo, Math.min(until, end), epoch);
   }
 
-  /** Takes the first batches of {@link #missing}. */
+  /** Adds another replica's batches for the start of {@link #missing}. */
   public void add(List<RecordBatch> batches) {
     fetched.addAll(batches);
     fetchedTo = batches.get(batches.size() - 1).nextOffset();
   }
 
   /**
-   * The replacement of the next lost event; null when it needs more batches.
+   * Returns the replacement for the next lost event, or null if more batches must be fetched first.
    *
-   * @param highWatermark one that the log had before the lost events
+   * @param highWatermark a high watermark that the log had reached before the lost events
    */
   public LogEvent next(long highWatermark) {
     int span = index.firstAfterEvent(next);

@@ -13,16 +13,19 @@ public sealed interface RepairProgress {
   /** A part of the log is done, and the next step can follow. */
   record Advanced() implements RepairProgress {}
 
-  /** The next step needs batches of this range. Without any, it leaves their file as it is. */
+  /**
+   * The next step needs another replica's batches for this range. If it gets none, it leaves the
+   * damaged file as it is.
+   */
   record NeedsRecords(MissingRange range) implements RepairProgress {}
 
-  /** The supplied batches do not fit this log. The next step needs another replica's, or none. */
+  /** The supplied batches do not fit this log, so the broker should try another replica. */
   record Rejected() implements RepairProgress {}
 
   /** The log's state must change, which is only possible while its replica is stopped. */
   record NeedsStop() implements RepairProgress {}
 
-  /** All files are whole, except those whose batches were not supplied. */
+  /** All files are intact now, except those for which no replica supplied the batches. */
   record Finished() implements RepairProgress {}
 
   /** It is unknown which records are lost, so only a new copy of the log helps. */

@@ -23,7 +23,7 @@ public record ReplacementBatches(List<RecordBatch> batches, Pass pass) {
    */
   public record Pass(
       long firstDirty, long highWatermark, int lastEpoch, long tombstonesRemovedBelow) {
-    /** Size in an answer, where it precedes the batches. */
+    /** The encoded size in the supplier's response, where these fields precede the batches. */
     public static final int BYTES = 3 * Long.BYTES + Integer.BYTES;
 
     public static Pass of(LogState log) {

@@ -27,7 +27,7 @@ public final class NewerFormatException extends IllegalArgumentException {
   }
 
   /**
-   * @param what the name of what has an unknown kind
+   * @param what the name of the format in which the unknown kind occurred, as in "log event"
    */
   public static NewerFormatException ofKind(String what, Object kind) {
     return new NewerFormatException("%s of unknown kind %s".formatted(what, kind));

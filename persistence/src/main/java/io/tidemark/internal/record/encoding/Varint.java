@@ -21,7 +21,10 @@ public final class Varint {
     out.put((byte) raw);
   }
 
-  /** For bytes that a checksum has verified. {@code RecordReader} reads those of clients. */
+  /**
+   * Reads a varint from trusted bytes, without limiting its length. Bytes from clients are read by
+   * {@code RecordReader}, which does check it.
+   */
   public static long get(ByteBuffer in) {
     long raw = 0;
     for (int shift = 0; ; shift += 7) {
