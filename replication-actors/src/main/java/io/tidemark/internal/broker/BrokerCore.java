@@ -44,7 +44,10 @@ public class BrokerCore {
   private static final long REPORT_AGAIN_NANOS = 1_000_000_000;
   private static final long ASK_AGAIN_NANOS = 100_000_000;
 
-  /** Interval for repeating the creation, long enough for any controller that can answer. */
+  /**
+   * The minimum time between requests to create an internal topic, which lets the controller
+   * respond first.
+   */
   private static final long CREATE_AGAIN_NANOS = 2_000_000_000;
 
   /**
@@ -224,7 +227,9 @@ public class BrokerCore {
     sendViews(now, out);
   }
 
-  /** A broker that has shut down starts no replicas. */
+  /**
+   * Sends the replicas their new metadata. That also starts them, so it is skipped after shutdown.
+   */
   private void sendViews(long now, List<BrokerEffect> out) {
     if (!isGone()) {
       views
@@ -281,7 +286,10 @@ public class BrokerCore {
     timePassed(now, out);
   }
 
-  /** The lower half identifies the process and does not change. */
+  /**
+   * Returns a new incarnation ID for registering again. Its lower 64 bits identify the process, and
+   * stay the same.
+   */
   private UUID anotherIncarnation() {
     UUID fresh = uuids.get();
     return new UUID(
@@ -391,7 +399,8 @@ public class BrokerCore {
   }
 
   /**
-   * Never uses older metadata, because this replica may be the last one with all records by now.
+   * Continues the repair of damaged logs. This needs current metadata, because outdated metadata
+   * could cause a log to be replaced that is by now the last complete copy.
    */
   private void repair(long now, List<BrokerEffect> out) {
     if (!views.isCurrent(image, lifecycle.brokerEpoch())) {
@@ -451,7 +460,10 @@ public class BrokerCore {
     return deletedTopics.nameOf(partition, image);
   }
 
-  /** Compares the replicas with the metadata, so that lost or outdated reports are repeated. */
+  /**
+   * Reports replica and disk failures and recoveries that the metadata does not show yet, which
+   * also repeats lost reports.
+   */
   private void reportReplicas(long now, List<BrokerEffect> out) {
     if (reporting.isDue(now) && forwarder.isReachable() && lifecycle.brokerEpoch() >= 0) {
       logFailures
@@ -527,7 +539,7 @@ public class BrokerCore {
     return lifecycle.incarnation();
   }
 
-  /** −1 while it is not registered. */
+  /** The epoch of this broker's registration; −1 while it is not registered. */
   public long brokerEpoch() {
     return lifecycle.brokerEpoch();
   }

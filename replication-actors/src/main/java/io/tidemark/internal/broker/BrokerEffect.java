@@ -46,9 +46,9 @@ public sealed interface BrokerEffect {
   record QuarantineLog(PartitionId partition) implements LogFileEffect {}
 
   /**
-   * Does the next step in repairing a log; {@code BrokerInput.RepairProgressed} has the result.
+   * Runs the next step in repairing a log; {@code BrokerInput.RepairProgressed} has the result.
    *
-   * @param supplied for the range that the last step lacked
+   * @param supplied the batches fetched for the range that the previous step found missing
    * @param stopsReplica whether the replica must be stopped. If it still runs, it is told to stop,
    *     and the result is {@code RepairProgress.NeedsStop}
    */

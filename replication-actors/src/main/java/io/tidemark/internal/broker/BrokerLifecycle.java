@@ -30,7 +30,10 @@ import java.util.UUID;
 final class BrokerLifecycle {
   static final long HEARTBEAT_NANOS = 400_000_000;
 
-  /** So that a heartbeat fits into any frame. */
+  /**
+   * The most partitions with loaded standbys that a heartbeat lists, so that it fits into any
+   * frame.
+   */
   private static final int MAX_LOADED = 2_000;
 
   private static final int MAX_CALLING = 500;
@@ -48,7 +51,10 @@ final class BrokerLifecycle {
   private final RetryState request;
   private RegisterBroker registration;
 
-  /** Heartbeats carry its readings. */
+  /**
+   * Supplies the clock reading for each heartbeat, and tracks the cluster's time from the
+   * responses.
+   */
   final AgreedClock clock = new AgreedClock();
 
   private Phase phase = Phase.REGISTERING;
@@ -116,8 +122,8 @@ final class BrokerLifecycle {
       if (phase == Phase.REGISTERING) {
         register(freshIncarnation, registration.clean(), registration.lost(), now);
       } else {
-        // Losses from before this process were already reported, and those logs have been
-        // restored since.
+        // Report no lost logs this time. The first registration reported them, and they may have
+        // been restored since.
         register(freshIncarnation, true, List.of(), now);
       }
     }
@@ -193,7 +199,7 @@ final class BrokerLifecycle {
     return registration.incarnation();
   }
 
-  /** −1 while it is not registered. */
+  /** The epoch of this broker's registration; −1 while it is not registered. */
   long brokerEpoch() {
     return brokerEpoch;
   }

@@ -25,9 +25,9 @@ final class BrokerMetadataCache {
   private int controller = -1;
 
   /**
-   * The metadata is current once it contains this process's incarnation. Older metadata on the disk
-   * may still show this broker as in sync. In the log, the old incarnation is fenced before the new
-   * one is registered.
+   * Stores new metadata, which counts as current once it contains this process's registration. The
+   * previous process is fenced before that record, so the metadata can no longer show leaderships
+   * or ISR memberships from before the restart.
    */
   void imageChanged(MetadataImage newer, int self, UUID incarnation) {
     image = newer;
@@ -42,7 +42,7 @@ final class BrokerMetadataCache {
     controller = leader;
   }
 
-  /** −1 when unknown. */
+  /** The active controller's node ID; −1 when unknown. */
   int controller() {
     return controller;
   }

@@ -39,7 +39,10 @@ final class ControllerRequestForwarder {
     private final long token;
     private final ControllerRequest request;
 
-    /** The answer if the time runs out: the last one that a retry could have changed. */
+    /**
+     * The response to give at the timeout: the last retriable error, or that the outcome is
+     * unknown.
+     */
     private ControllerResponse last = UNANSWERED;
 
     Pending(long token, ControllerRequest request) {
@@ -53,7 +56,8 @@ final class ControllerRequestForwarder {
   private boolean reachable;
 
   ControllerRequestForwarder(RequestIdGenerator ids) {
-    // The batch of proposals always has room.
+    // The extra slot is reserved for the batch of ISR proposals, so that other requests cannot
+    // crowd it out.
     this.pending = new InFlightRequests<>(ids, MAX_PENDING + 1);
   }
 
@@ -97,15 +101,16 @@ final class ControllerRequestForwarder {
       return;
     }
     ErrorCode error = response.error();
-    // The controller knows every topic, so a topic that is unknown there will not appear soon.
-    // A client must learn of a restore, because it then waits longer.
+    // Two retriable errors are passed on at once. A topic that the controller does not know will
+    // not appear by retrying, and a client must learn of a restore so that it can wait longer.
     boolean isFinal =
         !error.isRetriable()
             || error == ErrorCode.RESTORING
             || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!isFinal) {
       call.state().retryAt(now + RETRY_NANOS);
-      // That node may have done an earlier attempt, before it was deposed.
+      // NOT_CONTROLLER leaves the outcome unknown, because that node may have carried out an
+      // earlier attempt before it was deposed.
       call.value().last = error == ErrorCode.NOT_CONTROLLER ? UNANSWERED : response;
       return;
     }

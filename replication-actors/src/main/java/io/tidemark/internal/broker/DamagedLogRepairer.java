@@ -37,7 +37,10 @@ final class DamagedLogRepairer {
   /** Bounds memory and disk space when a disk damages many logs. */
   static final int MAX_RUNNING_REPAIRS = 4;
 
-  /** Keeps other messages between the brokers from waiting long behind an answer. */
+  /**
+   * The maximum size of a response with repair batches, so that it does not delay other messages
+   * between the brokers.
+   */
   private static final int ANSWER_BYTES = 512 << 10;
 
   private static final String REPLACED =
@@ -49,7 +52,10 @@ final class DamagedLogRepairer {
     /** Whether the damage has stopped the replica. */
     private boolean stopped;
 
-    /** Whether the log works, and lacks only records that no replica has supplied. */
+    /**
+     * Whether the replica stays online despite the damage, because its log still works and cannot
+     * be repaired at present.
+     */
     private boolean tolerated;
 
     private boolean replaceable;
@@ -127,7 +133,7 @@ final class DamagedLogRepairer {
     return is(partition, it -> it.replaceable);
   }
 
-  /** Returns whether the log is being moved. */
+  /** Returns whether the log is being moved to the quarantine folder. */
   boolean hasBegun(PartitionId partition) {
     return is(partition, it -> it.begun);
   }
@@ -166,7 +172,10 @@ final class DamagedLogRepairer {
     return image.backups().fills(partition.topicId());
   }
 
-  /** Returns the replicas whose replacement begins now. */
+  /**
+   * Starts or continues the repairs that are due, and disposes of quarantined logs that are no
+   * longer needed. Returns the partitions whose logs begin to be replaced now.
+   */
   List<PartitionId> step(MetadataImage image, long now, List<BrokerEffect> out) {
     List<PartitionId> beginning = new ArrayList<>();
     long runningRepairs = damaged.values().stream().filter(it -> it.attempts.isRunning()).count();
@@ -206,14 +215,17 @@ final class DamagedLogRepairer {
   }
 
   /**
-   * Being the leader and the only in-sync replica also counts, because this broker may have missed
-   * the unclean election's recovery phase.
+   * Returns whether the partition may have had an unclean election. Being the leader and the only
+   * in-sync replica also counts, because this broker may have missed the election's recovery phase.
    */
   private boolean mayBeElectedUncleanly(PartitionState state) {
     return state.recovering() || state.leader() == self && state.isr().size() == 1;
   }
 
-  /** The old log may have the last copy of lost records, and their offsets are used again. */
+  /**
+   * Leaves a quarantined log to the operator after an unclean election. It may hold the last copy
+   * of lost records, but cannot be used for repairs because their offsets are being reused.
+   */
   private void keep(PartitionId partition, MetadataImage image, List<BrokerEffect> out) {
     quarantined.remove(partition);
     out.add(new BrokerEffect.KeepQuarantined(partition));
@@ -247,7 +259,9 @@ final class DamagedLogRepairer {
       repair.tolerated = !repair.stopped && !repair.replaceable;
       result = "cannot be repaired now: %s. The broker tries again".formatted(failed.reason());
     } else if (repair.attempts.hasSkipped()) {
-      // A log that cannot be recovered may need records that were never committed, or are deleted.
+      // Replace the log if the leader has compacted the missing range, or if the log cannot start
+      // without a range that the leader lacks. Those records may have been deleted or never
+      // committed, so waiting for them could take forever.
       repair.replaceable =
           repair.attempts.leaderCleanedSkipped()
               || repair.stopped && repair.attempts.leaderLacksSkipped();
@@ -280,7 +294,10 @@ final class DamagedLogRepairer {
     }
   }
 
-  /** Only a replica of the partition gets its records. */
+  /**
+   * Serves another broker's request for lost batches, but only if that broker has a replica of the
+   * partition.
+   */
   static void supply(
       BrokerInput.RangeRequested request, MetadataImage image, List<BrokerEffect> out) {
     RegisteredBroker to = image.brokers().get(request.brokerId());
@@ -292,7 +309,10 @@ final class DamagedLogRepairer {
     }
   }
 
-  /** The disk is full, and may have no space for both the old and the new copy of a log. */
+  /**
+   * Trims the quarantined logs, because a full disk may have no space for both the old and the new
+   * copy of a log.
+   */
   void makeRoom(long now, List<BrokerEffect> out) {
     if (now >= trimAt) {
       trimAt = now + AGAIN_NANOS;

@@ -19,10 +19,13 @@ import java.util.Optional;
  * keeps leading the partitions whose ISR would fall below {@code min.insync.replicas} without it.
  */
 final class DiskHealthMonitor {
-  /** So much new space on a full disk is a reason to retry the logs that have failed. */
+  /** Failed logs are retried when this many bytes have been freed on a full disk. */
   private static final long NEW_SPACE_BYTES = 1 << 20;
 
-  /** A write or flush that lasts this long makes the disk a suspect, for {@link #SUSPECT_NANOS}. */
+  /**
+   * After a write or flush that lasts this long, leaders' reports of a slow disk are believed for
+   * {@link #SUSPECT_NANOS}.
+   */
   private static final long SLOW_STEP_NANOS = 100_000_000;
 
   private static final long SUSPECT_NANOS = 1_000_000_000;
@@ -44,7 +47,7 @@ final class DiskHealthMonitor {
   /** The least free space since the last retry; the maximum while the disk is not full. */
   private long leastFreeBytes = Long.MAX_VALUE;
 
-  /** The metadata in which nothing is left to hand over. */
+  /** The last metadata in which no leadership could be moved, so that it is not searched again. */
   private MetadataImage settled;
 
   DiskHealthMonitor(int self, long limitNanos) {
@@ -111,7 +114,7 @@ final class DiskHealthMonitor {
         };
   }
 
-  /** Returns whether space was freed on a full disk since the last such answer. */
+  /** Returns whether space was freed on a full disk since this method last returned true. */
   boolean hasNewSpace(BrokerInput.DiskChecked disk) {
     boolean wasFull = leastFreeBytes != Long.MAX_VALUE;
     boolean freed =
@@ -121,7 +124,10 @@ final class DiskHealthMonitor {
     return freed;
   }
 
-  /** The controller resigns before the limit, so that its successor can move the leaderships. */
+  /**
+   * Returns whether this node should resign as the active controller. It does so before the disk
+   * counts as hanging, so that a successor is ready to move its partition leaderships.
+   */
   boolean isUnfitForController() {
     return busyNanos >= limitNanos / 5 * 4 || state == State.SLOW;
   }

@@ -21,7 +21,9 @@ import java.util.Optional;
  * requests.
  */
 final class IsrProposalBatcher {
-  /** More than a broker can lead. */
+  /**
+   * The limit on waiting proposals, which exceeds the number of partitions that a broker can lead.
+   */
   private static final int MAX_WAITING = 20_000;
 
   private static final ControllerResponse REPLACED =
@@ -38,7 +40,10 @@ final class IsrProposalBatcher {
   private final Map<PartitionId, Proposal> waiting = new LinkedHashMap<>();
   private final Map<PartitionId, Proposal> inFlight = new LinkedHashMap<>();
 
-  /** A leader that repeats the proposal in flight gets that one's answer. */
+  /**
+   * Queues a proposal. A retry of the proposal in flight is not sent again, but takes over its
+   * response.
+   */
   void add(long token, AlterPartition request, List<BrokerEffect> out) {
     if (waiting.size() >= MAX_WAITING) {
       out.add(new BrokerEffect.Answer(token, FULL));
@@ -53,7 +58,9 @@ final class IsrProposalBatcher {
     }
   }
 
-  /** The batch to send now, if any. It must get an answer. */
+  /**
+   * Returns the batch to send now, if any. No further batch follows until its response is reported.
+   */
   Optional<AlterPartitions> nextBatch() {
     if (!inFlight.isEmpty() || waiting.isEmpty()) {
       return Optional.empty();
@@ -68,7 +75,10 @@ final class IsrProposalBatcher {
         new AlterPartitions(inFlight.values().stream().map(Proposal::request).toList()));
   }
 
-  /** A failure of the whole batch is the answer to each of its proposals. */
+  /**
+   * Distributes the controller's response. If the whole batch has failed, every proposal gets that
+   * error.
+   */
   void answered(ControllerResponse response, List<BrokerEffect> out) {
     int index = 0;
     for (Proposal proposal : inFlight.values()) {

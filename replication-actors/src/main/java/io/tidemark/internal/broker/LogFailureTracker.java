@@ -48,13 +48,16 @@ final class LogFailureTracker {
   /** All logs that were recovered or have failed since the process started. */
   private final Map<PartitionId, Log> logs = new HashMap<>();
 
-  /** Those of them that are offline now. */
+  /** The logs that have failed and have not been recovered since. */
   private final Map<PartitionId, Log> failed = new LinkedHashMap<>();
 
   /** The replicas that are offline in the metadata. */
   private final MatchingPartitions reportedOffline;
 
-  /** The metadata that already contains all reports. */
+  /**
+   * The last metadata that needed no report, so that it is not checked again; null after a local
+   * change.
+   */
   private MetadataImage reported;
 
   LogFailureTracker(int self) {
@@ -62,7 +65,7 @@ final class LogFailureTracker {
     this.reportedOffline = new MatchingPartitions(state -> state.offline().contains(self));
   }
 
-  /** Returns whether the replica was offline before. */
+  /** Records that the log works, and returns whether it had failed before. */
   boolean recovered(PartitionId partition, long now) {
     Log log = logs.computeIfAbsent(partition, id -> new Log());
     boolean wasOffline = log.failure != null;
@@ -75,7 +78,9 @@ final class LogFailureTracker {
   }
 
   /**
-   * @param ledEpoch the epoch in which it was the leader; −1 for none
+   * Records a log failure and schedules the replica's restart.
+   *
+   * @param ledEpoch the epoch in which the replica was the leader; −1 for none
    * @return whether the log worked before, or its state was unknown
    */
   boolean failed(PartitionId partition, int ledEpoch, String failure, long now) {
@@ -96,7 +101,10 @@ final class LogFailureTracker {
     reportedOffline.changed(change);
   }
 
-  /** Other facts have changed that the controller may need. */
+  /**
+   * Forces a new comparison with the metadata, because the state of the disk or of a repair has
+   * changed.
+   */
   void changed() {
     reported = null;
   }
@@ -125,7 +133,10 @@ final class LogFailureTracker {
     return due;
   }
 
-  /** Returns whether the replica may apply this metadata. */
+  /**
+   * Returns whether the replica may receive this metadata, which would start it. It may not during
+   * its backoff, or if it would lead an epoch in which its log failed.
+   */
   boolean mayTake(PartitionView view) {
     Log log = logs.get(view.partition());
     boolean leadsAgain =
@@ -146,7 +157,10 @@ final class LogFailureTracker {
     logs.computeIfAbsent(partition, id -> new Log()).retryAt = Long.MAX_VALUE;
   }
 
-  /** The facts that the controller does not have yet. */
+  /**
+   * Returns a report of the offline, damaged and recovered replicas that the metadata does not show
+   * yet.
+   */
   Optional<ReportReplicas> unreported(
       MetadataImage image, long brokerEpoch, DamagedLogRepairer repairs, DiskHealthMonitor disk) {
     RegisteredBroker me = image.brokers().get(self);
@@ -167,7 +181,8 @@ final class LogFailureTracker {
         }
       } else if (repairs.stepsAside(partition)
           && (isAbandoned || OfflineReplicas.hasOtherInSyncReplica(image, partition, self))) {
-        // A replica that is being repaired stays eligible: it may be the best one that is left.
+        // Report a log as damaged only if it must be replaced. A replica that can be repaired stays
+        // eligible as a leader, because it may be the best one left.
         if (repairs.isReplaceable(partition) && !isAbandoned) {
           damaged.add(partition);
         } else if (!isOffline && (failureOf(partition) != null || mayLeave(image, partition))) {

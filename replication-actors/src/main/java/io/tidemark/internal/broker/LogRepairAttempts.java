@@ -21,7 +21,10 @@ import java.util.Objects;
  * follows after a backoff. The I/O is returned as effects to the broker's actor.
  */
 final class LogRepairAttempts {
-  /** How long an answer may take, plus the pause before the attempt: a slow disk needs longer. */
+  /**
+   * The base timeout for another broker's response. The current backoff is added, so that a broker
+   * with a slow disk eventually gets enough time.
+   */
   static final long ANSWER_NANOS = 3_000_000_000L;
 
   /** The pause between attempts doubles from the first value to the last. */
@@ -29,7 +32,10 @@ final class LogRepairAttempts {
 
   static final long LAST_PAUSE_NANOS = 60_000_000_000L;
 
-  /** An attempt reads the whole log. So it is followed by a pause of this many times its length. */
+  /**
+   * The minimum pause after an attempt, as a multiple of its disk time, because each attempt reads
+   * the whole log.
+   */
   private static final int REST = 10;
 
   private enum Phase {
@@ -39,7 +45,8 @@ final class LogRepairAttempts {
   }
 
   /**
-   * Another replica in service. It may have more records after a restart, or once it is in sync.
+   * The status of another replica. After a change of status, that replica may have the missing
+   * records.
    */
   private record Peer(long brokerEpoch, boolean isOnline, boolean isInSync) {}
 
@@ -77,7 +84,10 @@ final class LogRepairAttempts {
     return phase != Phase.PAUSED;
   }
 
-  /** Returns whether this attempt, or else the next one, needs the log for itself. */
+  /**
+   * Returns whether the current or next attempt needs the replica stopped, for exclusive access to
+   * the log.
+   */
   boolean stopsReplica() {
     return stopsReplica;
   }
@@ -92,7 +102,7 @@ final class LogRepairAttempts {
     return leaderLacksSkipped;
   }
 
-  /** Returns whether it lacks the range because it has compacted it, so that its log is whole. */
+  /** Returns whether the leader lacks a skipped range because of compaction rather than damage. */
   boolean leaderCleanedSkipped() {
     return leaderCleanedSkipped;
   }
@@ -152,7 +162,8 @@ final class LogRepairAttempts {
       sources.addAll(sourcesIn(image));
       askNext(now, out);
     } else if (progress instanceof RepairProgress.Rejected) {
-      // After a late answer, that is not the broker that was asked last.
+      // Drop the broker that supplied the rejected batches. After a late response, that is not the
+      // broker that was asked last.
       sources.removeIf(broker -> broker.id() == lastSupplier);
       askNext(now, out);
     } else if (progress instanceof RepairProgress.NeedsStop) {
@@ -168,7 +179,10 @@ final class LogRepairAttempts {
     return phase == Phase.PAUSED;
   }
 
-  /** The likeliest come first. This broker is among them, as it may have a quarantined copy. */
+  /**
+   * Returns the brokers to ask for a range, the most promising first. This broker is included,
+   * because it may have a quarantined copy.
+   */
   private List<RegisteredBroker> sourcesIn(MetadataImage image) {
     PartitionState state = image.partition(partition);
     return (state == null ? List.<Integer>of() : state.replicas())
@@ -195,7 +209,10 @@ final class LogRepairAttempts {
     }
   }
 
-  /** Takes the right batches from any broker, also from one that answers late. */
+  /**
+   * Handles a response for the missing range. Matching batches are accepted even from a broker
+   * whose request has timed out.
+   */
   void fetched(BrokerInput.RangeFetched answer, int leader, long now, List<BrokerEffect> out) {
     if (phase != Phase.FETCHING || answer.from() != range.from()) {
       return;

@@ -38,8 +38,8 @@ final class PartitionViewTracker {
   static final long RESEND_NANOS = 1_000_000_000;
 
   /**
-   * Further views wait for confirmations. So thousands of replicas never start or change their
-   * roles at the same time, and the broker's other messages do not wait behind theirs.
+   * The limit on unconfirmed views. It keeps thousands of replicas from starting or changing roles
+   * at the same time, which would delay the broker's other messages.
    */
   static final int MAX_UNCONFIRMED = 500;
 
@@ -52,13 +52,16 @@ final class PartitionViewTracker {
   /** Replicas with data on the disk at the start. */
   private final Set<PartitionId> stored;
 
-  /** Replicas that were assigned to this broker since then. */
+  /** The replicas that the metadata has assigned to this broker since the process started. */
   private final Set<PartitionId> started = new HashSet<>();
 
   /** The replicas to remove, each with the time at which its next removal request is due. */
   private final Map<PartitionId, Long> removing = new HashMap<>();
 
-  /** Those of them whose logs are being deleted. This ends before the replica may start again. */
+  /**
+   * The removed replicas whose logs are being deleted. They must not start again until that has
+   * finished.
+   */
   private final Set<PartitionId> erasing = new HashSet<>();
 
   /** The partitions that have changed since the last current image. */
@@ -72,7 +75,7 @@ final class PartitionViewTracker {
   /** When each unconfirmed view was sent, oldest first. */
   private final Map<PartitionId, Long> unconfirmed = new LinkedHashMap<>();
 
-  /** The same for views that their replicas could not take, and that were not sent. */
+  /** When each view was withheld because its replica could not apply it, oldest first. */
   private final Map<PartitionId, Long> heldBack = new LinkedHashMap<>();
 
   private long newestOffset;
@@ -114,7 +117,7 @@ final class PartitionViewTracker {
         remove(partition);
       }
     }
-    // Not cleared, because that takes as long as the set was once large.
+    // Replace the set, because clearing it takes time in proportion to its largest earlier size.
     changed = new LinkedHashSet<>();
   }
 
@@ -281,7 +284,7 @@ final class PartitionViewTracker {
     }
   }
 
-  /** The replica gets its view again. */
+  /** Forgets what was sent to the replica, so that its view is sent again. */
   void forget(PartitionId partition) {
     forgetSent(partition);
     changed.add(partition);

@@ -16,7 +16,10 @@ import java.util.Optional;
  * Afterwards, it reports when this node is fenced and when other nodes stop or return.
  */
 final class ReadinessReporter {
-  /** Collects changes for this time, so that nodes that start together are reported together. */
+  /**
+   * How long the ready message waits for other nodes, so that nodes that start together are all
+   * counted.
+   */
   private static final long OTHERS_NANOS = 5_000_000_000L;
 
   private static final long NEVER = -1;
@@ -24,7 +27,7 @@ final class ReadinessReporter {
   private final int self;
   private final int voters;
 
-  /** Its replicas that are neither in sync nor offline. */
+  /** This broker's replicas that are neither in sync nor offline. */
   private final MatchingPartitions behind;
 
   private boolean reported;
@@ -91,7 +94,8 @@ final class ReadinessReporter {
     List<Integer> before = running;
     List<Integer> down = down(image);
     running = running(image);
-    // A new node is fenced for a moment after its registration, which is no news.
+    // Compare only the running nodes, so that a new node, which is briefly fenced after it
+    // registers, is not reported as down.
     return running.equals(before)
         ? Optional.empty()
         : Optional.of(

@@ -36,24 +36,30 @@ public final class AgreedClock {
   /** The offsets before the last jump. */
   private AgreedTimeOffsets earlier = UNKNOWN;
 
-  /** A jump that has not lasted long enough. */
+  /** The offsets of a jump that has not yet persisted long enough to be accepted. */
   private AgreedTimeOffsets candidate = UNKNOWN;
 
   private long candidateSince;
   private long wallClockMs;
 
-  /** −1 before the first reading. */
+  /** When the wall clock was last read, on the monotonic clock; −1 before the first reading. */
   private long readAt = -1;
 
   private long reportedMs;
 
-  /** When the open heartbeat was first sent. */
+  /** When the outstanding heartbeat was first sent. */
   private long askedAt;
 
-  /** Whether the last heartbeat was answered late. The next one may mislead the other nodes. */
+  /**
+   * Whether the last heartbeat was answered late. The next then carries no clock reading, because a
+   * delayed reading would distort the median.
+   */
   private boolean isDelayed;
 
-  /** Takes the node's wall clock. Returns a message for the log when its error has changed. */
+  /**
+   * Records a reading of the node's wall clock. Returns a log message if its distance from the
+   * agreed time has changed noticeably.
+   */
   public Optional<String> read(long ownMs, long now) {
     wallClockMs = ownMs;
     readAt = now;
@@ -70,7 +76,10 @@ public final class AgreedClock {
                 .formatted(Math.abs(aheadMs) / 1_000, aheadMs > 0 ? "ahead of" : "behind"));
   }
 
-  /** A new heartbeat begins. Its repetitions do not count, because the answer may be to any. */
+  /**
+   * Records when a heartbeat is first sent. Do not call this for retries, because the response may
+   * belong to the first attempt.
+   */
   public void asked(long now) {
     askedAt = now;
   }
@@ -84,7 +93,10 @@ public final class AgreedClock {
     return new ClockReading(ownMs, isConfirmed && offsets.at(now, ownMs).earliestMs() == ownMs);
   }
 
-  /** Takes the answer to the open heartbeat. A late one would make this node's clock seem ahead. */
+  /**
+   * Follows the median in a heartbeat response. A late response is ignored, because its outdated
+   * median would make this node's clock seem ahead.
+   */
   public void answered(MedianTime median, long now) {
     isDelayed = now - askedAt > AgreedTimeOffsets.MAX_DELAY_NANOS;
     if (isDelayed || median.clocks() == 0) {

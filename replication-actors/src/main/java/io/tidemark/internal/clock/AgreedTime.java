@@ -22,7 +22,10 @@ public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolea
     return new AgreedTime(ms, ms, true);
   }
 
-  /** The time for expiry: it has surely come. 0 while the time is unknown or doubted. */
+  /**
+   * The time to use for expiry, which a majority of the clocks has reached. It is 0 while the time
+   * is unknown or doubted, so that nothing expires.
+   */
   public long reachedMs() {
     return reachedMs(false);
   }

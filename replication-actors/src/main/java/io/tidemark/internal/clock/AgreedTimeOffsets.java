@@ -16,10 +16,13 @@ public record AgreedTimeOffsets(long earliestMs, long latestMs, boolean isKnown,
   /** Clocks agree if they differ by at most this time. It includes the delay of heartbeats. */
   static final long TOLERANCE_MS = 1_000;
 
-  /** A message that may have waited longer says nothing about the time. */
+  /** Times in messages that may have been delayed for longer than this are ignored. */
   static final long MAX_DELAY_NANOS = 5_000_000_000L;
 
-  /** A wall clock that agrees is used itself, because it has no error from the network's delay. */
+  /**
+   * Returns the agreed time. If the local wall clock is within the tolerance, its reading is used
+   * instead, because network delay does not affect it.
+   */
   public AgreedTime at(long nowNanos, long wallClockMs) {
     long nowMs = nowNanos / NANOS_PER_MS;
     return isKnown

@@ -22,7 +22,7 @@ public record ClockJumpGuard(long trustedOffsetMs, OptionalLong pausedSinceMs) {
   private static final long TOLERATED_JUMP_MS = 3_600_000;
   private static final long PAUSE_MS = 3_600_000;
 
-  /** For a new directory, which has nothing to lose. */
+  /** A guard that accepts any time, for a new directory that has no records to protect. */
   public static final ClockJumpGuard NONE = trusting(Long.MAX_VALUE / 2);
 
   /** Continues from the checkpoint of an earlier run, with the monotonic clock at 0. */

@@ -20,7 +20,9 @@ import java.util.TreeMap;
  * expire early.
  */
 public final class ClockMedianTracker {
-  /** Each node that runs sends several heartbeats in this time. */
+  /**
+   * How long a node's clock reading counts. A running node sends several heartbeats in this time.
+   */
   private static final long VALID_NANOS = 3_000_000_000L;
 
   private record Sample(long offsetMs, boolean confirmed, long atNanos) {}
@@ -30,7 +32,10 @@ public final class ClockMedianTracker {
   private boolean isOnlyVoter;
   private long heardAt;
 
-  /** After a pause of the controller, the first heartbeats are those that have waited for it. */
+  /**
+   * Readings are ignored until this time after a pause of the controller, because the heartbeats
+   * that queued up during the pause carry outdated times.
+   */
   private long staleUntil = Long.MIN_VALUE;
 
   public ClockMedianTracker(long nowNanos) {
@@ -42,9 +47,9 @@ public final class ClockMedianTracker {
   }
 
   /**
-   * Counts a node's clock, and returns the time for the answer.
+   * Records a node's clock reading, and returns the median for the heartbeat response.
    *
-   * @param nodes how many are registered, including those that are down
+   * @param nodes the number of registered nodes, including those that are down
    */
   public MedianTime on(int node, ClockReading reading, int nodes, long nowNanos) {
     if (!samples.isEmpty() && nowNanos - heardAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
@@ -67,7 +72,7 @@ public final class ClockMedianTracker {
         samples.values().stream().sorted(Comparator.comparingLong(Sample::offsetMs)).toList();
     Sample low = sorted.get((sorted.size() - 1) / 2);
     Sample high = sorted.get(sorted.size() / 2);
-    // In a tie, the clock that has not jumped since the last agreement wins.
+    // If the two middle clocks disagree, prefer the one that still matches the time last agreed on.
     if (high.offsetMs() - low.offsetMs() <= TOLERANCE_MS || low.confirmed() && !high.confirmed()) {
       high = low;
     } else if (high.confirmed() && !low.confirmed()) {

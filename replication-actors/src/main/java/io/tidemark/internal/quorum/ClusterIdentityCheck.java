@@ -175,7 +175,7 @@ public record ClusterIdentityCheck(
         : Optional.empty();
   }
 
-  /** Whether the peer's settings name most of the voters in this node's. */
+  /** Returns whether the peer's configured voters include most of this node's configured voters. */
   public boolean agreesWith(NodeIdentity peer) {
     return 2 * sharedVoters(peer) > self.voters().size();
   }
@@ -184,7 +184,10 @@ public record ClusterIdentityCheck(
     return self.voters().stream().filter(peer.voters()::contains).count();
   }
 
-  /** Whether this node's settings have the peer's address, and mean no other broker by it. */
+  /**
+   * Returns whether the peer's address is among this node's configured voters, and no broker is
+   * registered at that address.
+   */
   private boolean isExpected(NodeIdentity peer) {
     return self.names(peer.address())
         && image.brokers().values().stream().noneMatch(it -> it.address().equals(peer.address()));
@@ -196,7 +199,8 @@ public record ClusterIdentityCheck(
     known.add(self.address().hashCode());
     image.brokers().values().forEach(it -> known.add(it.address().hashCode()));
     if (!isExpected(peer)) {
-      // It may only have taken the address of a stopped node.
+      // The peer's own address proves nothing, because a clone may have taken over the address of a
+      // stopped node.
       known.remove(peer.address().hashCode());
     }
     return peer.voters().stream().filter(known::contains).count();

@@ -51,7 +51,8 @@ final class ElectionMessageHandler {
   }
 
   /**
-   * The order of the checks is that of docs/internals/protocol.md. A pre-vote changes nothing here.
+   * Handles a request for a vote or pre-vote, with the checks in the order of
+   * docs/internals/protocol.md. A pre-vote does not change this member's election state.
    */
   void voteArrived(long token, VoteRequest request, QuorumStep step) {
     if (!isAddressedToMe(request)) {
@@ -71,9 +72,10 @@ final class ElectionMessageHandler {
   }
 
   /**
-   * Returns whether the request is for this directory. Only the candidate decides who can vote,
-   * because this member's log may not have the voters' record yet (KIP-853). A member with an empty
-   * directory does not vote: it has no log to compare, and may have voted before it was emptied.
+   * Returns whether the request names this member's broker ID and directory. Whether this member is
+   * a voter is left to the candidate, because the local log may lack the latest voter set
+   * (KIP-853). A member with an empty directory does not vote: it has no log to compare, and may
+   * have voted before it was emptied.
    */
   private boolean isAddressedToMe(VoteRequest request) {
     return roles.state != FORMING
@@ -102,14 +104,18 @@ final class ElectionMessageHandler {
             : RoleTransitions.inEpoch(request.epoch());
     long standAt = roles.electionDeadline(step);
     if (!granted && roles.state == UNATTACHED) {
-      // A candidate that cannot win must not delay one that can.
+      // Keep the earlier election deadline. Otherwise a candidate whose log is too short could keep
+      // postponing the candidacy of a member that can win.
       standAt = Math.min(standAt, roles.deadline);
     }
     roles.unattached(
         promise, standAt, step, then -> answer(token, request, ErrorCode.NONE, granted, then));
   }
 
-  /** Raft §5.4.1: a leader must have all committed records. */
+  /**
+   * Returns whether the candidate's log is at least as up to date as this member's, which ensures
+   * that a leader has all committed records (Raft §5.4.1).
+   */
   private boolean isUpToDate(VoteRequest request) {
     LogState log = roles.voteStore.writer().log();
     return request.lastEpoch() > log.lastEpoch()
@@ -126,9 +132,9 @@ final class ElectionMessageHandler {
   }
 
   /**
-   * Ignores answers from another member than the voter that was asked. Such a member may still
-   * trust the dead leader. Its answer would then stop this member from standing for election, and
-   * that would confirm its belief.
+   * Counts a vote or pre-vote. A response from a member other than the voter that was asked is
+   * ignored. That member may still trust a dead leader, and following its response could keep this
+   * member from ever standing for election.
    */
   void voteAnswered(VoteResponse response, QuorumStep step) {
     boolean asked =
@@ -216,7 +222,8 @@ final class ElectionMessageHandler {
   }
 
   /**
-   * The first successor stands for election immediately; each further one waits a little longer.
+   * Handles a leader's resignation. Its preferred successor stands for election at once, and each
+   * further successor waits longer, to avoid a split vote.
    */
   void endArrived(EndQuorumEpoch message, QuorumStep step) {
     if (roles.state == FORMING
@@ -238,8 +245,8 @@ final class ElectionMessageHandler {
   }
 
   /**
-   * The leader is probably dead, but not certainly. The pre-vote finds out what the other voters
-   * know.
+   * Handles a report that a voter's process has died. If that voter is the leader, this member
+   * starts a pre-vote early, which also guards against a false report.
    */
   void suspected(int voter, QuorumStep step) {
     if (roles.leading != null) {

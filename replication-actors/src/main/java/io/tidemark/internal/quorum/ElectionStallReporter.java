@@ -90,7 +90,10 @@ final class ElectionStallReporter {
         .collect(Collectors.joining(", "));
   }
 
-  /** A node answers only to the exact address that it uses for itself. */
+  /**
+   * Returns a hint if this node's address is not among its configured voters. That may be a
+   * spelling difference, because a node responds only at the exact address that it uses for itself.
+   */
   private String hint() {
     return me.voterAddresses().contains(me.address())
         ? ""

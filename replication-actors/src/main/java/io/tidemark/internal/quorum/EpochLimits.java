@@ -23,7 +23,10 @@ public final class EpochLimits {
    */
   static final int MAX_ABOVE_LOG = 1 << 26;
 
-  /** More than the number of elections that can fail in a row. */
+  /**
+   * How far above its log's last epoch a repaired member continues. This is assumed to exceed the
+   * number of elections that can fail in a row.
+   */
   private static final int REPAIRED_ABOVE_LOG = 1 << 20;
 
   private EpochLimits() {}

@@ -35,10 +35,16 @@ import java.util.UUID;
  * acknowledges nothing. It therefore has no influence on any election or commit.
  */
 final class FallbackMetadataFetcher {
-  /** Far above the IDs of the member's own requests. */
+  /**
+   * This class's request IDs start far above those of normal replication, so that the responses can
+   * be told apart.
+   */
   private static final long FIRST_REQUEST_ID = 1L << 62;
 
-  /** No voter has it, so these requests do not count as a voter's sign of life. */
+  /**
+   * A directory ID that no voter has, so that the leader does not count these requests as contact
+   * with a voter.
+   */
   private static final UUID NO_DIRECTORY = new UUID(0, 0);
 
   private static final int MAX_TIMEOUT_FACTOR = 16;
@@ -50,7 +56,10 @@ final class FallbackMetadataFetcher {
   /** The node has all committed records below this offset. Nothing is fetched while it is 0. */
   private long offset;
 
-  /** Whether the quorum has accepted this directory. An old copy must get no metadata. */
+  /**
+   * Whether this node has led or fetched successfully since it started. Until then, its directory
+   * may be an outdated copy, which must not receive metadata.
+   */
   private boolean accepted;
 
   private boolean active;
@@ -68,12 +77,12 @@ final class FallbackMetadataFetcher {
   private long askedAt;
 
   /**
-   * Doubles with each late answer, so that a slow leader does not count as lost. A timely answer
-   * resets it. If a slow leader dies, this reader waits longer before it asks another voter.
+   * Multiplies the request timeout. It doubles with each late response, so that a slow leader is
+   * not taken for dead, and a timely response resets it.
    */
   private int timeoutFactor = 1;
 
-  /** Null unless the leader has deleted the next records. */
+  /** The snapshot download in progress; null unless the leader has deleted the next records. */
   private SnapshotFetcher snapshot;
 
   FallbackMetadataFetcher(int self, QuorumSettings settings, RoleTransitions roles) {
@@ -90,7 +99,9 @@ final class FallbackMetadataFetcher {
     offset = Math.max(offset, endOffset);
   }
 
-  /** The leader that answers; none while this reader is not needed, or is searching. */
+  /**
+   * The leader from which metadata is fetched; −1 while the fallback is inactive or looking for it.
+   */
   int leader() {
     return leader;
   }
@@ -100,7 +111,8 @@ final class FallbackMetadataFetcher {
   }
 
   /**
-   * Starts, continues or ends the reading. It continues until the member has caught up.
+   * Starts, continues or stops the fallback. Once started, it runs until the local log has caught
+   * up.
    *
    * @param knownLeader the leader that the node knows, in {@code knownEpoch}
    */
@@ -222,7 +234,7 @@ final class FallbackMetadataFetcher {
     epoch = current.leaderEpoch();
   }
 
-  /** Returns false when the records were damaged on their way. */
+  /** Passes new records on to the node, or returns false if they are corrupt or leave a gap. */
   private boolean acceptRecords(ByteBuffer records, QuorumStep step) {
     long end = offset;
     try {
@@ -243,7 +255,9 @@ final class FallbackMetadataFetcher {
     return true;
   }
 
-  /** After a refusal, the next fetch begins the snapshot again. */
+  /**
+   * Handles a part of the snapshot. After an error, the download starts again from the beginning.
+   */
   private void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
     if (response.error() != ErrorCode.NONE) {
       snapshot = null;

@@ -22,8 +22,8 @@ final class MemberAddresses {
   }
 
   /**
-   * Records the address that a member sent. A voter may have moved, but no other member can claim
-   * its ID.
+   * Records the address that a member has advertised for itself. A member with a voter's broker ID
+   * but another directory is ignored, so that it cannot divert that voter's messages.
    */
   void advertisedBy(int id, UUID directory, String address) {
     if (!voters.get().contains(id) || voters.get().contains(id, directory)) {
@@ -31,7 +31,9 @@ final class MemberAddresses {
     }
   }
 
-  /** Records an address that another member sent. The voter's own message has priority. */
+  /**
+   * Records a voter's address as reported by a third member, unless a new address is already known.
+   */
   void learnFromPeer(Voter voter) {
     String known = of(voter.id());
     if (known == null

@@ -46,7 +46,10 @@ final class QuorumBootstrap {
     aloneAt = Long.MAX_VALUE;
   }
 
-  /** An operator has confirmed that there never was a quorum, or there is nobody to ask. */
+  /**
+   * Schedules forming the quorum alone, because an operator has confirmed that there never was a
+   * quorum, or because no other voter is configured.
+   */
   void formAloneAt(long nanos) {
     aloneAt = Math.min(aloneAt, nanos);
   }

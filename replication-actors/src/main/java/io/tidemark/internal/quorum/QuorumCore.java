@@ -136,8 +136,9 @@ public class QuorumCore {
   }
 
   /**
-   * Nobody tells observers of an election. They learn of it from the old leader, whose disk must
-   * not delay that. This answer promises nothing.
+   * Redirects the requests that are waiting for this member's disk to the current leader. Observers
+   * learn of an election from the old leader, and its hanging disk must not delay that. The
+   * redirect is safe because it depends on no election state that must be durable.
    */
   private void referToLeader(QuorumStep step) {
     CurrentLeader leader = new CurrentLeader(fallbackFetcher.leader(), fallbackFetcher.epoch());
@@ -290,9 +291,9 @@ public class QuorumCore {
   }
 
   /**
-   * Follows a newer epoch that an answer names, which is more important than the answer itself. If
-   * elections cannot have reached that epoch, the answer is damaged, and this member asks again.
-   * Otherwise a follower would wait forever for that epoch.
+   * Adopts a newer epoch that a response names, and returns whether the rest of the response must
+   * be ignored. A response with an impossibly high epoch is ignored as corrupt, because the
+   * follower would otherwise wait forever for that epoch.
    */
   private boolean handleNewerEpoch(CurrentLeader current, QuorumStep step) {
     return current.leaderEpoch() > epoch()
@@ -390,7 +391,7 @@ public class QuorumCore {
     }
   }
 
-  /** Adds effects for changes that matter to the log's users. */
+  /** Tells the node of a loaded snapshot, a higher high watermark or newly gained leadership. */
   private void publishChanges(QuorumStep step) {
     if (roles.voteStore.isPending() || roles.state == QuorumState.FAILED) {
       return;
@@ -435,7 +436,7 @@ public class QuorumCore {
     return roles.leading != null && roles.leading.isUsable();
   }
 
-  /** The state of all members; only while {@link #isLeader}. */
+  /** Describes all members. Call this only while {@link #isLeader}. */
   public QuorumDescription describe(long now) {
     return roles.leading.describe(now);
   }

@@ -157,7 +157,10 @@ final class QuorumFollower {
     run(step, out -> core.offsetsForLeaderEpochAnswered(requestId, response, out));
   }
 
-  /** A slow local disk must not look like a silent leader. */
+  /**
+   * Handles a finished write. It restarts the fetch timeout, so that a slow local disk is not
+   * mistaken for a silent leader.
+   */
   void persisted(LogEvent event, QuorumStep step) {
     renewFetchDeadline(step);
     run(step, out -> core.persisted(out));
@@ -176,8 +179,8 @@ final class QuorumFollower {
   }
 
   /**
-   * Another node reported that the leader's process ended. A late answer of the leader does not
-   * change that.
+   * Brings the fetch timeout forward, because the leader has resigned or was reported dead. A late
+   * response from the leader does not extend the timeout again.
    */
   void suspect(long standAt) {
     suspected = true;
@@ -219,9 +222,9 @@ final class QuorumFollower {
   }
 
   /**
-   * Stops the member if the leader wants to truncate committed records. A majority has these
-   * records, so a legitimate leader has them too. The request therefore proves that some member
-   * broke a promise, and truncating would hide the loss.
+   * Runs replication logic, but fails the member instead of truncating committed records. A
+   * legitimate leader has those records, so such a truncation proves that some member has lost
+   * votes or acknowledged records, and carrying it out would hide the loss.
    */
   private void run(QuorumStep step, Consumer<ReplicaStep> work) {
     ReplicaStep out = new ReplicaStep(step.now());

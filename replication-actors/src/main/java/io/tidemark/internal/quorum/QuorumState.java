@@ -26,7 +26,7 @@ enum QuorumState {
   RESIGNED,
   /** Its log has failed; it takes no part until the log is recovered. */
   FAILED,
-  /** Stopped permanently, because its promises cannot be trusted. */
+  /** Stopped permanently, because following the leader would have discarded committed records. */
   STOPPED;
 
   private static final Map<QuorumState, Set<QuorumState>> LEGAL =

@@ -27,7 +27,10 @@ final class QuorumTimeoutHandler {
   /** Number of members that have not answered the last Hello. */
   private int awaitedHellos;
 
-  /** The address of the last controller that has invited this member; null for none. */
+  /**
+   * The address of the last node that invited this member to its cluster, or null. It receives
+   * Hello requests in addition to the voters.
+   */
   private String inviter;
 
   QuorumTimeoutHandler(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
@@ -45,7 +48,10 @@ final class QuorumTimeoutHandler {
     }
   }
 
-  /** Waits long enough for every other voter to report an existing quorum. */
+  /**
+   * Schedules forming the quorum on an operator's command, after a delay in which the other voters
+   * can report an existing quorum.
+   */
   void createQuorum(QuorumStep step) {
     if (roles.bootstrap != null && me.bootstrap() == Bootstrap.MANUAL && me.isAmongFirstVoters()) {
       roles.bootstrap.formAloneAt(step.now() + 2 * settings.helloIntervalNanos());
@@ -89,8 +95,8 @@ final class QuorumTimeoutHandler {
       }
       case RESIGNED -> roles.afterResigning(step);
       default -> {
-        // A candidate that lost has waited for its timeout. Before it stands again, it asks for
-        // the leader. A new voter may lead whose address only other members know.
+        // The election has timed out. Ask for the leader before standing again, because a new voter
+        // may be leading whose address only other members know.
         sendHello(false, step);
         if (mayBecomeCandidate()) {
           stallReporter.electionStalled(roles.ballot, step);
@@ -110,7 +116,8 @@ final class QuorumTimeoutHandler {
   }
 
   /**
-   * A member that cannot be elected looks for the new leader, and also keeps trying the known one.
+   * Starts a pre-vote when the fetch timeout expires. A member that cannot be elected asks for the
+   * new leader instead, and keeps trying the known leader too.
    */
   private void followerTime(QuorumStep step) {
     boolean fetchTimedOut = roles.following.isFetchTimedOut(step.now());
@@ -144,7 +151,10 @@ final class QuorumTimeoutHandler {
     inviter = address;
   }
 
-  /** Asks all members again each time, because their answers may have changed. */
+  /**
+   * Sends a Hello to all known voters, including those that answered before, because they may know
+   * a leader by now.
+   */
   void sendHello(boolean blank, QuorumStep step) {
     HelloRequest hello = roles.hello(blank);
     Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());

@@ -66,7 +66,9 @@ class RoleTransitions {
   private long highWatermark;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
 
-  /** The last epoch that was reported as impossible, because its sender repeats the message. */
+  /**
+   * The last epoch that was logged as impossible, so that repeated messages cause only one warning.
+   */
   private int rejectedEpoch;
 
   RoleTransitions(QuorumMember me, QuorumSettings settings) {
@@ -111,7 +113,9 @@ class RoleTransitions {
     step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
   }
 
-  /** The leader to which this member refers others; none if it suspects the leader itself. */
+  /**
+   * The leader to which this member refers others; −1 unless this member is leading or following.
+   */
   int leaderId() {
     return switch (state) {
       case LEADER -> me.self();
@@ -129,7 +133,8 @@ class RoleTransitions {
     } else if (following != null) {
       highWatermark = Math.max(highWatermark, following.highWatermark());
     } else if (voteStore.writer() != null) {
-      // A follower's last write may end after its role. No vote is requested until it is applied.
+      // A follower's last write may finish after its role has ended. Publish that write's high
+      // watermark too, because no vote is requested until the metadata is applied that far.
       highWatermark = Math.max(highWatermark, voteStore.writer().log().highWatermark());
     }
     return highWatermark;
@@ -174,7 +179,7 @@ class RoleTransitions {
   }
 
   /**
-   * Returns whether this member lost its vote with its old directory, to which the vote belongs
+   * Returns whether this broker is listed as a voter with another directory, and so cannot vote
    * (KIP-853).
    */
   private boolean hasLostVote() {
@@ -218,8 +223,9 @@ class RoleTransitions {
   }
 
   /**
-   * The election timeout T plus a random part up to T (Raft §5.2). A single voter has no
-   * competitors, and an observer only asks for the leader.
+   * Returns when to start an election: after a random time between one and two election timeouts
+   * (Raft §5.2), plus an allowance for slow disks. A sole voter or an observer cannot split the
+   * vote, so it acts at once.
    */
   long electionDeadline(QuorumStep step) {
     long timeout = settings.electionTimeoutNanos();
@@ -230,8 +236,9 @@ class RoleTransitions {
   }
 
   /**
-   * The wait until {@code standAt} begins when the vote is durable, because the candidate gets it
-   * only then. Otherwise, a slow disk would use up the time that the winner needs.
+   * Stores the vote and waits for a leader. The wait until {@code standAt} starts only when the
+   * vote is durable and can be sent. Otherwise a slow disk would use up the time that the candidate
+   * needs to win.
    */
   void unattached(QuorumVote vote, long standAt, QuorumStep step, Consumer<QuorumStep> then) {
     become(UNATTACHED, step);
@@ -280,7 +287,9 @@ class RoleTransitions {
     deadline = electionDeadline(step) + (state == CANDIDATE ? slowVotersNanos : 0);
   }
 
-  /** A vote was granted, but arrived after the election's timeout. */
+  /**
+   * Extends future election timeouts, because a vote was granted after its election had timed out.
+   */
   void voteWasLate() {
     long doubled = Math.max(2 * slowVotersNanos, 2 * settings.electionTimeoutNanos());
     slowVotersNanos = Math.min(doubled, MAX_SLOW_VOTERS_NANOS);
@@ -334,7 +343,9 @@ class RoleTransitions {
     return new MajorityCommitRule(me.self(), () -> voters, voteStore.writer().log().endOffset());
   }
 
-  /** The quorum check of a leader that has just been elected. */
+  /**
+   * Creates the tracker with which a new leader detects that it has lost contact with the majority.
+   */
   VoterLivenessTracker contact(long now) {
     return new VoterLivenessTracker(me.self(), settings, now);
   }
@@ -358,7 +369,7 @@ class RoleTransitions {
         });
   }
 
-  /** Resigns because of this member's disk, and says so. */
+  /** Logs a warning about this member's disk, and resigns. */
   void resignForDisk(String problem, QuorumStep step) {
     warn(
         "broker %s resigns as the controller, and another voter takes over: its disk %s"
@@ -378,7 +389,10 @@ class RoleTransitions {
     unattached(voteStore.vote(), electionDeadline(step), step, then -> {});
   }
 
-  /** A leader names its successors first, so that they need not wait for a timeout. */
+  /**
+   * Handles a failure of the log. A leader first announces its resignation, so that the other
+   * voters need not wait for a timeout.
+   */
   void fail(QuorumStep step) {
     if (leading != null) {
       leading.sendEnd(step);
@@ -393,8 +407,8 @@ class RoleTransitions {
   }
 
   /**
-   * Starts the next epoch, because it is unknown what this member promised in the epoch that it
-   * led.
+   * Moves on to the next epoch, because a former leader must neither lead nor vote again in its
+   * own.
    */
   void afterResigning(QuorumStep step) {
     if (epoch() == Integer.MAX_VALUE) {

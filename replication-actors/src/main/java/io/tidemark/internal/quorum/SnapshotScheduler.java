@@ -60,7 +60,8 @@ final class SnapshotScheduler {
     LogState log = writer.log();
     long end = made.endOffset();
     boolean isNews = end > log.snapshot().endOffset() && end > log.startOffset();
-    // Only the latest committed voter change is known, so an older snapshot gets no voters.
+    // The log keeps the voters only from the latest committed change on. A snapshot that ends
+    // before that change gets no voters, and is dropped.
     List<Voter> voters = log.quorum().voterSets().below(end);
     if (!isNews
         || end > roles.highWatermark()

@@ -30,19 +30,27 @@ import java.util.function.Supplier;
  */
 public class StaleDirectoryCheck {
 
-  /** What becomes of a message. */
+  /** The decision about an incoming quorum message. */
   public sealed interface Verdict {}
 
-  /** The quorum gets it. */
+  /** Pass the message on to the quorum's Raft logic. */
   public record Accept() implements Verdict {}
 
-  /** This member cannot judge it yet. The sender repeats it. */
+  /**
+   * Drop the message, because this member cannot check it until its log is loaded. The sender
+   * retries.
+   */
   public record Drop() implements Verdict {}
 
-  /** The quorum must not get it, and the sender must learn why. */
+  /**
+   * The sender's directory is stale. Respond with the generation and offset that it should have.
+   */
   public record Reject(Expectation expected) implements Verdict {}
 
-  /** This directory is empty, so it only stores the generation. The sender repeats its message. */
+  /**
+   * Store the sender's newer generation. The local directory is empty, so it needs no new ID. The
+   * sender repeats its message.
+   */
   public record Adopt(long generation) implements Verdict {}
 
   /** This member must stop, and start again with a new directory ID in this generation. */
@@ -55,7 +63,10 @@ public class StaleDirectoryCheck {
   private final Supplier<LogState> log;
   private final Supplier<MetadataImage> image;
 
-  /** The metadata below this offset was committed before this member started; −1 until then. */
+  /**
+   * The stored high watermark at startup, up to which the metadata must be applied before
+   * directories can be checked; −1 until the log is recovered.
+   */
   private long highWatermarkAtStart = -1;
 
   private long greetAt;
@@ -121,7 +132,10 @@ public class StaleDirectoryCheck {
     return List.copyOf(absent);
   }
 
-  /** Judges a request for the metadata log. */
+  /**
+   * Checks the generation of a request for the metadata log and, for a fetch, whether its sender
+   * was rolled back.
+   */
   public Verdict asked(long senderGeneration, ReplicaRequest<?> request) {
     if (senderGeneration != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
       return greeted(senderGeneration);
@@ -133,14 +147,14 @@ public class StaleDirectoryCheck {
         .orElseGet(Drop::new);
   }
 
-  /** Judges a hello. */
+  /** Checks only the sender's generation, as for a Hello request. */
   public Verdict greeted(long senderGeneration) {
     return expected(new Expectation(senderGeneration, null, 0));
   }
 
   /**
-   * Judges a request for a vote, or a refusal. This member compares the offset with its own log,
-   * because a refusal may be the answer to a late message.
+   * Checks this member's own directory against what a vote request or a rejection expects of it. A
+   * rejection alone does not prove a rollback, because it may refer to an old, delayed fetch.
    */
   public Verdict expected(Expectation expected) {
     long own = generation.getAsLong();

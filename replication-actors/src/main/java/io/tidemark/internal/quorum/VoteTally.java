@@ -42,7 +42,6 @@ final class VoteTally {
     return voters.majority();
   }
 
-  /** Number of voters. */
   int voters() {
     return voters.list().size();
   }

@@ -37,7 +37,8 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   private boolean isInternal;
 
   /**
-   * An answer without the records for which the disk had no room. It waits until the time below.
+   * A fetch response whose records were dropped because the disk is nearly full. The rest of it is
+   * processed at {@code delayedUntil}.
    */
   private ReplicaInput.Answered delayed;
 
@@ -101,7 +102,10 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     }
   }
 
-  /** Internal topics continue on a nearly full disk, but leave the reserve to deletions. */
+  /**
+   * Returns whether fetched records may be written. Internal topics continue on a nearly full disk,
+   * but must not use the space that is reserved for snapshots and deletions.
+   */
   private boolean hasRoom() {
     ReplicaInput.Disk space = disk.get();
     return !space.nearlyFull() || (isInternal && space.freeBytes() > 0);

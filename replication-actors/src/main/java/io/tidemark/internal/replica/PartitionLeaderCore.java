@@ -83,7 +83,10 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   private final HighWatermarkPause backupPause;
   private long nextLagCheck;
 
-  /** When to report that this disk is slow; never while it keeps up, or after the report. */
+  /**
+   * When to report that the leader's disk is slow. No report is scheduled while the disk keeps up,
+   * or once the current write has been reported.
+   */
   private long reportDiskAt = Long.MAX_VALUE;
 
   private boolean diskReported;
@@ -288,7 +291,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
       leader.answerDelayed(step);
       compareDisks(step);
     } else if (!(response instanceof FetchResponse)) {
-      // A FetchResponse is a late answer to this replica's time as a follower.
+      // A FetchResponse is ignored: it is a late response to a fetch that this replica sent as a
+      // follower.
       throw new IllegalArgumentException("unexpected answer " + response);
     }
   }
@@ -367,7 +371,10 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     pendingProduces.advanced(step);
   }
 
-  /** Acts when one replica, a follower or this leader, holds up what the others already have. */
+  /**
+   * Checks whether one replica delays the commit of records that the others already have. A slow
+   * follower is removed from the ISR, and a slow local disk is reported to the broker.
+   */
   private void compareDisks(ReplicaStep step) {
     if (slowFollowers.maybeRemoveLate(leader, writer, step)) {
       leader.advance(step);
@@ -403,8 +410,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   /**
-   * Checks waiting followers again after a proposal is decided. One may be eligible now, and its
-   * next fetch may come only seconds later.
+   * Proposes caught-up followers for the ISR without waiting for their next fetch, which may come
+   * only seconds after they have become eligible.
    */
   private void expand(ReplicaStep step) {
     long endOffset = writer.log().endOffset();

@@ -41,7 +41,7 @@ public final class PendingRequests {
   }
 
   /**
-   * Removes a sender, whom the caller then answers.
+   * Removes and returns the callback of a request, which the caller must then answer.
    *
    * @throws IllegalStateException when the request was already answered
    */

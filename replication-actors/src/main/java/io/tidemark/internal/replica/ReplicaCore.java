@@ -77,7 +77,7 @@ public class ReplicaCore {
   /** Null until the log is recovered. */
   private ReplicaCompactor compaction;
 
-  /** See {@link ReplicaInput.LimitCompaction}; −1 before the first one. */
+  /** The latest {@link ReplicaInput.LimitCompaction}. Its offset is −1 until one has arrived. */
   private ReplicaInput.LimitCompaction compactionLimit = new ReplicaInput.LimitCompaction(-1, 0);
 
   private PartitionView view;
@@ -275,8 +275,8 @@ public class ReplicaCore {
   }
 
   /**
-   * Releases the replica's turns to catch up and to clean, because its actor may end without
-   * further inputs.
+   * Releases the replica's memory and its permits to catch up, restore and compact. The actor may
+   * stop without a final input, and other replicas would then keep waiting for those permits.
    */
   public void close() {
     memory.close();
@@ -396,7 +396,8 @@ public class ReplicaCore {
       readStream(ask.token(), read, step);
       return;
     }
-    // The broker may still replace the log of a replica that it sees as offline.
+    // Do not report restore progress while the replica is marked offline, because the broker may
+    // still replace its log.
     if (role instanceof RestoringCore restoring
         && !view.state().offline().contains(self)
         && request.equals(
@@ -404,7 +405,8 @@ public class ReplicaCore {
       step.answer(ask.token(), restoring.progress());
       return;
     }
-    // The topic's ID counts too, because a topic that was created again is a different one.
+    // The comparison includes the topic ID, so a request for a deleted topic cannot reach a new
+    // topic of the same name.
     if (role instanceof PartitionLeaderCore leading && request.partition().equals(partition)) {
       leading.asked(ask, step);
       return;
@@ -460,8 +462,8 @@ public class ReplicaCore {
   }
 
   /**
-   * Checks the epoch before the role: if the request has a newer epoch than this replica, the
-   * sender must wait for it.
+   * Returns the error for a request that needs the leader. The epoch is checked before the role,
+   * because a sender with a newer epoch must wait until this replica has learned of that epoch.
    */
   private ErrorCode checkAsNonLeader(PartitionId asked, int requestEpoch) {
     if (!asked.equals(partition)) {
@@ -551,7 +553,7 @@ public class ReplicaCore {
     return compaction == null ? CompactionStatus.NONE : compaction.status();
   }
 
-  /** Why this replica cannot use the object store; null if it can, or need not. */
+  /** Why this replica cannot use the object store; null if the store works or is not needed. */
   public String archiveFailure() {
     if (role instanceof PartitionFollowerCore following) {
       return following.follower().trailerFailure();

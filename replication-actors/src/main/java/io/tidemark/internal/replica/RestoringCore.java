@@ -33,12 +33,14 @@ final class RestoringCore implements ReplicaRole.Active {
   private final Supplier<ReplicaInput.Disk> disk;
   private final RetryState reading;
 
-  /** Null after the first read, which opens it. */
+  /**
+   * The restore to read from. The first read opens its backup, and this field is null afterwards.
+   */
   private RestoreState source;
 
   private final Backoff pauseMs = new Backoff(50, 2_000);
 
-  /** The event that waits for the disk; null for none. */
+  /** A downloaded event that waits for the previous write to finish; null if there is none. */
   private LogEvent unwritten;
 
   private boolean complete;

@@ -54,7 +54,10 @@ public final class LogWriter {
     return ahead == null ? log : ahead;
   }
 
-  /** The batches in flight, which begin at the durable end; for {@link #withInFlight()}. */
+  /**
+   * Returns batches of the append that is being written, which readers cannot find on the disk yet.
+   * Call this only while an append is in flight.
+   */
   public ByteBuffer inFlight(long from, int maxBytes) {
     List<RecordBatch> found = new ArrayList<>();
     int bytes = 0;
@@ -79,7 +82,7 @@ public final class LogWriter {
     return inFlight != null;
   }
 
-  /** When the write in flight began; only while {@link #isBusy}. */
+  /** When the write in flight began. The value is meaningful only while {@link #isBusy}. */
   public long startedAt() {
     return startedAt;
   }
@@ -89,7 +92,7 @@ public final class LogWriter {
     return lastWriteNanos;
   }
 
-  /** How long this disk takes for a write. A single slow write does not count. */
+  /** The shorter of the last two write durations, so that a single slow write does not count. */
   public long usualWriteNanos() {
     return Math.min(lastWriteNanos, earlierWriteNanos);
   }
@@ -122,8 +125,8 @@ public final class LogWriter {
   }
 
   /**
-   * Drops the events that have not been started, because their role has ended. A cleaning pass
-   * continues.
+   * Drops the queued events when the replica's role ends. The log cleaner's events are kept,
+   * because compaction continues across roles.
    */
   public void dropQueued() {
     queue.removeIf(event -> !(event instanceof LogEvent.CleanerEvent));

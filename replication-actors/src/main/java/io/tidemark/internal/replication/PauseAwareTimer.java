@@ -11,7 +11,10 @@ package io.tidemark.internal.replication;
 public final class PauseAwareTimer {
   private static final int POLLS_PER_TIMEOUT = 4;
 
-  /** A replica is slow if it needs this many times longer than the others, on top of their time. */
+  /**
+   * After the other replicas have finished, a replica may take this multiple of their duration
+   * before it counts as slow.
+   */
   private static final int SLOWER = 2;
 
   private long limitNanos;

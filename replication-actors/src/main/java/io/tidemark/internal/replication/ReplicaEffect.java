@@ -29,7 +29,7 @@ public sealed interface ReplicaEffect {
   /** Writes the event. The result is a later input. At most one write is outstanding. */
   record Persist(LogEvent event) implements ReplicaEffect {}
 
-  /** Answers the request with this {@code token}; the same applies to the other answers. */
+  /** Answers the request that the token identifies. Tokens in other effects mean the same. */
   record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
 
   /**
@@ -59,7 +59,10 @@ public sealed interface ReplicaEffect {
       boolean zeroCopy,
       boolean untilRecord)
       implements ReplicaEffect {
-    /** Bounds the search for aborted transactions. */
+    /**
+     * How many offsets a zero-copy read_committed fetch may span, which bounds the search for
+     * aborted transactions.
+     */
     private static final int REGION_OFFSETS = 50_000;
 
     /**
@@ -81,7 +84,11 @@ public sealed interface ReplicaEffect {
       return log.startOffset() <= from && from < log.localStartOffset();
     }
 
-    /** A read continues until it has a record, but a larger answer may not fit into a message. */
+    /**
+     * Builds the response from the batches that were read. A read continues past the size limit
+     * until it finds a record, so the result is trimmed to fit into a message, unless the fetch
+     * asked for that behaviour.
+     */
     public FetchResponse answerWith(ByteBuffer read) {
       return answerWith(read, log.transactions().aborted());
     }
@@ -105,8 +112,9 @@ public sealed interface ReplicaEffect {
     }
 
     /**
-     * Corrects the result of a slow read. If a cleaning pass or tiering has deleted the events
-     * meanwhile, the offset still exists, and the reader must only fetch again.
+     * Corrects the result of a read that overlapped with compaction or tiering. If those deleted
+     * the stored batches, the offset still exists, so the reader gets an empty response instead of
+     * OFFSET_OUT_OF_RANGE, and fetches again.
      *
      * @param now the log after the read
      */
@@ -131,7 +139,9 @@ public sealed interface ReplicaEffect {
       long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
       implements ReplicaEffect {
     /**
-     * @param found null for none
+     * Builds the response to the timestamp search.
+     *
+     * @param found the matching record; null if there is none
      */
     public ListOffsetsResponse answerWith(BatchReader.OffsetAndTimestamp found) {
       return found == null
@@ -145,8 +155,8 @@ public sealed interface ReplicaEffect {
     }
 
     /**
-     * Corrects the result of a slow search. It may have missed events that a cleaning pass or
-     * tiering has deleted.
+     * Replaces the result with a retriable error if compaction or tiering deleted batches during
+     * the search, because the search may then have missed the matching record.
      *
      * @param now the log after the search
      */
@@ -200,10 +210,10 @@ public sealed interface ReplicaEffect {
   record UseArchive(ArchiveTask task) implements ReplicaEffect {}
 
   /**
-   * Reads the state at the leader's local start from the object store. {@code
+   * Reads the log's state at the leader's local start offset from the object store. {@code
    * ReplicaInput.TrailerRead} has the result.
    *
-   * @param epoch that of the record before the local start
+   * @param epoch the leader epoch of the record before the local start offset
    */
   record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch)
       implements ReplicaEffect {}
@@ -212,10 +222,10 @@ public sealed interface ReplicaEffect {
    * Reads the next event for this log from a backup, on a thread that may block. {@code
    * ReplicaInput.BackupRead} has the result.
    *
-   * @param begins the restore, in the first read of a role; otherwise null
+   * @param begins the restore whose backup must be opened, in the first read; null in later reads
    */
   record ReadBackup(long requestId, RestoreState begins, LogState log) implements ReplicaEffect {}
 
-  /** A message for the log. */
+  /** Writes a line for operators to the application's logger. */
   record Report(boolean warning, String message) implements ReplicaEffect {}
 }

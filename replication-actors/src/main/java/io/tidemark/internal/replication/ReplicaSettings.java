@@ -40,7 +40,9 @@ public record ReplicaSettings(
    */
   public static final long HIGH_WATERMARK_INTERVAL_NANOS = 100_000_000;
 
-  /** The same interval for a follower that may have readers. */
+  /**
+   * The minimum time between high watermark updates for a follower that may be serving consumers.
+   */
   public static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = 5_000_000;
 
   /**
@@ -85,7 +87,7 @@ public record ReplicaSettings(
     return (int) Math.max(fetchMaxWaitMs, Math.min(IDLE_WAIT_MAX_MS, lagTimeMaxMs / 3 - 1));
   }
 
-  /** One write of a replica is slow if it ends this long after those of the others. */
+  /** A replica's write counts as slow if it ends this long after the other replicas' writes. */
   public long slowWriteNanos() {
     return slowFollowerTimeMaxMs * NANOS_PER_MS / SLOW_WRITES;
   }

@@ -28,7 +28,10 @@ public final class InitialLoadTracker {
    */
   static final long START_NANOS = 10_000_000_000L;
 
-  /** One unreadable log must not keep all nodes of an application out of service. */
+  /**
+   * How long to wait without progress, so that one unreadable log cannot keep all nodes out of
+   * service.
+   */
   static final long STALL_NANOS = 300_000_000_000L;
 
   /**
@@ -42,8 +45,10 @@ public final class InitialLoadTracker {
   private Map<PartitionId, Progress> progress = Map.of();
 
   /**
-   * @param logEnd of this node's replica; −1 while it does not run
-   * @param applied by this node's standby; −1 while it does not run
+   * @param logEnd returns the local replica's log end offset, or −1 while the replica is not
+   *     running
+   * @param applied returns the offset that the local standby has applied, or −1 while it is not
+   *     running
    */
   public InitialLoadTracker(
       int self, ToLongFunction<PartitionId> logEnd, ToLongFunction<PartitionId> applied) {

@@ -81,10 +81,16 @@ final class LogApplier
    */
   private long completeAt;
 
-  /** The lowest bound of removed tombstones in all that was read. */
+  /**
+   * The lowest offset below which tombstones had been removed, over all applied fetch responses. If
+   * a later response exceeds both this and the applied offset, the state may have missed a
+   * deletion.
+   */
   private long leastRemovedBelow = Long.MAX_VALUE;
 
-  /** Null once it is decided whether the state begins at a checkpoint. */
+  /**
+   * Loads the checkpoint at startup; null once it has been loaded or rejected, or if there is none.
+   */
   private CheckpointLoader loader;
 
   private boolean fetching;
@@ -95,7 +101,7 @@ final class LogApplier
   private boolean leads;
   private boolean woken;
 
-  /** Null while the state is in use. */
+  /** Why this state must be rebuilt from the log; null while it is valid. */
   private String reloadReason;
 
   LogApplier(
@@ -218,7 +224,8 @@ final class LogApplier
     } else if (!fetching && !leads && sender.now >= fetchAt) {
       fetching = true;
       int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
-      // After a start, all partitions of the node load at once.
+      // Use small fetches when memory is short, because all of the node's partitions load at once
+      // after a start.
       int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
       fetchMemory.set(caughtUp ? 0 : bytes);
       askLog(FetchRequest.reader(partition, -1, applied, waitMs, bytes), this::fetched);
@@ -226,7 +233,8 @@ final class LogApplier
   }
 
   void imageChanged() {
-    // The last quarter of a batch is for the smaller groups before a large command.
+    // A command may use three quarters of a batch. The rest is reserved for the records of smaller
+    // commands that precede it.
     maxBytes = sender.maxBatchBytes(partition) / 4 * 3;
     if (sender.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
       discard("an unclean election may have removed records that it had applied");
@@ -234,7 +242,7 @@ final class LogApplier
     retryNow();
   }
 
-  /** The replica's role may have changed, so a failed fetch need not wait. */
+  /** Ends the backoff after a failed fetch, because the replica's role may have changed. */
   void retryNow() {
     fetchAt = unreadable ? fetchAt : 0;
   }
@@ -312,7 +320,10 @@ final class LogApplier
     }
   }
 
-  /** Unreadable records are never skipped. The broker repairs the log meanwhile. */
+  /**
+   * Retries later, while the broker repairs the log. Skipping unreadable records would make this
+   * state differ from the other replicas'.
+   */
   private void waitUnreadable(Object reason) {
     if (!unreadable) {
       warn(
@@ -337,7 +348,10 @@ final class LogApplier
     return loader == null && applied >= completeAt && reloadReason == null;
   }
 
-  /** Ends this state. No callback reaches it afterwards. */
+  /**
+   * Marks this state to be rebuilt. Results of its outstanding requests and background work are
+   * dropped.
+   */
   void discard(String reason) {
     reloadReason = reason;
   }
@@ -346,7 +360,10 @@ final class LogApplier
     return reloadReason;
   }
 
-  /** Returns whether something that a command may wait for has ended since the last call. */
+  /**
+   * Returns whether a read or other background work has finished since the last call, so that
+   * waiting commands should be tried again.
+   */
   boolean takeWakeUp() {
     boolean was = woken;
     woken = false;

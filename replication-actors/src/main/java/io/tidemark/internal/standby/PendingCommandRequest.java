@@ -51,7 +51,10 @@ final class PendingCommandRequest {
             || IntStream.range(0, replies.size()).anyMatch(it -> isTooLate(it, now)));
   }
 
-  /** Returns whether the client has begun again, and awaits none of its older requests. */
+  /**
+   * Returns whether this request supersedes the older one, because the client has resent from its
+   * first unacknowledged command and no longer waits for its earlier requests.
+   */
   boolean replaces(PendingCommandRequest older) {
     long acknowledged = older.request.position();
     return request.secret() == older.request.secret()
@@ -59,7 +62,7 @@ final class PendingCommandRequest {
         && (request.first() > acknowledged || older.isAnswered && request.first() == acknowledged);
   }
 
-  /** Only the first answer counts. */
+  /** Sends the response, unless the request has already been answered. */
   void answer(SessionResponse response) {
     if (!isAnswered) {
       isAnswered = true;

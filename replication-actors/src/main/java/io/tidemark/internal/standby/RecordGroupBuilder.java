@@ -25,7 +25,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   /** A record, and what the state has attached to it. */
   record Entry(Record record, Object attachment) {}
 
-  /** Records for one batch. */
+  /** Records that must be written in the same batch. */
   record Group(int epoch, List<Entry> entries, int estimatedBytes) implements CoordinatorRecord {}
 
   private final int epoch;
@@ -39,7 +39,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   private long nextOffset;
   private PartitionState partition;
 
-  /** Null until the state needs one. */
+  /** This leader's mapping from offsets to revisions; null until the first revision is needed. */
   private RevisionMapping revisions;
 
   RecordGroupBuilder(
@@ -64,7 +64,8 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   void startAt(long offset, PartitionState state) {
     partition = state;
     nextOffset = offset;
-    // Only now are the records of all earlier leaders applied.
+    // Restart the clock from the log's last timestamp, which is known only now that the records of
+    // all earlier leaders are applied.
     clock = new RecordTimestampClock(committed.timestamp, sender.now);
   }
 

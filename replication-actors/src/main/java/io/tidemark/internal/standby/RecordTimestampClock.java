@@ -12,12 +12,12 @@ import io.tidemark.internal.clock.AgreedTime;
  * the timestamps jump back (rule M18 in docs/internals/protocol.md).
  */
 final class RecordTimestampClock {
-  /** A timestamp that is further ahead came from a wrong clock. The time does not wait for it. */
+  /** How far the last timestamp may be ahead of the agreed time before timestamps jump back. */
   private static final long MAX_WAIT_MS = 10_000;
 
   private long lastMs;
 
-  /** On the monotonic clock. */
+  /** When the last timestamp was produced, on the monotonic clock. */
   private long lastAtMs;
 
   RecordTimestampClock(long logMs, long now) {

@@ -31,7 +31,10 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
   private static final int COUNT_AT = FIRST_AT + Long.BYTES;
   private static final int HEADER_BYTES = COUNT_AT + Integer.BYTES;
 
-  /** One record. Its replies are parsed only for a retry. */
+  /**
+   * A log record with the replies to consecutive commands. They stay serialized until they are
+   * needed.
+   */
   record Replies(long offset, ByteBuffer value) {
     static Replies of(
         long offset, long secret, long acknowledged, long first, List<ByteBuffer> replies) {
@@ -69,7 +72,10 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
   }
 
   /**
-   * @param before null for the first record that is left of the session
+   * Returns the session with a further record, and without the records whose replies are all
+   * acknowledged.
+   *
+   * @param before null if this is the session's first record that remains in the log
    */
   static ReplicatedSession after(ReplicatedSession before, long id, Replies added) {
     long acknowledged = added.value().getLong(ACKNOWLEDGED_AT);
@@ -83,7 +89,7 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
     return new ReplicatedSession(id, added.value().getLong(SECRET_AT), acknowledged, kept);
   }
 
-  /** The number of the next new command. */
+  /** The sequence number of the next command that has not run yet. */
   long next() {
     return kept.get(kept.size() - 1).next();
   }
@@ -96,7 +102,7 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
     return kept.get(0).offset();
   }
 
-  /** The size of the records with replies from this number on. */
+  /** The size in bytes of the records that hold replies from this sequence number on. */
   long bytesFrom(long number) {
     long bytes = 0;
     for (Replies each : kept) {
@@ -106,7 +112,8 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
   }
 
   /**
-   * The replies to the commands that have run, of those from {@code first} to before {@code end}.
+   * Returns the stored replies for the sequence numbers from {@code first} to {@code end},
+   * exclusive.
    */
   List<ByteBuffer> replies(long first, long end) {
     List<ByteBuffer> found = new ArrayList<>();

@@ -24,15 +24,19 @@ import java.util.function.Consumer;
  */
 public interface ReplicatedState {
   /**
-   * Applies a committed record, on each replica and in the log's order. Replaced records may be
-   * missing. No query or command sees the state until it is complete again (M11).
+   * Applies a committed record, on each replica and in the log's order. Records that compaction has
+   * removed are missing, so no query or command sees the state until the whole compacted part is
+   * applied (M11).
    *
    * @param attachment what this leader gave to {@link ReplicatedStateLog#append}; null if the
    *     record was read from the log
    */
   void apply(Record record, Object attachment);
 
-  /** The records from this offset on have this leader epoch. It may repeat the last epoch. */
+  /**
+   * Announces the leader epoch of the records from this offset on. The same epoch may be announced
+   * repeatedly.
+   */
   default void epochAt(int leaderEpoch, long offset) {}
 
   /**
@@ -41,10 +45,16 @@ public interface ReplicatedState {
    */
   default void afterApply() {}
 
-  /** All earlier records are applied, and commands follow. The log is valid until stepDown. */
+  /**
+   * Called when this replica becomes the leader, after all earlier records are applied and before
+   * the first command. The state may append to the given log until it steps down.
+   */
   void lead(ReplicatedStateLog log);
 
-  /** Forgets all that was appended but not applied. It may still come through {@link #apply}. */
+  /**
+   * Called when the leadership ends. Discard all changes that were appended but not applied. If
+   * they are committed after all, they arrive through {@link #apply}.
+   */
   void stepDown();
 
   /**
@@ -59,10 +69,16 @@ public interface ReplicatedState {
    */
   ByteBuffer command(ByteBuffer command);
 
-  /** The reply to a command or a query that the runtime fails. That call has changed nothing. */
+  /**
+   * Encodes the error reply for a command or query that the runtime rejects. That request has had
+   * no effect.
+   */
   ByteBuffer refusal(ErrorCode error, String reason);
 
-  /** Announces a command that waits behind another one, so that both can load at the same time. */
+  /**
+   * Announces a command that is queued behind a waiting command, so that the data for both can be
+   * loaded in parallel.
+   */
   default void prefetch(ByteBuffer command) {}
 
   /**
@@ -77,8 +93,9 @@ public interface ReplicatedState {
   /**
    * Waits until a record at or above an offset may have changed the answer to a query.
    *
-   * @param changed run it then, or now if such a record is already applied
-   * @return ends the wait; the runtime always calls it
+   * @param changed the callback to run when such a record is applied, or at once if it already is
+   * @return an action that cancels the watch, which the runtime calls when the watch ends for any
+   *     reason
    */
   default Runnable watch(ByteBuffer query, long offset, Runnable changed) {
     changed.run();
@@ -93,10 +110,11 @@ public interface ReplicatedState {
   }
 
   /**
-   * Takes what a state has passed to {@link ReplicatedStateContext#deliver}, on the leader.
+   * Receives, on the leader, the bytes that a state has sent with {@link
+   * ReplicatedStateContext#deliver}.
    *
-   * @param answer call it once, now or later, but not after {@link #stepDown}. The runtime sends it
-   *     when all records that were appended before are committed (E4)
+   * @param answer call it once, now or later, but not after {@link #stepDown}. The runtime sends
+   *     the response when all records that were appended before it are committed (E4)
    */
   default void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
     answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
@@ -113,12 +131,18 @@ public interface ReplicatedState {
     return false;
   }
 
-  /** True makes a reassignment keep this replica until another leader has the outcomes (E17). */
+  /**
+   * Returns whether external calls may be running here. If so, a reassignment keeps this replica
+   * until their results have reached another leader (E17).
+   */
   default boolean mayRunExternalCalls() {
     return false;
   }
 
-  /** False makes the controller prefer other replicas as leaders (M4). */
+  /**
+   * Returns whether this replica is fit to lead. If not, the controller prefers other replicas
+   * (M4).
+   */
   default boolean isHealthy() {
     return true;
   }

@@ -45,17 +45,17 @@ public interface ReplicatedStateContext {
   int maxBytes();
 
   /**
-   * Asks this replica, for example for older records.
+   * Sends a request to the local replica, for example to read older records.
    *
    * @param answer gets exactly one answer on the state's thread, unless the state was replaced
    */
   <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer);
 
   /**
-   * Runs a step of a query, such as the one after {@link #askLog}. An exception fails only that
-   * query.
+   * Continues a query, for example in the callback of {@link #askLog}, so that an exception fails
+   * only that query.
    *
-   * @param step gets the consumer of its answer
+   * @param step the code to run, which receives the callback for the query's result
    */
   void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step);
 
@@ -63,13 +63,18 @@ public interface ReplicatedStateContext {
   List<Integer> peers();
 
   /**
-   * Asks the state of another replica, when that has applied as much as this one.
+   * Sends a question to the state on another replica, which answers once it has applied the log as
+   * far as this replica.
    *
-   * @param answer runs on the state's thread, or never: the question is not repeated
+   * @param answer runs on the state's thread. It may never run, because a lost question is not
+   *     retried
    */
   void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer);
 
-  /** The metadata. It is current for this partition, and on a leader for all topics of machines. */
+  /**
+   * The cluster metadata. It is kept current only for this partition and, on a state machine
+   * leader, for the leaders of all state machine partitions.
+   */
   MetadataImage image();
 
   /**
@@ -91,23 +96,30 @@ public interface ReplicatedStateContext {
   <T> void offload(Supplier<T> work, Consumer<T> then);
 
   /**
-   * Starts work that ends on another thread, or never.
+   * Starts asynchronous work that may finish on another thread, or never.
    *
-   * @param work runs after this input, and must neither block nor throw. It gets an inbox for any
-   *     thread, whose tasks run on the state's thread. They may still run after a step-down
+   * @param work runs after the current input, and must neither block nor throw. It receives a
+   *     callback through which any thread can submit tasks to the state's thread. Those tasks may
+   *     run even after the leadership has ended
    */
   void launch(Consumer<Consumer<Runnable>> work);
 
-  /** Returns whether this state replaces one that did not fit the log (J7, M11). */
+  /**
+   * Returns whether this state is being rebuilt because its predecessor no longer matched the log
+   * (J7, M11).
+   */
   boolean isReload();
 
   /**
-   * Says why this node's disk takes no more data; null while it does. The runtime still writes, so
-   * refuse the commands that do not free space.
+   * Returns why this node's disk counts as full, or null if it has space. The runtime keeps writing
+   * regardless, so the state must itself reject commands that do not free space.
    */
   String diskFull();
 
-  /** Opens an account of this topic in the node's memory. The runtime closes it with the state. */
+  /**
+   * Opens an account for this topic in the node's memory budget. The runtime closes it when it
+   * discards the state.
+   */
   MemoryAccount memory(MemoryCategory use);
 
   /**

@@ -13,12 +13,16 @@ import java.util.List;
  * the state's methods has returned, so a failover never keeps half of a command's changes.
  */
 public interface ReplicatedStateLog {
-  /** The offset that the next record gets. The leader stops if the log disagrees (J5). */
+  /**
+   * The offset that the next record will get. The leader steps down if the log assigns another
+   * offset (J5).
+   */
   long nextOffset();
 
   /**
-   * A number for the next record that is above those of all earlier ones, also of lost ones (M21).
-   * A leader's first call appends a record.
+   * Returns the next record's revision, a number that exceeds those of all earlier records,
+   * including records that the log has lost (M21). A leader's first call appends a bookkeeping
+   * record.
    */
   long nextRevision();
 
@@ -33,7 +37,10 @@ public interface ReplicatedStateLog {
    */
   long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment);
 
-  /** Gives a record of the open group another attachment. Any earlier record keeps its own. */
+  /**
+   * Replaces the attachment of a record in the current group. It has no effect if the record's
+   * group has ended.
+   */
   void replaceAttachment(long offset, Object attachment);
 
   /**
@@ -42,7 +49,7 @@ public interface ReplicatedStateLog {
    */
   void endGroup();
 
-  /** The size of the open group. */
+  /** The estimated size in bytes of the current group. */
   int openBytes();
 
   /** Returns whether so much is uncommitted that work in the background should wait. */
@@ -51,7 +58,9 @@ public interface ReplicatedStateLog {
   /** The size of the ended groups that are not committed yet. */
   long uncommittedBytes();
 
-  /** Gives work in the background its own share of the thread. */
+  /**
+   * Creates a time slice that keeps a kind of background work from monopolizing the state's thread.
+   */
   TimeSlice newTurn(Runnable resumed);
 
   /** The timestamp of the next record: the agreed time, in ms since the epoch (M18). */

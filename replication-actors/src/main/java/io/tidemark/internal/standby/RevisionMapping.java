@@ -21,7 +21,7 @@ record RevisionMapping(int leaderEpoch, long base) {
   static final RevisionMapping NONE = new RevisionMapping(0, 0);
   static final int BYTES = Integer.BYTES + Long.BYTES;
 
-  /** After a known loss, the clocks may be 30 days behind those of the lost leaders. */
+  /** The margin that is added after a known loss of records: 30 days, in microseconds. */
   private static final long MARGIN = 30 * 86_400_000_000L;
 
   /** Returns the mapping for the partition's new leader, whose next record gets this offset. */
@@ -31,7 +31,9 @@ record RevisionMapping(int leaderEpoch, long base) {
             || partition.leaderEpoch() - leaderEpoch >= PartitionState.EPOCH_LEAP;
     long margin = hasLost ? MARGIN : 0;
     long byClock = timeMs * 1_000 + margin - offset;
-    // Margins do not add up while the clocks are right. So a later restore of an older backup wins.
+    // Prefer the clock-based value, so that margins do not accumulate while the clocks are right. A
+    // later restore of an older backup, which knows none of those margins, then still gets higher
+    // revisions.
     return new RevisionMapping(partition.leaderEpoch(), byClock > base ? byClock : base + margin);
   }
 

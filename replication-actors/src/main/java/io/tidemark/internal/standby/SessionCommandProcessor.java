@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 final class SessionCommandProcessor {
   static final int MAX_SESSIONS = 10_000;
 
-  /** A session runs no commands while its client has not acknowledged this many bytes. */
+  /** A session runs no further commands while its unacknowledged replies take this many bytes. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
   /**
@@ -41,7 +41,10 @@ final class SessionCommandProcessor {
    */
   private static final int KEPT_FRACTION = 256;
 
-  /** A client's requests under way, and a repetition of each. */
+  /**
+   * The limit on a session's waiting requests: all that a client can have in flight, plus one retry
+   * of each.
+   */
   private static final int MAX_WAITING_REQUESTS = 2 * RoundPacerSettings.DEFAULT.maxRounds();
 
   private static final long EXPIRY_CHECKS = 10;
@@ -51,19 +54,23 @@ final class SessionCommandProcessor {
   private final TimeSlice timeSlice;
   private final long timeoutNanos;
 
-  /** Including uncommitted records. */
+  /** The sessions by ID, including changes that are not committed yet. */
   private final Map<Long, ReplicatedSession> sessions;
 
   private final Map<Long, Long> heardAt = new LinkedHashMap<>();
 
   /**
-   * By session: the first request waits for the state or its turn, and the others for the first.
+   * The waiting requests by session ID. The first of each queue waits for the replicated state or
+   * for the next time slice, and blocks the others.
    */
   private final Map<Long, Deque<PendingCommandRequest>> waiting = new LinkedHashMap<>();
 
   private long checkAt;
 
-  /** A new leader gives each session its full time. */
+  /**
+   * Restarts the timeout of every session, because a new leader does not know when it was last
+   * used.
+   */
   SessionCommandProcessor(
       LogApplier applier, RecordGroupBuilder log, TimeSlice timeSlice, long timeoutNanos) {
     this.timeSlice = timeSlice;
@@ -105,7 +112,8 @@ final class SessionCommandProcessor {
     if (sessions.size() >= MAX_SESSIONS) {
       return retry("the partition already has %s sessions".formatted(MAX_SESSIONS));
     }
-    // Only sessions count here: a client needs one to delete what else fills the memory.
+    // Check only the memory of sessions. If other data fills the memory, a client still needs a
+    // session to delete that data.
     if (applier.sessionMemory.isAboveShare()) {
       return retry(applier.sessionMemory.refusal());
     }
@@ -122,7 +130,10 @@ final class SessionCommandProcessor {
     }
   }
 
-  /** A session that has had its turn goes to the end of the line. */
+  /**
+   * Continues a session's waiting requests. If the session got time to run, it moves to the back of
+   * the queue, so that it cannot starve other sessions.
+   */
   private void resume(long session) {
     boolean hasTurn = !timeSlice.isOver(timeSlice.now());
     Deque<PendingCommandRequest> queue = hasTurn ? waiting.remove(session) : waiting.get(session);
@@ -132,7 +143,10 @@ final class SessionCommandProcessor {
     waiting.compute(session, (same, old) -> queue.isEmpty() ? null : queue);
   }
 
-  /** Returns false if the request must wait. */
+  /**
+   * Runs the request's commands or replays their stored replies. Returns false if it must be
+   * resumed later.
+   */
   private boolean serve(PendingCommandRequest pending) {
     SessionRequest request = pending.request;
     ReplicatedSession session = sessions.get(request.session());
@@ -145,8 +159,9 @@ final class SessionCommandProcessor {
     List<ByteBuffer> commands = pending.commands;
     long acknowledged = Math.max(session.acknowledged(), request.position());
     if (commands.isEmpty() && acknowledged >= session.next() && session.hasReplies()) {
-      // Otherwise each replica would keep the last replies until the session's next command,
-      // which may never come. Even a small reply can quote data that must be erased.
+      // Write a record that drops the acknowledged replies. Each replica would otherwise keep them
+      // until the session's next command, which may never come, and they can contain data that must
+      // be erased.
       write(
           session,
           session.id(),
@@ -205,7 +220,9 @@ final class SessionCommandProcessor {
 
   private SessionResponse refusal(SessionRequest request, ReplicatedSession session) {
     if (session == null && request.session() >= log.nextOffset()) {
-      // A later leader may have this session. Then this record is never committed, nor answered.
+      // This leader may be deposed, and its successor may have opened the session. Appending a
+      // record delays the response until a commit, so a deposed leader cannot wrongly report the
+      // session as lost.
       end(request.session());
       return SessionResponse.failed(
           ErrorCode.SESSION_EXPIRED, "a restore or a forced recovery has lost the session");
@@ -227,7 +244,10 @@ final class SessionCommandProcessor {
     return SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason);
   }
 
-  /** Stops early enough that the largest possible command still fits into the batch. */
+  /**
+   * Runs the request's next commands as one atomic group of records, and returns their replies. It
+   * stops early enough that the largest possible command still fits into the batch.
+   */
   private List<ByteBuffer> runGroup(PendingCommandRequest pending) {
     List<ByteBuffer> commands = pending.commands;
     log.endGroup();
@@ -238,7 +258,8 @@ final class SessionCommandProcessor {
       if (timeSlice.isOver(now)) {
         break;
       }
-      // The empty reply is stored like any other, so no copy of the command can run later (M22).
+      // A command whose deadline has passed is skipped. Its empty reply is stored like any other,
+      // so that a retry cannot run it later (M22).
       ByteBuffer reply =
           pending.isTooLate(i, now)
               ? LengthPrefixedList.NONE
@@ -284,7 +305,7 @@ final class SessionCommandProcessor {
     log.endGroup();
   }
 
-  /** Ends the silent sessions, each by a record. */
+  /** Expires the sessions that have timed out, by appending a tombstone for each. */
   void timePassed() {
     if (applier.now() < checkAt) {
       return;

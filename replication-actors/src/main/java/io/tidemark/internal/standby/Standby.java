@@ -37,7 +37,10 @@ public final class Standby implements CoordinatorCore {
   private static final int LEADER_TICK_MS = 50;
   private static final int FOLLOWER_TICK_MS = 250;
 
-  /** After a second without requests and records, so that idle partitions cost little. */
+  /**
+   * The tick interval after a second without requests or records, so that idle partitions cost
+   * little.
+   */
   private static final int IDLE_TICK_MS = 1_000;
 
   private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
@@ -67,7 +70,7 @@ public final class Standby implements CoordinatorCore {
       Supplier<String> diskFull,
       MemoryBudget memory,
       CheckpointScheduler.Setup checkpoints) {
-    /** For a disk and a memory that are never full, and without checkpoints. */
+    /** Creates a setup without disk limits, memory limits or checkpoints. */
     public Setup(
         int self,
         PartitionId partition,
@@ -102,7 +105,10 @@ public final class Standby implements CoordinatorCore {
   /** Null unless the metadata makes this broker the leader. */
   private StandbyLeader leader;
 
-  /** After an unclean election, the log may have records that the new leader lacks. */
+  /**
+   * Whether applying records is suspended until the replica is in sync. After an unclean election,
+   * its log may have records that the new leader lacks.
+   */
   private boolean mayDiverge;
 
   private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
@@ -114,14 +120,14 @@ public final class Standby implements CoordinatorCore {
   /** The last limit that was sent to the replica; −1 before the first one. */
   private long compactionLimit = -1;
 
-  /** For handlers that take no time. */
+  /** Creates a standby that does not measure how long the state's handlers run. */
   public Standby(Setup setup, long firstRequestId) {
     this(setup, firstRequestId, () -> 0);
   }
 
   /**
    * @param firstRequestId higher than all earlier request IDs of this actor
-   * @param work nanoseconds that advance while the state's handlers run
+   * @param work a clock in nanoseconds, which measures how long the state's handlers run
    */
   public Standby(Setup setup, long firstRequestId, LongSupplier work) {
     this.work = work;
@@ -131,7 +137,7 @@ public final class Standby implements CoordinatorCore {
     sender.sinceInput = () -> work.getAsLong() - workAtInput;
   }
 
-  /** For simulations, before the first input. */
+  /** Overrides the pipelining limits in a simulation. Call this before the first input. */
   public Standby pacedBy(RoundPacerSettings limits) {
     pacing = limits;
     return this;
@@ -145,7 +151,10 @@ public final class Standby implements CoordinatorCore {
     return this;
   }
 
-  /** Ignores older metadata, and metadata without the partition. Stop the core when it is gone. */
+  /**
+   * Applies new metadata. Older metadata is ignored, and so is metadata without the partition, in
+   * which case the caller must stop this standby.
+   */
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
     PartitionState newer = image.partition(setup.partition());
@@ -154,7 +163,8 @@ public final class Standby implements CoordinatorCore {
     }
     boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
     boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
-    // Its replica may have restarted, which changes the partition's state.
+    // A changed partition state may mean that the replica has restarted and forgotten the
+    // compaction limit, so resend the limit soon.
     limitAgainAt = newer.equals(partition) ? limitAgainAt : sender.now + SECOND;
     sender.image = image;
     partition = newer;
@@ -251,7 +261,8 @@ public final class Standby implements CoordinatorCore {
     reads.timePassed();
     watches.timePassed();
     long limit = applier.state.compactionLimit(applier.applied());
-    // A state that is still loading knows neither all records nor the limits of all outboxes.
+    // Send no limit while the state is first loading. It does not know all outboxes yet, so
+    // compaction could remove records that they still need.
     boolean hasLoaded = compactionLimit >= 0 || applier.isCaughtUp();
     // The limit is also resent periodically, because a replica forgets it when it restarts.
     if (hasLoaded && (limit != compactionLimit || sender.now >= limitAgainAt)) {
@@ -296,9 +307,11 @@ public final class Standby implements CoordinatorCore {
   }
 
   /**
-   * Ends the handling of an input.
+   * Runs after each input to continue reloading, leading, reading and following, and returns the
+   * effects.
    *
-   * @param mayLead false keeps a leader that fails at once from starting again at once
+   * @param mayLead whether a leader may be started now. It is false for requests and responses, so
+   *     that a leader that fails at once is not restarted in a busy loop
    */
   private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
     if (applier == null) {

@@ -41,7 +41,7 @@ final class StandbyAppendPipeline {
     private final int bytes;
     private final long startedAt;
 
-    /** Null while the replica has the request. */
+    /** The replica's response; null while the produce request is outstanding. */
     private ProduceResponse response;
 
     Append(List<Group> groups, long now) {
@@ -64,12 +64,18 @@ final class StandbyAppendPipeline {
   private long inFlightBytes;
   private long retryAt = Long.MAX_VALUE;
 
-  /** Commands since the last append began, and replies since the last one ended. */
+  /**
+   * For the pacer: the commands received since the last append began, and the replies that the last
+   * commit released.
+   */
   private int commands;
 
   private int replies;
 
-  /** Whether a request or an append has come during another append, since the last probe. */
+  /**
+   * Whether work has arrived during an append since the last probe. Pipelining cannot help
+   * otherwise.
+   */
   private boolean hasOverlapped;
 
   private boolean isProbing;
@@ -90,7 +96,7 @@ final class StandbyAppendPipeline {
     this.ended = ended;
   }
 
-  /** An append ends with the group that reaches this size. */
+  /** The size at which an append counts as full, and takes no further group of records. */
   int fullBytes() {
     return applier.maxBytes() / 6;
   }
@@ -104,7 +110,9 @@ final class StandbyAppendPipeline {
     replies += count;
   }
 
-  /** If it returns true, the caller must {@link #add} the next groups. */
+  /**
+   * Returns whether the next append may start now. If so, the caller must {@link #add} its records.
+   */
   boolean tryStart(long uncommittedBytes) {
     long waiting = uncommittedBytes - inFlightBytes;
     return waiting > 0

@@ -34,7 +34,10 @@ import java.util.function.Consumer;
 final class StandbyLeader {
   private static final int MAX_PENDING_REPLIES = 10_000;
 
-  /** After this time, the replica may have restarted with older code. */
+  /**
+   * How long a replica's report of its code version counts. It expires because the replica may
+   * restart with older code.
+   */
   private static final long REPORT_VALID_NANOS = 3_000_000_000L;
 
   private record ReportedVersion(int version, long at) {}
@@ -91,7 +94,7 @@ final class StandbyLeader {
     return sessions != null && !stopped;
   }
 
-  /** Returns whether it leads, and no answer or record waits. */
+  /** Returns whether this leader is active and has no pending responses or uncommitted records. */
   boolean isIdle() {
     return isActive() && responseHandlers.isEmpty() && log.nextOffset() == applier.applied();
   }
@@ -112,10 +115,13 @@ final class StandbyLeader {
     decide(() -> perform(core.on(token, request, sender.now)));
   }
 
-  /** Ends the handling of an input: appends what the state has added during it. */
+  /**
+   * Runs after each input to finish the takeover, resume waiting commands and append new records.
+   */
   void advance() {
     if (sessions == null && marker >= 0 && applier.applied() > marker + 1) {
-      // The records behind the marker are those of a later leader.
+      // This leader has appended nothing after its marker, so the further records show that it has
+      // been replaced.
       stop();
     } else if (sessions == null && marker >= 0 && applier.applied() > marker) {
       if (applier.isComplete() && !stopped) {
@@ -165,7 +171,8 @@ final class StandbyLeader {
   }
 
   /**
-   * For work that runs commands. A stopped leader appends nothing; see {@link StateExceptionGuard}.
+   * Runs commands, and stops this leader if they throw, so that a command's partial changes are not
+   * appended. See {@link StateExceptionGuard}.
    */
   private void decide(Runnable commands) {
     try {
@@ -176,7 +183,9 @@ final class StandbyLeader {
     }
   }
 
-  /** Drops all that is not committed (M2). The replica follows its log again. */
+  /**
+   * Discards the state's uncommitted changes (M2), and returns to applying records from the log.
+   */
   void stop() {
     if (isActive()) {
       applier.state.stepDown();
@@ -209,7 +218,7 @@ final class StandbyLeader {
       applier.retryNow();
       perform(core.appended(marker));
     } else if (core.isStarting()) {
-      // Either nothing was written, or a second marker does no harm.
+      // Retry the marker. Even if the failed append was written, a second marker does no harm.
       core.appendRefused(sender.now);
     } else if (error == ErrorCode.NONE && response.baseOffset() == applier.applied()) {
       for (Group group : groups) {
@@ -229,7 +238,10 @@ final class StandbyLeader {
     }
   }
 
-  /** The coordinator's view of the state. The cleaner keeps the log short, so it has no keys. */
+  /**
+   * Adapts the replicated state to the generic coordinator. It reports no keys to rewrite, because
+   * log compaction keeps this log short.
+   */
   private final class Requests implements CoordinatorShard<SessionRequest, SessionResponse, Group> {
     @Override
     public Group started() {
@@ -248,7 +260,8 @@ final class StandbyLeader {
 
     @Override
     public void on(SessionRequest request, Consumer<SessionResponse> answer, long now) {
-      // An answer waits only for ended groups, but it may speak of all appended records.
+      // End the current record group before responding. A response waits only for the commit of
+      // ended groups, and could otherwise reveal uncommitted changes.
       Consumer<SessionResponse> afterCommit =
           response -> {
             log.endGroup();

@@ -38,13 +38,19 @@ import java.util.function.Consumer;
  * round could miss an acknowledged write.
  */
 final class StandbyReadQueue {
-  /** Above the limit for new watches, so that those of a failed node find room. */
+  /**
+   * The limit on open reads. It exceeds the limit for new watches, to leave room for watches that
+   * move here from a failed node.
+   */
   private static final int MAX_OPEN = 2 * SessionRequest.MAX_WATCHES;
 
   private static final long MAX_OPEN_BYTES = 32 << 20;
   private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-  /** For a client's query that has begun. On a slow disk, another attempt would be no faster. */
+  /**
+   * The timeout of a query that is already running. It is longer, because on a slow disk a retry
+   * would be no faster.
+   */
   private static final long QUERY_TIMEOUT_NANOS = 30_000_000_000L;
 
   /**
@@ -53,7 +59,10 @@ final class StandbyReadQueue {
    */
   private static final int MAX_LOADING = 64;
 
-  /** After this wait, a local read asks the leader whether its position exists. */
+  /**
+   * After this wait, a local read asks the leader for the latest offset, in case the offset that
+   * its client named was lost and will never be applied.
+   */
   private static final long DOUBT_NANOS = 250_000_000;
 
   private static final class Read {
@@ -64,7 +73,7 @@ final class StandbyReadQueue {
     private long offset;
     private boolean isConfirmed;
 
-    /** Not null while it waits for a change. */
+    /** Cancels the watch; null unless this read has started to wait for a change. */
     private Runnable endWatch;
 
     private ByteBuffer[] answers;
@@ -91,7 +100,10 @@ final class StandbyReadQueue {
   private List<Read> unconfirmed = new ArrayList<>();
   private final RoundPacer pacer;
 
-  /** A local read is behind. A round brings the high watermark, which is all that it waits for. */
+  /**
+   * Whether a local read waits for an offset that is not applied yet. A round helps, because it
+   * makes the leader send its high watermark to this replica.
+   */
   private boolean needsHighWatermark;
 
   private long openBytes;
@@ -124,14 +136,17 @@ final class StandbyReadQueue {
     }
   }
 
-  /** Ends the handling of an input. */
+  /**
+   * Runs after each input to start a round if one is needed, and to run the queries that are ready.
+   */
   void advance() {
     if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, sender.now)) {
       List<Read> round = unconfirmed;
       unconfirmed = new ArrayList<>();
       needsHighWatermark = false;
       long startedAt = sender.now;
-      // Both bring the high watermark, but only the latest offset waits for the other followers.
+      // If only local reads wait, ask for the earliest offset. That also makes the leader send its
+      // high watermark, but needs no leadership check with the other followers.
       Position position = round.isEmpty() ? Position.EARLIEST : Position.LATEST;
       sender.ask(
           new ListOffsetsRequest(applier.partition(), -1, position, -1),
@@ -171,7 +186,8 @@ final class StandbyReadQueue {
     }
     for (Read read : round) {
       if (response.error() == ErrorCode.NONE) {
-        // A position above the latest offset belongs to records that the cluster has lost.
+        // Use the leader's offset even if the client named a higher one. The cluster has lost those
+        // records, so the read must not wait for them.
         read.offset = response.offset();
         read.isConfirmed = true;
         behind.add(read);
@@ -217,7 +233,10 @@ final class StandbyReadQueue {
     }
   }
 
-  /** Keeps only about as many answers as one response takes. The client asks again for the rest. */
+  /**
+   * Collects one query's result, and responds when all have finished. Results that do not fit into
+   * the response are dropped, and the client repeats those queries.
+   */
   private void answered(Read read, int index, ByteBuffer answer) {
     if (answer != null && (index == 0 || read.answerBytes <= applier.maxBytes())) {
       read.answers[index] = answer;

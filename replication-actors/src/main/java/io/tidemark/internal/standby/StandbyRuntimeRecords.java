@@ -24,7 +24,7 @@ public final class StandbyRuntimeRecords {
   private static final int SESSION_BYTES = 400;
   private static final byte CHECKPOINT_VERSION = 1;
 
-  /** A leader's first record. It changes nothing. */
+  /** The key of the empty record with which each leader starts. It does not change the state. */
   static final ByteBuffer MARKER_KEY = key(MARKER, 0).asReadOnlyBuffer();
 
   static final ByteBuffer VERSION_KEY = key(VERSION, 0).asReadOnlyBuffer();
@@ -35,7 +35,7 @@ public final class StandbyRuntimeRecords {
   long timestamp;
   RevisionMapping revisions = RevisionMapping.NONE;
 
-  /** The partition's last unclean election when the first record was applied. */
+  /** The leader epoch of the partition's last unclean election when this state was created. */
   int uncleanEpoch;
 
   StandbyRuntimeRecords() {}
@@ -49,8 +49,9 @@ public final class StandbyRuntimeRecords {
   }
 
   /**
-   * Whether a leader writes such a record without any call: the runtime's own, and those of the
-   * state whose key is a zero, a kind and a zero, because they belong to no machine.
+   * Returns whether a leader may write this record without any client request. That applies to this
+   * class's records, and to the state's records that belong to no individual state machine, whose
+   * keys begin with a zero, a kind and another zero.
    */
   public static boolean isBookkeeping(Record record) {
     ByteBuffer key = record.key();
@@ -58,16 +59,19 @@ public final class StandbyRuntimeRecords {
     return isOwn(record) || key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
   }
 
-  /** Returns false for a record of the state. */
+  /** Returns whether the record is one of this class's, rather than the replicated state's. */
   private static boolean isOwn(Record record) {
     ByteBuffer key = record.key();
     return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == 0;
   }
 
-  /** Returns false for a record of the state. */
+  /**
+   * Applies a bookkeeping record, or returns false if the replicated state must apply the record.
+   */
   boolean apply(Record record, Object attachment) {
     ByteBuffer key = record.key();
-    // A leader writes its marker before it knows the log's time.
+    // Ignore the timestamp of a leader's first record. It is written before the earlier records are
+    // all applied, so it could move the time backwards.
     timestamp = key.equals(MARKER_KEY) ? timestamp : record.timestamp();
     if (!isOwn(record)) {
       return false;
@@ -99,7 +103,7 @@ public final class StandbyRuntimeRecords {
             sessions.get(id), id, ReplicatedSession.Replies.read(offset, value)));
   }
 
-  /** The heap that the sessions take. */
+  /** The estimated heap size of the sessions, in bytes. */
   long sessionBytes() {
     return sessions.values().stream().mapToLong(it -> SESSION_BYTES + it.bytesFrom(0)).sum();
   }

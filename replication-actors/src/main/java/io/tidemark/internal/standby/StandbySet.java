@@ -95,7 +95,7 @@ public final class StandbySet {
     return state != null && state.replicas().contains(self);
   }
 
-  /** Only what concerns the standby, because its mailbox grows while a handler blocks. */
+  /** Returns whether metadata that concerns this standby has changed since it was last sent any. */
   private boolean hasNews(PartitionId id) {
     MetadataImage told = running.getOrDefault(id, MetadataImage.EMPTY);
     String topic = image.topicsById().get(id.topicId()).name();
@@ -107,8 +107,9 @@ public final class StandbySet {
   }
 
   /**
-   * A follower whose handler blocks stops reporting, and must not be elected. A blocked leader
-   * stays: its command would be retried on the next leader, and block that one, too.
+   * Records a standby's status. A follower's report expires, so that a follower whose handler
+   * blocks is no longer preferred as a leader. A leader's report does not expire, because the
+   * blocking command would be retried on the next leader and block that too.
    */
   public void reported(StandbyStatus status, long now) {
     if (status.calling() && running.containsKey(status.partition())) {

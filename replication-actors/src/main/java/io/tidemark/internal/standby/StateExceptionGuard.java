@@ -32,7 +32,8 @@ final class StateExceptionGuard {
   }
 
   /**
-   * If it throws, the leader must stop.
+   * Runs a command, or rejects the retry of a command that threw. If this method throws, the leader
+   * must drop its uncommitted changes.
    *
    * @param checkSize gets the size of the reply, and may throw
    */
@@ -83,7 +84,9 @@ final class StateExceptionGuard {
     }
   }
 
-  /** The peer's question times out if it throws. */
+  /**
+   * Passes on another replica's question. If the state throws, the question is left to time out.
+   */
   void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
     try {
       state.askedByPeer(question.duplicate(), answer);
@@ -92,7 +95,7 @@ final class StateExceptionGuard {
     }
   }
 
-  /** If it throws, the query runs when the watch's time is up. */
+  /** Starts a watch. If the state throws, the query runs when the watch times out. */
   Runnable watch(ByteBuffer query, long offset, Runnable changed) {
     try {
       return state.watch(query.duplicate(), offset, changed);

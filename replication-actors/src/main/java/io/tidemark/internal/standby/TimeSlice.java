@@ -17,14 +17,17 @@ public final class TimeSlice {
   private long beganAt;
 
   /**
-   * @param resumed runs when the next turn is due
+   * @param resumed runs when the work may continue after a pause
    */
   public TimeSlice(CoordinatorRequestSender sender, Runnable resumed) {
     this.sender = sender;
     this.resumed = resumed;
   }
 
-  /** Measures work, which must ask {@link #isOver} before each step. */
+  /**
+   * Runs the work and charges its duration. Work with several steps must check {@link #isOver}
+   * before each.
+   */
   public void run(Runnable work) {
     boolean hasYielded = isPaused();
     beganAt = now();
@@ -39,12 +42,15 @@ public final class TimeSlice {
     }
   }
 
-  /** For work of single steps, which asks before each {@link #run}. */
+  /**
+   * Returns whether the time is used up. Work with a single step checks this before each {@link
+   * #run}.
+   */
   public boolean isPaused() {
     return used >= NANOS;
   }
 
-  /** The time of the input, and what the work has taken since. */
+  /** The current monotonic time, including the time spent on the current input so far. */
   long now() {
     return sender.now + sender.sinceInput.getAsLong();
   }

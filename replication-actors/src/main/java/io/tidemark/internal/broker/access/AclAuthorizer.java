@@ -31,7 +31,8 @@ public final class AclAuthorizer implements Authorizer {
       return true;
     }
     if (access.operation() == Operation.CLUSTER_ACTION) {
-      // No rule makes a client a node: it could acknowledge records that no follower has.
+      // No ACL can grant this to a client. By fetching as a follower, it could acknowledge records
+      // that no follower has.
       return false;
     }
     return !settings.authorization()

@@ -53,10 +53,10 @@ public interface BrokerApi {
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer);
 
   /**
-   * Like {@link #ask}, for the ports of clients. It decompresses and checks the batch on the
-   * caller's thread, so that no replica has to.
+   * Like {@link #ask}, but decompresses and validates the batch on the calling network listener's
+   * thread, so that this work does not delay the replica.
    *
-   * @return how many bytes it has decompressed
+   * @return the number of bytes that were decompressed
    */
   default int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
     ask(caller, request, answer);

@@ -13,10 +13,14 @@ import java.util.function.Consumer;
  */
 public interface ClientPort extends AutoCloseable {
 
-  /** Brings such a port from a module of its own; found by {@link java.util.ServiceLoader}. */
+  /**
+   * Creates the listener of an optional module. Providers are found by {@link
+   * java.util.ServiceLoader}.
+   */
   interface Provider {
     /**
-     * Listens, but answers nothing yet. Empty when the settings leave the port closed.
+     * Binds the port without serving requests yet, or returns empty if the settings disable the
+     * listener.
      *
      * @throws IllegalArgumentException when a setting is wrong
      */
@@ -27,12 +31,12 @@ public interface ClientPort extends AutoCloseable {
   String address();
 
   /**
-   * Prepares to answer clients, and returns the action that starts it.
+   * Prepares to serve clients, and returns the action that starts serving.
    *
-   * @param brokerId this node's
-   * @param quotas shared with the other ports for clients
+   * @param brokerId this node's broker ID
+   * @param quotas the client quotas, which all of the node's listeners share
    * @param threads starts a named thread, whose failure fails the node
-   * @param keysFailed gets the reason whenever the port cannot read its changed keys
+   * @param keysFailed receives the reason whenever the listener cannot reload its TLS keys
    */
   Runnable prepare(
       int brokerId,

@@ -60,7 +60,10 @@ public final class LocalBroker implements BrokerApi {
 
   private final ActorSystem<?> system;
 
-  /** Not the default dispatcher, which the application may block. */
+  /**
+   * Runs timeouts and callbacks. The default dispatcher is avoided because the application may
+   * block it.
+   */
   private final ExecutionContextExecutor threads;
 
   private final Consumer<BrokerMessage> broker;
@@ -185,7 +188,8 @@ public final class LocalBroker implements BrokerApi {
 
   @Override
   public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-    // Each request that can create a group needs READ on it.
+    // Attach the principal to requests that can create a group, all of which need READ permission
+    // on it.
     boolean mayCreate =
         caller.number() != ProducerIds.NO_PRINCIPAL
             && request.access().equals(RequiredPermission.group(Operation.READ, request.groupId()));
@@ -215,9 +219,10 @@ public final class LocalBroker implements BrokerApi {
 
   @Override
   public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
-    // Consumers find their group's coordinator by the leaders of the internal topic.
+    // Tidemark's coordinator topics need no permission, because consumers find their group's
+    // coordinator by looking up the partition leaders.
     if (topic != null && image().backups().isClosed()) {
-      // The ACLs may not be restored yet.
+      // Reject the request during a restore, because the ACLs may not be restored yet.
       answer.accept(TopicDescribed.failed(ErrorCode.RESTORING, topic));
     } else if (topic == null || TopicName.INTERNAL.contains(topic) || mayDescribe(caller, topic)) {
       this.<TopicDescribed>describe(
@@ -244,7 +249,8 @@ public final class LocalBroker implements BrokerApi {
   }
 
   /**
-   * The ask only provides the ref for the answer, because the broker's own ref is not known here.
+   * Asks the broker's actor. Its ActorRef is not known here, so the ask pattern is used only to
+   * obtain a reply address with a timeout.
    */
   private <A> void describe(
       Function<ActorRef<A>, BrokerMessage> question, Consumer<Optional<A>> answer) {

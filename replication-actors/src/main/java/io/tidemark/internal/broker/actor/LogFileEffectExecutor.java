@@ -36,7 +36,10 @@ import org.slf4j.Logger;
 final class LogFileEffectExecutor {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.BROKER);
 
-  /** Further requests for ranges are dropped; their senders ask another broker, or again. */
+  /**
+   * The limit on concurrent reads for other brokers' repairs. Further requests are dropped, and
+   * their senders retry or ask another broker.
+   */
   static final int MAX_SUPPLIES = 16;
 
   private final int self;
@@ -49,10 +52,16 @@ final class LogFileEffectExecutor {
   /** The ranges being read for other brokers. Only the actor adds to this set. */
   private final Set<BrokerEffect.SupplyRange> supplies = ConcurrentHashMap.newKeySet();
 
-  /** Effects that the core repeats until they are done. */
+  /**
+   * The file operations that are running, so that an effect which the core repeats is not started
+   * twice.
+   */
   private final Set<BrokerEffect> inProgress = new HashSet<>();
 
-  /** A problem is cleared by its name, and the topic's name may become known only in between. */
+  /**
+   * The label under which each failure was reported. Clearing it needs the same label, which could
+   * otherwise change when the topic's name becomes known.
+   */
   private final Map<BrokerEffect, String> failing = new HashMap<>();
 
   /**

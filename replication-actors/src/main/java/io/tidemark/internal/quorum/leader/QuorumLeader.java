@@ -260,7 +260,8 @@ public final class QuorumLeader {
       long offset = appends.endOffset();
       changes.appended(next, offset, token);
       if (change instanceof VoterChange.Add add) {
-        // It has just fetched, but as an observer. It must not count as silent for the whole epoch.
+        // The new voter has so far fetched as an observer, which is not tracked. Record a fetch
+        // now, or it would count as silent since the start of the epoch.
         contact.fetched(add.voter().id(), step.now());
       }
       step.add(new QuorumEffect.VotersAppended(offset));

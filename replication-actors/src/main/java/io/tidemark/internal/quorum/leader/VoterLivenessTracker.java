@@ -34,8 +34,8 @@ public class VoterLivenessTracker {
   }
 
   /**
-   * Another node reported that the voter's process ended. This can be wrong, so earlier fetches
-   * still count.
+   * Marks a voter as silent because its process was reported dead. The report can be wrong, so the
+   * voter's earlier fetches still count towards the majority.
    */
   void suspected(int voter) {
     suspected.add(voter);
@@ -51,8 +51,8 @@ public class VoterLivenessTracker {
   }
 
   /**
-   * Returns whether a voter has been silent for so long that it is probably down. A new leader also
-   * waits this long.
+   * Returns whether a voter has been silent for so long that it is probably down. If it has never
+   * fetched, the time counts from this leader's election.
    */
   boolean isGone(int voter, long now) {
     return now - fetchedAt.getOrDefault(voter, since) > settings.fetchTimeoutNanos();

@@ -54,7 +54,10 @@ public sealed interface QuorumEffect {
   /** Recover the failed log. The result is {@code LogRecovered}, or {@code LogFailed} again. */
   record RecoverLog() implements QuorumEffect {}
 
-  /** The leader appended its own record at this offset, after all records that it was given. */
+  /**
+   * The leader has appended a voter set record at this offset, which shifts the offsets of later
+   * appends.
+   */
   record VotersAppended(long offset) implements QuorumEffect {}
 
   /**
@@ -87,12 +90,12 @@ public sealed interface QuorumEffect {
   /** The leader or its address has changed; −1 when there is no known leader. */
   record LeaderKnown(int leaderId, int epoch) implements QuorumEffect {}
 
-  /** All records below it are committed. Never decreases. */
+  /** All records below this offset are committed. The offset never decreases. */
   record HighWatermarkMoved(long highWatermark) implements QuorumEffect {}
 
   /**
-   * This member must stop, because continuing would break a promise. It answers no further
-   * requests.
+   * This member must stop, because continuing would discard committed records. It answers no
+   * further requests.
    */
   record Fatal(String message) implements QuorumEffect {}
 }

@@ -73,20 +73,23 @@ public sealed interface QuorumInput {
    */
   record CreateRequested() implements QuorumInput {}
 
-  /** The settings of a cluster's node at that address name this member as their only voter. */
+  /**
+   * A node of an existing cluster, at this address, has this member as its only configured voter.
+   */
   record Claimed(String address) implements QuorumInput {}
 
-  /** A message of this member has come from another address than the known one. */
+  /** The member with this ID has sent a message from a new address. */
   record Moved(int id, UUID directory, String address) implements QuorumInput {}
 
   /**
-   * Another node saw the end of this member's process. This can be wrong, so the other voters are
-   * asked first.
+   * The process of the voter with this ID was reported dead. The report can be wrong, so a pre-vote
+   * precedes any election.
    */
   record Suspected(int voterId) implements QuorumInput {}
 
   /**
-   * That broker's disk hangs. If it is this member and leads, it lets the others elect a leader.
+   * The given broker's disk hangs. If that is this member and it leads, it resigns, provided that
+   * the other voters can elect a successor.
    */
   record DiskHangs(int brokerId) implements QuorumInput {}
 

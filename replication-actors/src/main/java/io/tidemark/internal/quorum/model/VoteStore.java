@@ -18,7 +18,10 @@ import java.util.function.Consumer;
  * begins only when no write of the previous role is in progress.
  */
 public final class VoteStore {
-  /** An election needs so many writes in a row: a vote, the leader's promise, and its epoch. */
+  /**
+   * The number of consecutive writes in an election: a vote, the winner's election state, and the
+   * start of its epoch.
+   */
   private static final int ELECTION_WRITES = 3;
 
   private static final long SLOWEST_WRITE_NANOS = 5_000_000_000L;
@@ -37,8 +40,8 @@ public final class VoteStore {
   }
 
   /**
-   * The time to add to a timeout that waits for other members' disks. If this disk is slow, theirs
-   * may be, too. With fixed timeouts, no election would then end.
+   * The time to add to a timeout that waits for other members' disks, estimated from the local
+   * disk. With fixed timeouts, no election could finish while all disks are slow.
    */
   public long slowDiskNanos() {
     return ELECTION_WRITES * Math.min(SLOWEST_WRITE_NANOS, writer.usualWriteNanos());
@@ -90,7 +93,8 @@ public final class VoteStore {
   }
 
   /**
-   * Returns the event if it belongs to the current role; null if the next role is waiting for it.
+   * Handles a finished write. Returns its event for the current role to process, or null if a role
+   * change was waiting for the write.
    */
   public LogEvent persisted(LogState log, QuorumStep step) {
     LogEvent[] written = new LogEvent[1];

@@ -26,8 +26,8 @@ public record VoterSet(List<Voter> list) {
   }
 
   /**
-   * A time within {@code range} at which this member acts. It differs between members, because two
-   * simultaneous candidates would split the votes (Raft §9.3).
+   * Returns this member's delay before it stands for election, spread over {@code range}. Each
+   * voter has its own slot, because simultaneous candidates would split the vote (Raft §9.3).
    */
   public long turnOf(int self, long range, QuorumStep step) {
     long slot = range / Math.max(1, list.size());

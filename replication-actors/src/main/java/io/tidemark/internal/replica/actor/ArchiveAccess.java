@@ -75,7 +75,8 @@ final class ArchiveAccess {
         (from, limit, maxBytes) -> {
           var batches = disk.read(from, limit, maxBytes);
           if (closed) {
-            // Another replica of the partition may have its files now.
+            // Do not upload these batches, because the files may belong to a new replica of the
+            // partition by now.
             throw new IllegalStateException("the replica has stopped");
           }
           return batches;
@@ -106,7 +107,7 @@ final class ArchiveAccess {
                 reasonOf(failure)));
   }
 
-  /** Searches the disk if the store has no such record. */
+  /** Searches the object store for a timestamp, and then the disk if the store has no match. */
   void answer(ReplicaEffect.FindAndAnswer find) {
     context.pipeToSelf(
         remote(it -> it.find(find.log(), find.timestamp(), find.limit()))
@@ -147,7 +148,10 @@ final class ArchiveAccess {
     return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
-  /** The store's own message names the object, which that of its cause may not. */
+  /**
+   * Describes a failure. For a store failure, this uses the outer message, because it names the
+   * object and the root cause may not.
+   */
   private static String reasonOf(Throwable failure) {
     if (failure == null) {
       return null;

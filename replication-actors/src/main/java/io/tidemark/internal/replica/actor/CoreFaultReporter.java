@@ -10,7 +10,10 @@ import io.tidemark.internal.supervision.BackgroundFailures;
  * at most once every ten seconds.
  */
 public final class CoreFaultReporter {
-  /** So that a client cannot fill the log by repeating a request. */
+  /**
+   * The minimum time between log lines, so that a client cannot flood the log by repeating a
+   * request.
+   */
   private static final long PAUSE_NANOS = 10_000_000_000L;
 
   private final BackgroundLogger log;
@@ -24,7 +27,7 @@ public final class CoreFaultReporter {
   }
 
   /**
-   * @param decider such as "the controller"
+   * @param decider the name of the failed component for the message, such as "the controller"
    */
   public void report(String decider, RuntimeException cause) {
     failures.reportBriefly("A decision of " + decider, cause);

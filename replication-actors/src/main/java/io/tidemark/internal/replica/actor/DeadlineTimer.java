@@ -49,7 +49,10 @@ public final class DeadlineTimer {
     firesAt = Long.MAX_VALUE;
   }
 
-  /** Keeps an earlier timer, because the core then returns its next deadline. */
+  /**
+   * Sets the timer, unless it is already due to fire earlier. No deadline is lost that way, because
+   * the actor schedules its next deadline again when the timer fires.
+   */
   public void schedule(long deadline, long now) {
     if (deadline >= firesAt) {
       return;

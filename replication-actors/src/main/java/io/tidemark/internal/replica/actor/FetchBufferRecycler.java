@@ -26,7 +26,10 @@ final class FetchBufferRecycler {
     this.pool = pool;
   }
 
-  /** Only for a follower that takes no pushes. */
+  /**
+   * Marks the array of a fetch response for recycling. Do not call this on a follower that accepts
+   * pushed records, because it may still have them buffered.
+   */
   void received(ByteBuffer records, long now) {
     boolean isWanted = wasRead && now - readAt < READERS_STAY_NANOS;
     boolean isLarge = records.hasArray() && records.remaining() >= FrameBufferPool.MIN_BYTES;
@@ -42,7 +45,10 @@ final class FetchBufferRecycler {
     readAt = now;
   }
 
-  /** Returns whether the bytes of this durable event are gone. */
+  /**
+   * Recycles the array of a durable append if possible. If this returns true, the event's batches
+   * must no longer be read or cached.
+   */
   boolean release(LogEvent.BatchesAppended written) {
     ByteBuffer bytes = written.content().buffer();
     if (!bytes.hasArray() || bytes.array() != array) {

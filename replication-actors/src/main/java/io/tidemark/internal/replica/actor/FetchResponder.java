@@ -30,7 +30,7 @@ public final class FetchResponder {
   public record ReadCompleted(ReplicaEffect.Answer answer, boolean throttled, Throwable failure)
       implements ReplicaMessage.Local {}
 
-  /** The object store does not have the record of this search. */
+  /** Continues a timestamp search on the disk, because the object store has no matching record. */
   record SearchDisk(ReplicaEffect.FindAndAnswer find) implements ReplicaMessage.Local {}
 
   /** Number of bytes that were sent to a throttled follower. */

@@ -54,7 +54,10 @@ public final class LocalReplicas {
     }
   }
 
-  /** See {@link ReplicaInput.LimitCompaction}. A replica that restarts needs it again. */
+  /**
+   * Delivers a {@link ReplicaInput.LimitCompaction}, which must be sent again if the replica
+   * restarts.
+   */
   record LimitCompaction(ReplicaInput.LimitCompaction limit) implements ReplicaMessage.Local {}
 
   private static final String STOPPED =
@@ -68,8 +71,8 @@ public final class LocalReplicas {
       AtomicReference<ReplicaTopicConfig> rules) {}
 
   /**
-   * A request and its answer. The thread that removes it from the replica's set sends the answer,
-   * so there is exactly one.
+   * A request and its callback. Only the thread that removes it from the replica's pending set may
+   * respond, so the caller gets exactly one response.
    */
   private static final class Pending<A extends ReplicaResponse> {
     private final ReplicaRequest<A> request;
@@ -132,7 +135,7 @@ public final class LocalReplicas {
     }
   }
 
-  /** Has no effect unless the replica runs. */
+  /** Passes a compaction limit to the partition's replica, or drops it if no replica is running. */
   public void limitCompaction(PartitionId partition, ReplicaInput.LimitCompaction limit) {
     ActorRef<ReplicaMessage> replica = find(partition);
     if (replica != null) {
@@ -140,7 +143,7 @@ public final class LocalReplicas {
     }
   }
 
-  /** Returns where the replica publishes its offsets. */
+  /** Registers a running replica, and returns the object in which it publishes its offsets. */
   ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
     ReplicaOffsets offsets = new ReplicaOffsets();
     running.put(
@@ -248,7 +251,7 @@ public final class LocalReplicas {
     }
   }
 
-  /** A replica's offsets, with what its broker knows about its log. */
+  /** Combines a replica's published offsets with the log failure that its broker has recorded. */
   public ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
     Running found = running.get(partition);
     return (found == null ? new ReplicaOffsets() : found.offsets())

@@ -197,7 +197,7 @@ public final class LogAccess {
     return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
   }
 
-  /** Reads the log in this state, and blocks on the disk. */
+  /** Returns a source of the batches in this state of the log. Its reads block on the disk. */
   BatchSource sourceOf(LogState log) {
     return (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
   }
@@ -213,12 +213,12 @@ public final class LogAccess {
     return offThread(() -> reader.read(log, from, limit, maxBytes));
   }
 
-  /** Batches that were either located in their files or, if there are no regions, read. */
+  /** The result of a disk read: file regions for a zero-copy transfer, or otherwise the records. */
   private record Fetched(List<FileRegion> regions, ByteBuffer records) {}
 
   /** Reads the answer to a fetch from disk, on another thread than the actor's. */
   CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
-    // Only the ports for clients ask for regions of files.
+    // Only external clients' fetches use zero-copy, so that flag selects the queue.
     return shared(
             read.zeroCopy() ? reads.clients : reads.fetches, DiskRead.of(read), () -> fetch(read))
         .thenApply(
@@ -264,7 +264,8 @@ public final class LogAccess {
                     ListOffsetsResponse.failed(
                         ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
               }
-              // The record may have been appended after the shared search began.
+              // Search again if the shared search had a lower limit, because a matching record may
+              // have been appended after it began.
               return searched.found() == null && searched.limit() < find.limit()
                   ? find(find, read.within(find.limit()))
                   : CompletableFuture.completedFuture(find.answerWith(searched.found()));
@@ -291,8 +292,8 @@ public final class LogAccess {
   }
 
   /**
-   * Runs the read for a request that may be retried. Completes with null if the read was not
-   * carried out.
+   * Queues a read that identical requests, such as retries, can share. Completes with null if the
+   * queue rejected or dropped the read, or the log was closed or recovered in the meantime.
    */
   private <T> CompletionStage<T> shared(
       NodeDiskReads.Readers readers, DiskRead read, BlockingRead<T> work) {
@@ -301,7 +302,7 @@ public final class LogAccess {
         read.within(current), () -> current.equals(generation) ? unchecked(work) : null);
   }
 
-  /** Runs a read whose caller waits for the result before it starts another one. */
+  /** Runs a read without queueing. That is safe for callers that have only one read outstanding. */
   private <T> CompletionStage<T> offThread(BlockingRead<T> read) {
     return CompletableFuture.supplyAsync(() -> unchecked(read), blocking);
   }
@@ -314,7 +315,7 @@ public final class LogAccess {
     }
   }
 
-  /** Why the log's actor has ended; its owner watches it. */
+  /** Returns the reason why the log's child actor has terminated. */
   public static Throwable failureOf(Terminated terminated) {
     return terminated instanceof ChildFailed failed
         ? failed.getCause()

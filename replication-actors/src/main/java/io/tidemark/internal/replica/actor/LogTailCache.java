@@ -62,8 +62,8 @@ public final class LogTailCache {
   private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * An answer of at least this size is sent without copying. Batches that lie elsewhere in memory
-   * are not added to it.
+   * Once a response has this size, only batches that are adjacent in memory are added to it,
+   * because adding others would require a copy.
    */
   private static final int NO_COPY_BYTES = 128 << 10;
 
@@ -106,7 +106,8 @@ public final class LogTailCache {
       batches.put(batch.baseOffset(), batch);
       count(batch.sizeInBytes());
     }
-    // A large last batch must go, too: a node can have thousands of logs.
+    // Over budget, even the newest batch is evicted unless it is tiny. One large batch for each of
+    // thousands of logs could exhaust the heap.
     while (batches.size() > 1 && bytes > MAX_BYTES
         || (batches.size() > 1 || bytes > LAST_BYTES) && budget.isExceeded(bytes)) {
       removeFirst();
@@ -114,9 +115,9 @@ public final class LogTailCache {
   }
 
   /**
-   * Gives the memory of an idle log to the others.
+   * Empties the cache if the log is idle, which frees its memory for other logs.
    *
-   * @return whether batches are left
+   * @return whether the cache still has batches
    */
   public boolean expire(long now) {
     if (now - appendedAt >= RETENTION_NANOS) {

@@ -88,7 +88,8 @@ public final class NodeObjectStore implements AutoCloseable {
    */
   public void announce(Runnable call) {
     if (announcing.isDone()) {
-      // The threads for uploads may all wait for the controller, which needs this call.
+      // Use the read pool to avoid a deadlock: all upload threads may be waiting for the
+      // controller, which in turn waits for this announcement.
       announcing =
           run(
               reads,
@@ -132,7 +133,10 @@ public final class NodeObjectStore implements AutoCloseable {
         });
   }
 
-  /** A call that has timed out in the queue is skipped. */
+  /**
+   * Runs a store operation with a timeout. An operation that times out while it is queued is
+   * skipped.
+   */
   private <T> CompletableFuture<T> run(ThreadPoolExecutor pool, Duration limit, Supplier<T> call) {
     CompletableFuture<T> result;
     try {
@@ -156,7 +160,7 @@ public final class NodeObjectStore implements AutoCloseable {
 
   @Override
   public void close() {
-    // No interrupts, because they would close the files of a log.
+    // Do not interrupt the threads, because interrupting a read would close the log's files.
     uploads.getQueue().clear();
     reads.getQueue().clear();
     uploads.shutdown();

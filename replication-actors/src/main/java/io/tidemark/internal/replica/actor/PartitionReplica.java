@@ -77,7 +77,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   /** Stops the replica normally. */
   public record Stop() implements ReplicaMessage.Local {}
 
-  /** Asks the broker's coordinators. Their thread delivers the answer. */
+  /**
+   * Passes a request to the broker's group or transaction coordinator, on whose thread the callback
+   * runs.
+   */
   public record AskCoordinator(Request<?> request, Consumer<Response> answer)
       implements BrokerMessage.Local {}
 
@@ -145,10 +148,16 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private boolean removed;
 
-  /** Kept from the first view, so that it outlives the deletion of the topic; null before. */
+  /**
+   * The topic's name, cached so that it is still known after the topic's deletion; null until the
+   * first metadata arrives.
+   */
   private String topic;
 
-  /** Not for internal topics: their records are pushed, and read on each replica. */
+  /**
+   * Whether the buffers of fetch responses are recycled. This is false for internal topics, whose
+   * records are pushed to followers and read on every replica.
+   */
   private boolean reusesFrames;
 
   /** Whether the broker has ordered the stop, or has been told of the failure. */
@@ -214,7 +223,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .build();
   }
 
-  /** An exception stops the replica. Only its broker can report that, and start it again. */
+  /**
+   * Handles a message. An exception stops this actor, so it is first reported to the broker, which
+   * is responsible for restarting the replica.
+   */
   private Behavior<ReplicaMessage> handle(ReplicaMessage message, Receive<ReplicaMessage> handlers)
       throws Exception {
     try {
@@ -317,7 +329,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new ReplicaInput.Cleaned(step.progress(), failure, log.disk()));
   }
 
-  /** A replica does not answer while it is recovering. */
+  /** Responds with the replica's state. The request is dropped while the log is recovering. */
   private Behavior<ReplicaMessage> onDescribe(ReplicaMessage.Describe describe) {
     if (core.log() != null) {
       describe
@@ -328,7 +340,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  /** Applies metadata. A replica that is restarting gets it again later. */
+  /** Applies new metadata. A replica that is being removed ignores it. */
   private Behavior<ReplicaMessage> onTakeView(TakeView take) {
     if (removed) {
       return this;

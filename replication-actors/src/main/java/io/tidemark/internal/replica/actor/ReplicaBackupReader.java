@@ -30,7 +30,10 @@ public final class ReplicaBackupReader {
   private final PartitionId partition;
   private BackupLogReader source;
 
-  /** Counts what the source has read ahead; null outside of the replica's turn to restore. */
+  /**
+   * The memory account for data that was downloaded in advance; null while the replica has no
+   * permission to restore.
+   */
   private MemoryAccount readAhead;
 
   /** The read that is using the source on another thread, or null. */
@@ -62,8 +65,8 @@ public final class ReplicaBackupReader {
   }
 
   /**
-   * Call this after each input. A replica that has finished, or waits for its next turn, must hold
-   * no downloaded data.
+   * Frees the data that was downloaded in advance if the replica has finished restoring or waits
+   * for permission to continue. Call this after each input.
    */
   void releaseUnless(boolean hasTurn) {
     if (readAhead != null && !hasTurn && running == null) {

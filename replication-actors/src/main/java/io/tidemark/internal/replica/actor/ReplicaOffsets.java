@@ -33,7 +33,10 @@ final class ReplicaOffsets {
   private volatile String readFailure;
   private volatile long readFailedAt;
 
-  /** Returns whether the failure is news. It stays in the status for a minute. */
+  /**
+   * Shows a failed read from the object store in the status for a minute. Returns false if an
+   * earlier failure is still shown, so that the caller does not log every retry.
+   */
   boolean remoteReadFailed(String reason) {
     boolean isNews = recentReadFailure() == null;
     if (isNews) {
@@ -48,7 +51,10 @@ final class ReplicaOffsets {
     return System.nanoTime() - readFailedAt < TimeUnit.MINUTES.toNanos(1) ? reason : null;
   }
 
-  /** Computed on reading, because the lag of a silent follower grows while the leader is idle. */
+  /**
+   * The longest lag of a follower. It is computed on each call, because a silent follower's lag
+   * grows even while the idle leader publishes no updates.
+   */
   long followerLagMs() {
     return TimeUnit.NANOSECONDS.toMillis(
         Math.max(0, DeadlineTimer.sinceOrigin() - followersLagSince.get()));
@@ -64,7 +70,7 @@ final class ReplicaOffsets {
     }
     if (core.log() != null) {
       start.setRelease(core.log().startOffset());
-      // Before the end, which shows that the log is recovered.
+      // Publish this before the end offset, from which readers conclude that the log is recovered.
       localStart.setRelease(core.log().hasRemotePart() ? core.log().localStartOffset() : 0);
       end.setRelease(core.log().endOffset());
       followersLagSince.setRelease(core.followersLagSince());

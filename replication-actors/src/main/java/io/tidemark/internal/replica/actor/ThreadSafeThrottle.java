@@ -19,7 +19,10 @@ import io.tidemark.internal.replication.throttle.TokenBucket;
 public final class ThreadSafeThrottle {
   private ThreadSafeThrottle() {}
 
-  /** A thread-safe {@link ReplicationThrottle#at(long, int)} that fits into the memory. */
+  /**
+   * Creates a thread-safe {@link ReplicationThrottle#at(long, int)} whose restores and compaction
+   * are sized to the memory budget.
+   */
   public static ReplicationThrottle at(long bytesPerSecond, int processors, MemoryBudget memory) {
     ReplicationThrottle locked =
         ReplicationThrottle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new);
@@ -35,7 +38,7 @@ public final class ThreadSafeThrottle {
   }
 
   private static final class Restores extends CatchUpScheduler {
-    /** One range is read while another one is written. */
+    /** The memory of one restoring replica, which downloads one range while it writes another. */
     private static final long TURN_BYTES = 2L * ArchivedObject.RANGE_BYTES;
 
     private final MemoryAccount memory;

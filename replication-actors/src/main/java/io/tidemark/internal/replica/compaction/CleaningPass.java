@@ -36,16 +36,22 @@ final class CleaningPass {
 
   private static final long PAUSE_MAX_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
 
-  /** A read that hangs must not keep the node's other partitions from being cleaned. */
+  /**
+   * The timeout of a cleaner step, so that a hanging read cannot block compaction of the node's
+   * other partitions.
+   */
   private static final long STEP_MAX_SECONDS = 120;
 
-  /** The longest wait of a pass for the erasure deadline until its last records are uploaded. */
+  /**
+   * The longest time that a pass which runs for the erasure deadline waits for its records to be
+   * uploaded.
+   */
   private static final long UPLOAD_WAIT_MAX_MS = 3_600_000;
 
   private enum Phase {
     STARTING,
     SETTLING,
-    /** A step is outstanding. */
+    /** A cleaner step is running on another thread. */
     WORKING,
     WRITING,
     PAUSING
@@ -55,14 +61,15 @@ final class CleaningPass {
   sealed interface Outcome {
     /**
      * @param freedBytes 0 if the pass did not sweep
-     * @param seenTo the log's end when the pass began; −1 if another pass must continue its work
-     * @param deadBytes what a sweep would have freed; 0 after one
+     * @param seenTo the log end offset when the pass began; −1 if another pass must continue its
+     *     work
+     * @param deadBytes the bytes that a sweep would have freed; 0 if the pass did sweep
      */
     record Done(long freedBytes, long seenTo, long deadBytes) implements Outcome {}
 
     record Failed(String reason) implements Outcome {}
 
-    /** The log has changed so that the pass no longer fits. */
+    /** The pass was abandoned, because the log or its high watermark no longer allows it. */
     record Obsolete() implements Outcome {}
   }
 
@@ -72,7 +79,7 @@ final class CleaningPass {
   private final UUID salt;
   private final Purpose purpose;
 
-  /** Whether it cleans records that are not uploaded after a short wait. */
+  /** Whether the pass waits only briefly for an upload, and then compacts the records anyway. */
   private final boolean urgent;
 
   private Phase phase = Phase.STARTING;
@@ -80,7 +87,7 @@ final class CleaningPass {
   private long stepBegan;
   private long settlingSince;
 
-  /** The log's end at the first event of the pass. */
+  /** The log end offset when the start of the pass became durable. */
   private long end;
 
   private long startedAtWallClockMs;
@@ -92,7 +99,7 @@ final class CleaningPass {
   private LogCleaner cleaner;
   private Marked marked;
 
-  /** The estimated size of the survivors that are not written yet. */
+  /** The estimated size in bytes of the surviving records that the sweep has yet to write. */
   private long unwritten;
 
   /** Null while the pass runs. */
@@ -128,7 +135,7 @@ final class CleaningPass {
   }
 
   /**
-   * @param before the log without this event
+   * @param before the log's state before this event
    */
   void persisted(LogEvent event, LogState before, ReplicaStep step) {
     LogState log = writer.log();
@@ -196,7 +203,8 @@ final class CleaningPass {
               sizes);
       work(step);
     } else if (cleaner != null && highWatermark < cleaner.plan().highWatermark()) {
-      // This replica could become a leader whose high watermark is below its cleaned one.
+      // The high watermark has gone back. If the pass continued, this replica could become a leader
+      // whose log is compacted beyond its high watermark.
       outcome = new Outcome.Obsolete();
     } else if (phase == Phase.PAUSING && step.now() >= deadline) {
       work(step);
@@ -206,7 +214,10 @@ final class CleaningPass {
     }
   }
 
-  /** A sweep that stops at the uploaded offset keeps an old file, and needs a second sweep. */
+  /**
+   * Returns whether the pass waits until its records are uploaded. A sweep that had to stop at the
+   * uploaded offset would leave an old file on the disk, and require a second sweep.
+   */
   private boolean awaitsUploads() {
     return urgent || purpose == Purpose.DEADLINE;
   }
@@ -245,7 +256,7 @@ final class CleaningPass {
     return isParked;
   }
 
-  /** Returns whether a step is outstanding. */
+  /** Returns whether a cleaner step is running. */
   boolean isWorking() {
     return phase == Phase.WORKING;
   }
@@ -259,7 +270,8 @@ final class CleaningPass {
       marked(found, result.disk(), step);
     } else if (result.progress() instanceof CleanerProgress.Swept swept) {
       int bytes = swept.event().content().buffer().remaining();
-      // The bytes of an unfinished sweep stay until another one completes, so it gives up early.
+      // Give up as soon as the rest will not fit, because the output of an unfinished sweep
+      // occupies the disk until a later sweep completes.
       if (hasRoomFor(Math.max(bytes, unwritten), result.disk())) {
         unwritten -= bytes;
         phase = Phase.WRITING;
@@ -280,7 +292,7 @@ final class CleaningPass {
       storeResult(false, step);
       outcome = new Outcome.Done(0, end, began.log().liveBytes() - unwritten);
     } else if (hasRoomFor(unwritten + unwritten / 4, disk)) {
-      // The extra quarter is for the writes of producers meanwhile.
+      // The extra quarter leaves room for what producers append during the sweep.
       pause(step);
     }
   }

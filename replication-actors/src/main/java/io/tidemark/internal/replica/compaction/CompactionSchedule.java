@@ -26,24 +26,32 @@ final class CompactionSchedule {
   private static final long DAY_MS = 86_400_000;
 
   /**
-   * A pass costs several flushes. So fewer new bytes start one only after {@link #SMALL_PASS_MS}.
+   * With fewer new bytes than this, a pass starts only after {@link #SMALL_PASS_MS}, because each
+   * pass costs several flushes.
    */
   static final long SMALL_PASS_BYTES = 1 << 20;
 
   private static final long SMALL_PASS_MS = 300_000;
 
   /**
-   * After a pass, an internal topic rests for this many new bytes, or for {@link #REST_MS}. A busy
-   * log with a small state would otherwise copy that state several times a second.
+   * After a pass, an internal topic is not compacted for space until it has this many new bytes or
+   * {@link #REST_MS} has passed. A busy log with a small state would otherwise copy that state
+   * several times a second.
    */
   private static final long REST_BYTES = 64 << 20;
 
   private static final long REST_MS = 10_000;
 
-  /** Well above the default of {@code min-free-space}, so that resting logs do not stop writes. */
+  /**
+   * The spare disk space that is required to postpone a pass. It is well above the default of
+   * {@code min-free-space}, so that postponing compaction does not cause writes to be rejected.
+   */
   private static final long REST_FREE_BYTES = 1 << 30;
 
-  /** Each pass begins a file. A sweep after this many passes merges them. */
+  /**
+   * A sweep is forced after this many passes without one, because each pass starts a new file and
+   * only a sweep merges the files.
+   */
   private static final int MAX_WITHOUT_SWEEP = 100;
 
   private static final long NEVER = Long.MIN_VALUE / 2;
@@ -63,7 +71,8 @@ final class CompactionSchedule {
   private long erasedAt;
 
   /**
-   * The last mark: its start, its first dirty offset, and the bytes that were appended before it.
+   * These fields describe the last scan: when it began, the first offset that it could not compact,
+   * and how many bytes had been appended by then.
    */
   private long markedAt = NEVER;
 
@@ -72,7 +81,10 @@ final class CompactionSchedule {
   private long markedBytes;
   private long markedNoLagBytes;
 
-  /** The records that the last mark had to leave: their size, and the first one's timestamp. */
+  /**
+   * The size of the records that the last scan could not compact yet. The next field has the
+   * timestamp of the first record that was too young.
+   */
   private long leftBytes;
 
   private long youngTimestamp = Long.MIN_VALUE;
@@ -87,7 +99,10 @@ final class CompactionSchedule {
     forget(log);
   }
 
-  /** Continues from the log's stored scan, or from its last sweep if it has no such scan. */
+  /**
+   * Discards the scan result in memory, and continues from the scan that is stored in the log, or
+   * from the last sweep if none is stored.
+   */
   void forget(LogState log) {
     Scan scan = log.cleaning().history().scan();
     if (scan.equals(Scan.NONE)) {
@@ -151,14 +166,19 @@ final class CompactionSchedule {
     return deadline.allowsWaiting(observation) && !mustEraseWithoutClock(observation);
   }
 
-  /** Erasure continues by the monotonic clock while the nodes do not agree on the time. */
+  /**
+   * Returns whether erasure is due by the monotonic clock, which is the fallback while the nodes
+   * disagree about the time.
+   */
   private boolean mustEraseWithoutClock(LogObservation observation) {
     return !observation.knowsTime()
         && deadline.hasWork(observation)
         && observation.now() - erasedAt >= deadline.periodMs();
   }
 
-  /** Only the wall clock can tell the age of a scan from before the restart. */
+  /**
+   * Returns the age of the last scan. For a scan from before a restart, this needs the wall clock.
+   */
   private long sinceMarkMs(LogObservation observation) {
     if (markedAt != NEVER) {
       return observation.now() - markedAt;
@@ -202,7 +222,8 @@ final class CompactionSchedule {
   }
 
   private boolean isDirtyWithoutLag(LogObservation observation) {
-    // The count begins again when the state is loaded again.
+    // A lower count than at the last scan means that the standby was reloaded and restarted its
+    // count.
     long fresh =
         observation.noLagBytes()
             - (observation.noLagBytes() < markedNoLagBytes ? 0 : markedNoLagBytes);
@@ -233,15 +254,17 @@ final class CompactionSchedule {
   }
 
   /**
-   * With the default ratio, a sweep needs a third of the bytes to be dead. It then writes at most
-   * two bytes for each byte that it frees.
+   * Returns whether the scan's result justifies rewriting the log. To free space with the default
+   * ratio, a third of the bytes must be dead, so a sweep writes at most two bytes for each byte
+   * that it frees.
    *
-   * @param observation when the mark began
+   * @param observation the log and the time when the scan began
    */
   boolean isWorthSweeping(LogObservation observation, Marked marked, Purpose purpose) {
     boolean erases = purpose == Purpose.REQUEST;
     CleanerProgress.Bytes bytes = marked.bytes();
-    // Only a sweep lets tombstones begin to expire.
+    // Count tombstones as a gain while none are expiring, because only a sweep starts their
+    // retention period.
     long gain =
         bytes.dead()
             + (observation.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
@@ -257,8 +280,8 @@ final class CompactionSchedule {
   }
 
   /**
-   * @param observation when the mark began
-   * @return what to store in the log
+   * @param observation the log and the time when the scan began
+   * @return the scan result to store in the log
    */
   Scan passEnded(LogObservation observation, Marked marked, Purpose purpose, boolean swept) {
     erasedAt = purpose == Purpose.SPACE ? erasedAt : observation.now();

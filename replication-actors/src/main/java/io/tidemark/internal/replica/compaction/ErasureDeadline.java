@@ -53,7 +53,10 @@ record ErasureDeadline(CompactionSettings settings) {
         && (since == 0 || since - at.wallClockMs() > Math.max(LEAST_GRACE_MS, retryMs()));
   }
 
-  /** The age of the log's deletions is unknown, so a pass is due at once, with the full reserve. */
+  /**
+   * Returns the initial progress for a log without a usable deadline. The age of its deletions is
+   * unknown, so compaction is due at once, with the full reserve left.
+   */
   ErasureProgress started(LogObservation at) {
     return at.history()
         .erasure()
@@ -69,7 +72,10 @@ record ErasureDeadline(CompactionSettings settings) {
     return at.history().erasure().remains().hasTombstones() && sweepAdvancesTombstones(at);
   }
 
-  /** Only a sweep removes expired tombstones, and starts the retention period of the next ones. */
+  /**
+   * Returns whether rewriting the log now could remove expired tombstones, or start the retention
+   * period of newer tombstones. Nothing else does either.
+   */
   private boolean sweepAdvancesTombstones(LogObservation at) {
     Tombstones expiring = at.log().cleaning().range().expiring();
     return expiring.isEmpty()
@@ -81,7 +87,10 @@ record ErasureDeadline(CompactionSettings settings) {
     return hasWork(at) && usedReserveMs(at.history(), at.wallClockMs()) >= 0;
   }
 
-  /** An incomplete pass is repeated after a pause, and only if the next one can get further. */
+  /**
+   * Returns whether a compaction run should start now. An incomplete run is repeated after a pause,
+   * and only if the next run can get further.
+   */
   boolean isDue(LogObservation at) {
     long scannedAt = at.history().scan().at();
     return isNear(at)
@@ -94,7 +103,10 @@ record ErasureDeadline(CompactionSettings settings) {
         || at.cleanable() == at.log().endOffset();
   }
 
-  /** Half of the reserve may be spent on waiting for a replica that is out of sync. */
+  /**
+   * Returns whether compaction may still wait for an out-of-sync replica, which may take up half of
+   * the reserve.
+   */
   boolean allowsWaiting(LogObservation at) {
     return !hasWork(at) || usedReserveMs(at.history(), at.wallClockMs()) < reserveMs() / 2;
   }
@@ -113,7 +125,10 @@ record ErasureDeadline(CompactionSettings settings) {
         Math.min(history.erasure().since(), history.backlog().since()), wallClockMs);
   }
 
-  /** Negative while deletions are still being collected. */
+  /**
+   * Returns how much of the reserve has elapsed; negative while deletions are still being
+   * collected.
+   */
   private long usedReserveMs(long since, long wallClockMs) {
     return Math.max(0, Math.max(0, wallClockMs - since) - settings.minLagMs()) - periodMs();
   }

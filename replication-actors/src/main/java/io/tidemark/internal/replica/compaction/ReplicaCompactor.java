@@ -45,7 +45,10 @@ public final class ReplicaCompactor {
   private static final long NOT_DUE = Long.MAX_VALUE;
 
   /**
-   * @param endOffset the log's end when it came. A pass that began earlier may miss a tombstone
+   * An operator's request to compact the log.
+   *
+   * @param endOffset the log end offset when the request arrived. A pass that began below it may
+   *     miss a tombstone, and so does not fulfil the request
    */
   private record Request(long token, long endOffset) {}
 
@@ -61,7 +64,7 @@ public final class ReplicaCompactor {
   private PartitionView view;
   private long highWatermark;
 
-  /** See {@link ReplicaInput.LimitCompaction}; −1 before the first one. */
+  /** The offset of the latest {@link ReplicaInput.LimitCompaction}; −1 until one has arrived. */
   private long limit = -1;
 
   private long noLagBytes;
@@ -71,7 +74,10 @@ public final class ReplicaCompactor {
 
   private UploadCompactionLimit uploads = UploadCompactionLimit.NONE;
 
-  /** Whether the disk had little room at the last check. Passes then do not wait for long. */
+  /**
+   * Whether disk space was short at the last check. A pass then waits only briefly for uploads, and
+   * not at all for lagging replicas.
+   */
   private boolean needsSpace;
 
   private CleaningPass pass;
@@ -80,14 +86,17 @@ public final class ReplicaCompactor {
   /** Whether the running pass has given the node's permit to other partitions. */
   private boolean hasYielded;
 
-  /** No pass starts while a step of a dropped one is outstanding, so only one thread can hang. */
+  /**
+   * Whether a cleaner step of an abandoned pass is still running. No new pass starts meanwhile, so
+   * that a hanging disk ties up at most one thread.
+   */
   private boolean awaitsStep;
 
   private long nextCheckNanos;
   private long checkedBytes;
 
   /**
-   * The wall clock minus the monotonic clock at the last check. This and the next times are in ms.
+   * The wall clock minus the monotonic clock at the last check. Like the times below, it is in ms.
    */
   private long clockDifference;
 
@@ -96,7 +105,10 @@ public final class ReplicaCompactor {
   private long retryAt;
   private final Backoff backoffMs = new Backoff(1_000, 600_000);
 
-  /** An end offset that is not stable yet, and since when it is not. */
+  /**
+   * An earlier log end offset whose records were not all ready for compaction. Together with the
+   * time when it was sampled, it reveals a stuck transaction, commit or upload.
+   */
   private long unstableOffset;
 
   private long unstableSince;
@@ -127,7 +139,9 @@ public final class ReplicaCompactor {
         : Math.min(pass.awaitedUpload(), writer.log().lastStableOffset(highWatermark));
   }
 
-  /** Follows each input of the replica. */
+  /**
+   * Continues the running pass and schedules checks. Call this after every input to the replica.
+   */
   public void advance(
       PartitionView newView,
       long newHighWatermark,
@@ -169,7 +183,10 @@ public final class ReplicaCompactor {
     }
   }
 
-  /** A pass that waits for an upload delays neither other partitions nor an urgent pass. */
+  /**
+   * Continues the running pass. While it waits for an upload, it yields the node's permit to other
+   * partitions, and it is abandoned if compaction becomes urgent.
+   */
   private void advancePass(ReplicaStep step) {
     if (!hasYielded || pass.isParked()) {
       pass.advance(observe(step), highWatermark, limit(), uploads, step);
@@ -283,7 +300,10 @@ public final class ReplicaCompactor {
     return needsSpace || !waiting.isEmpty();
   }
 
-  /** The records below this offset are stable, and need not wait for their upload. */
+  /**
+   * Returns how far the log can be compacted: up to the last stable offset and, unless compaction
+   * is urgent, only as far as it has been uploaded.
+   */
   private long stableOffset() {
     long stable = writer.log().lastStableOffset(highWatermark);
     return isUrgent()
@@ -355,20 +375,21 @@ public final class ReplicaCompactor {
   }
 
   /**
-   * @param before the log without this event
+   * @param before the log's state before this event
    */
   public void persisted(LogEvent event, LogState before, ReplicaStep step) {
     if (pass != null && pass.outcome() == null) {
       pass.persisted(event, before, step);
     }
     if (event instanceof LogEvent.CleaningRecorded) {
-      // No pass could start while this event was being written.
+      // Check again now, because no pass could start while this event was being written.
       nextCheckNanos = step.now();
     }
     if (schedule != null
         && (writer.log().endOffset() < before.endOffset()
             || event instanceof LogEvent.LogRestarted)) {
-      // Other records will get the offsets that the last mark has seen.
+      // The truncation invalidates the last scan, because different records will reuse the scanned
+      // offsets.
       schedule.forget(writer.log());
       unstableOffset = 0;
       fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has truncated its log", step);

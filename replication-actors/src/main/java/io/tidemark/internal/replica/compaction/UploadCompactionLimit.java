@@ -27,7 +27,10 @@ public record UploadCompactionLimit(
     return archived.offset() >= Math.max(offset, log.cleaning().highWatermark());
   }
 
-  /** How long an urgent pass waits for an upload. Erasing must also work without the store. */
+  /**
+   * How long an urgent pass waits for an upload. The wait is limited so that data can be erased
+   * even while the store is unreachable.
+   */
   long waitNanos() {
     return Math.min(MAX_WAIT_MS, uploadIntervalMs) * ReplicaSettings.NANOS_PER_MS;
   }

@@ -19,7 +19,7 @@ import io.tidemark.internal.replication.leader.LeaderCore;
  * acknowledge records, so a lost wake-up causes a delay but no data loss.
  */
 public final class IdleFollowerNotifier {
-  /** The answer to a wake-up is not needed, and no other request has this ID. */
+  /** The request ID of wake-ups. No other request uses it, so their responses are ignored. */
   private static final long NO_REQUEST = -1;
 
   private final LeaderCore leader;
@@ -39,7 +39,10 @@ public final class IdleFollowerNotifier {
     this.endOffset = writer.log().endOffset();
   }
 
-  /** A follower's lag begins with the first record that it lacks, and not with its last fetch. */
+  /**
+   * After an append, marks the followers that had the whole log as caught up until now. Otherwise
+   * an idle follower's lag would count from its last fetch, which may be minutes old.
+   */
   public void persisted(ReplicaStep step) {
     if (writer.log().endOffset() > endOffset) {
       for (int replica : isr.view().state().replicas()) {
@@ -52,7 +55,9 @@ public final class IdleFollowerNotifier {
     }
   }
 
-  /** Null for this leader, and for a follower that is out of sync. */
+  /**
+   * Returns the progress of an in-sync follower; null for the leader and for out-of-sync followers.
+   */
   private FollowerProgress inSync(int replica) {
     return isr.isInMaximalIsr(replica) ? leader.followers().get(replica) : null;
   }

@@ -47,14 +47,14 @@ public class InSyncReplicas implements CommitRule {
   private PartitionView view;
   private Set<Integer> committedIsr;
 
-  /** The committed ISR and all members of proposals since. */
+  /** The ISR that the controller has confirmed, plus the members of all later proposals. */
   private final Set<Integer> maximalIsr = new HashSet<>();
 
   private Set<Integer> proposedIsr;
 
   /**
-   * The proposal's members, with the incarnations that were complete; null before it is sent. A
-   * repeated proposal must not name newer incarnations, which may have lost their logs.
+   * The proposal's members with their broker epochs; null until it is first sent. A retry must
+   * reuse these epochs, because a broker that has restarted since may have lost its log.
    */
   private List<IsrMember> members;
 
@@ -82,8 +82,8 @@ public class InSyncReplicas implements CommitRule {
   }
 
   /**
-   * The state of brokers has changed but not the partition's, so other replicas may be eligible
-   * now.
+   * Applies metadata in which brokers have changed but the partition has not, so a pending proposal
+   * stays valid.
    */
   public void peersChanged(PartitionView newer) {
     view = newer;
@@ -164,8 +164,8 @@ public class InSyncReplicas implements CommitRule {
   }
 
   /**
-   * Members of ISR and ELR have all committed records, wherever their logs start. Further members
-   * can join only by a proposal of this leader.
+   * Returns whether the replica is known to have all committed records, wherever its log starts.
+   * That holds for the maximal ISR and for the eligible leader replicas (ELR).
    */
   boolean isComplete(int replica) {
     return isInMaximalIsr(replica) || view.state().elr().contains(replica);
@@ -177,7 +177,8 @@ public class InSyncReplicas implements CommitRule {
   }
 
   /**
-   * The high watermark also waits for followers that are about to join, so that they can reach it.
+   * Returns whether a follower is about to join the ISR. The high watermark waits for such a
+   * follower, which might otherwise never reach it under steady writes.
    */
   boolean isAboutToJoin(int replica, FollowerProgress progress, long endOffset, long now) {
     return keepsFetching(replica, progress, endOffset, now) && !keptOut.test(replica);
@@ -198,7 +199,10 @@ public class InSyncReplicas implements CommitRule {
         && progress.hasFetchedWithin(longestWait + silenceNanos(), now);
   }
 
-  /** When the first of the followers that are about to join counts as silent. */
+  /**
+   * Returns when the high watermark next stops waiting for a joining follower, unless that follower
+   * fetches again.
+   */
   public long nextSilence(Map<Integer, FollowerProgress> followers, long endOffset, long now) {
     long next = Long.MAX_VALUE;
     for (int replica : view.state().replicas()) {
@@ -226,8 +230,8 @@ public class InSyncReplicas implements CommitRule {
 
   /**
    * Proposes a follower for the ISR when it has all committed records and all records of earlier
-   * epochs. Its log must not start before the leader's. Nobody can compare those older records, and
-   * they would reappear if this follower was elected.
+   * epochs. Its log must not start before the leader's, because those older records cannot be
+   * checked for divergence, and would reappear if the follower were elected.
    */
   public void maybeExpand(int replica, LeaderCore leader, ReplicaStep step) {
     FollowerProgress progress = leader.followers().get(replica);
@@ -271,7 +275,7 @@ public class InSyncReplicas implements CommitRule {
     }
   }
 
-  /** Proposes the ISR without these members; only if no proposal is pending. */
+  /** Proposes an ISR without these followers. Call this only while no proposal is pending. */
   void remove(Collection<Integer> followers, String reason, LeaderCore leader, ReplicaStep step) {
     Set<Integer> kept = new LinkedHashSet<>(committedIsr);
     kept.removeAll(followers);
@@ -344,8 +348,8 @@ public class InSyncReplicas implements CommitRule {
    * @return the partition's new state; null when nothing changes
    */
   public PartitionState answered(long answeredId, ErrorCode error, PartitionState state, long now) {
-    // A timeout decides nothing. The broker also reports one for an attempt that a retry has
-    // replaced.
+    // A timeout does not tell whether the proposal was accepted. The broker also reports a timeout
+    // for an attempt that a retry has replaced.
     if (!proposal.awaits(answeredId) || error == ErrorCode.REQUEST_TIMED_OUT) {
       return null;
     }

@@ -43,7 +43,10 @@ public final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
 
   private record Waiting(ReplicaInput.Asked ask, Consumer<ReplicaStep> answer) {
-    /** Only a standby that measures the round trip names its epoch. No caller waits for it. */
+    /**
+     * Returns whether this is a standby's latency probe, for which no client waits. Probes are the
+     * only internal offset lookups that carry a leader epoch.
+     */
     boolean isProbe() {
       return ask.internal()
           && ask.request() instanceof ListOffsetsRequest lookup
@@ -65,10 +68,10 @@ public final class LeadershipCheck {
   /** The requests for the next round. */
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /** Oldest first. Only the oldest is timed and repeated. */
+  /** The rounds in flight, oldest first. Timeouts and retries apply only to the oldest. */
   private final Deque<Round> rounds = new ArrayDeque<>();
 
-  /** How many requests these rounds have. */
+  /** The total number of requests that wait for the rounds in flight. */
   private int covered;
 
   private long nextRoundAt = Long.MAX_VALUE;
@@ -208,7 +211,10 @@ public final class LeadershipCheck {
     takeOldest().forEach(each -> fail(each, error, step));
   }
 
-  /** A replica that can no longer lead, by a decision of this epoch, need not confirm. */
+  /**
+   * Stops waiting for confirmations from replicas that a metadata change within this epoch has made
+   * unelectable.
+   */
   public void membersChanged(ReplicaStep step) {
     rounds.forEach(it -> it.questions().values().retainAll(isr.electable()));
     completeConfirmedRounds(step);
@@ -237,7 +243,10 @@ public final class LeadershipCheck {
     }
   }
 
-  /** As for a write, a follower has one request timeout to learn of the epoch and open its log. */
+  /**
+   * Returns whether a silent follower may still be learning of this epoch or opening its log. It
+   * gets one request timeout for that before it can be removed from the ISR.
+   */
   private boolean mayStillBeStarting(Collection<Integer> replicas, long now) {
     return !following.containsAll(replicas) && now - epochStartedAt < timeoutNanos();
   }

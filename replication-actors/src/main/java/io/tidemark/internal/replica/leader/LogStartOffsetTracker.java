@@ -57,12 +57,15 @@ public final class LogStartOffsetTracker {
 
   private long requestedLocalStart;
 
-  /** The two offsets as they were last given to the writer. */
+  /** The log start offset and local start offset that were last passed to the log writer. */
   private long writtenStart;
 
   private long writtenLocalStart;
 
-  /** The highest offset of a delete request. It may wait for an upload. */
+  /**
+   * The highest offset of any DeleteRecords request. The deletion may still be waiting for an
+   * upload.
+   */
   private long deletedTo;
 
   /** Total appended bytes at the last retention check. */
@@ -121,7 +124,10 @@ public final class LogStartOffsetTracker {
     return uploads.cover().expiredTo(from, limit, retentionBytes, oldest);
   }
 
-  /** A topic that was compacted earlier is tiered when its cleaned part has expired. */
+  /**
+   * Deletes the local copies of uploaded records that exceed the local retention. If the topic used
+   * to be compacted, this waits until the compacted part of the log has expired.
+   */
   private void advanceLocalStart(
       TieredStorageConfig tiering, ReplicaInput.CheckRetention check, ReplicaStep step) {
     LogState log = writer.log();
@@ -135,7 +141,10 @@ public final class LogStartOffsetTracker {
     }
   }
 
-  /** How far the start may move towards this offset. The upload of the rest begins. */
+  /**
+   * Returns how far the log start offset can advance towards the given offset without deleting
+   * records before their upload, and requests the upload of the rest.
+   */
   private long uploadedOf(long start) {
     if (uploads == null) {
       return start;
@@ -145,8 +154,8 @@ public final class LogStartOffsetTracker {
   }
 
   /**
-   * After an unclean election, a tiered log may have offsets again that are neither on its disk nor
-   * in the store.
+   * Returns the offset below which records are neither on the disk nor in the store. After an
+   * unclean election, a tiered log's start offset may be lower than that, and must be advanced.
    */
   private long withoutObjects() {
     return uploads == null || uploads.cover() == null
@@ -154,7 +163,7 @@ public final class LogStartOffsetTracker {
         : Math.min(uploads.cover().start(), writer.log().localStartOffset());
   }
 
-  /** The archived offset has changed. */
+  /** Continues the deletions that were waiting for an upload. */
   public void uploaded(ReplicaTopicConfig topic, ReplicaStep step) {
     advance(Math.max(withoutObjects(), uploadedOf(deletedTo)), step);
     if (topic.hasRetention()) {
@@ -200,8 +209,9 @@ public final class LogStartOffsetTracker {
   }
 
   /**
-   * Deletions wait for the earlier ones, and then share a write. Each upload can bring one, and a
-   * queue of them would hold up all appends.
+   * Writes the requested start offsets, unless an earlier deletion is still being written. Waiting
+   * deletions share one write, because every upload can cause a deletion, and a queue of them would
+   * delay appends.
    */
   private void write(ReplicaStep step) {
     LogState log = writer.log();
@@ -218,7 +228,10 @@ public final class LogStartOffsetTracker {
     }
   }
 
-  /** The log has grown, or its start has moved. */
+  /**
+   * Continues waiting deletions after a log write, and checks retention if the log has grown
+   * enough.
+   */
   public void persisted(ReplicaStep step) {
     write(step);
     if (writer.log().bytes() - checkedAtBytes >= CHECK_BYTES) {
@@ -228,7 +241,10 @@ public final class LogStartOffsetTracker {
     confirm(step);
   }
 
-  /** Confirms deletions after the start of a log or the in-sync replicas have changed. */
+  /**
+   * Answers the DeleteRecords requests that all in-sync replicas have applied, or that have timed
+   * out.
+   */
   public void confirm(ReplicaStep step) {
     if (waiting.isEmpty()) {
       return;

@@ -37,15 +37,22 @@ public final class PartitionTransactions {
   private static final int MAX_WAITING = 10_000;
 
   /**
-   * The broker repeats a question, and answers it within this time. A shorter limit would drop each
-   * answer of a coordinator with a slow disk.
+   * How long a batch waits for the coordinator's confirmation. The broker retries the request
+   * within this time. With a shorter timeout, every response of a coordinator with a slow disk
+   * would come too late.
    */
   private static final long ANSWER_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
 
-  /** Longer than any transaction may take. */
+  /**
+   * A transaction that is open for this long is reported as hanging. It exceeds any transaction
+   * timeout.
+   */
   private static final long HANGING_NANOS = 20 * 60_000 * ReplicaSettings.NANOS_PER_MS;
 
-  /** A question to the coordinator, and the producer's writes that wait for it, in order. */
+  /**
+   * A pending request for the coordinator's confirmation, and the writes that wait for it, in
+   * order.
+   */
   private record Verification(
       long requestId,
       TransactionalProducer producer,
@@ -57,7 +64,9 @@ public final class PartitionTransactions {
   private final ReplicaSettings settings;
   private final Map<Long, Verification> byProducer = new LinkedHashMap<>();
 
-  /** The lowest sequence that each legacy producer has tried, while the log does not know it. */
+  /**
+   * The lowest sequence number attempted by each legacy producer that has no batch in the log yet.
+   */
   private final Map<TransactionalProducer, Integer> firstTried = new LinkedHashMap<>();
 
   private final RequestIdGenerator ids;

@@ -85,7 +85,8 @@ public final class PendingProduces {
     ReplicaTopicConfig topic = isr.view().topic();
     boolean isTrusted = ask.internal() || (request.checked() && !topic.internal());
     if (isTrusted && request.batches().remaining() <= topic.maxBatchBytes()) {
-      // A coordinator of this process has just built the batch, or a port has checked it.
+      // Skip validation: a coordinator in this process has just built the batch, or a network
+      // listener has already validated it.
       return new ValidatedProduce(
           ask, request, RecordBatch.at(request.batches(), request.batches().position()));
     }
@@ -197,7 +198,8 @@ public final class PendingProduces {
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
     } else if (!unknownProducers.admits(batch, producers, step.now())) {
-      // All clients retry this error, and know from it that nothing was written.
+      // Use NOT_ENOUGH_REPLICAS, because all clients retry it and take it to mean that nothing was
+      // written.
       String message =
           "the leader has no batch of producer %s before sequence %s; retry from the first one that has no result"
               .formatted(batch.producerId(), batch.baseSequence());
@@ -230,7 +232,8 @@ public final class PendingProduces {
       boolean received,
       long logAppendTimeMs,
       ReplicaStep step) {
-    // A batch above the limit passes alone. Otherwise it could never be written.
+    // The byte limit does not apply while nothing is pending, or a batch larger than the limit
+    // could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || awaitingCommit.size() + awaitingDisk.size() >= MAX_WAITING) {
       refuseForNow(token, batch, step);

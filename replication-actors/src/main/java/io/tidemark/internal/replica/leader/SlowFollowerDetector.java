@@ -41,12 +41,12 @@ public class SlowFollowerDetector {
   private static final int SOON_PAUSES = 5;
 
   /**
-   * A probation lasts at most this many first pauses. Under full load, a healthy follower may keep
-   * up only while the leader waits for it.
+   * The longest probation, as a multiple of the first. It is limited because under full load, a
+   * healthy follower may keep up only while the leader waits for it.
    */
   private static final int LONGEST_PAUSES = 30;
 
-  /** Each quicker write lowers the usual time by this fraction. */
+  /** Each faster write lowers the majority's usual latency by up to one part in this many. */
   private static final int DECAY = 16;
 
   /**
@@ -65,7 +65,10 @@ public class SlowFollowerDetector {
   private static final class Follower {
     private final long brokerEpoch;
 
-    /** Runs while it owes records, from its last acknowledgement. */
+    /**
+     * Measures how long the follower has lacked records that the majority has. It restarts whenever
+     * the follower acknowledges more records.
+     */
     private final PauseAwareTimer timer = new PauseAwareTimer();
 
     /** The majority's end offset that this follower has to reach next. */
@@ -73,10 +76,12 @@ public class SlowFollowerDetector {
 
     private long endOffset;
 
-    /** Whether it has acknowledged a part of what it owes. */
+    /**
+     * Whether the follower's last acknowledgement fell short of the offset that it has to reach.
+     */
     private boolean hasBacklog;
 
-    /** How long it has held up records since its last quick write, without the current wait. */
+    /** The sum of the follower's delays since its last quick write, excluding the current wait. */
     private long delayNanos;
 
     private boolean late;
@@ -98,18 +103,22 @@ public class SlowFollowerDetector {
   private final long firstFetchNanos;
   private final long firstProbationNanos;
 
-  /** The end offset whose way to the majority is being timed. */
+  /** The log end offset for which the majority's latency is currently being measured. */
   private long timedOffset = NOTHING;
 
   private long timedSince;
   private long lastNanos;
 
-  /** The longest recent time that two writes in a row have needed. One outage does not count. */
+  /**
+   * The majority's usual latency: a decaying maximum that rises only after two consecutive slow
+   * writes, so that a single stall does not count.
+   */
   private long usualNanos;
 
   public SlowFollowerDetector(InSyncReplicas isr, ReplicaSettings settings) {
     this.isr = isr;
-    // With a minimum size, the leader itself holds back a follower's fetch.
+    // With a minimum fetch size, the leader itself delays responses, which must not count against
+    // the follower.
     long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
     minLimitNanos = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
     heldBackNanos = heldBackMs * ReplicaSettings.NANOS_PER_MS;
@@ -127,7 +136,10 @@ public class SlowFollowerDetector {
         isr.view().effectiveMinInsync(), isr.view().state().replicationFactor() / 2 + 1);
   }
 
-  /** A follower on probation may join at once if the members that keep up are too few. */
+  /**
+   * Returns whether the follower is barred from joining the ISR because it is late or on probation.
+   * Probation is waived if too few members keep up.
+   */
   public boolean keepsOut(int replica) {
     return isLate(replica) || (isOnProbation(replica) && punctualMembers() >= enough());
   }
@@ -141,9 +153,10 @@ public class SlowFollowerDetector {
   }
 
   /**
-   * Removes followers that hold up what {@link #enough} replicas already have.
+   * Removes followers that delay the commit of records which {@link #enough} replicas already have.
    *
-   * @return whether the high watermark may wait for other followers now, or others may join
+   * @return whether a follower's lateness or probation has changed, so that the caller must check
+   *     the high watermark and the ISR again
    */
   public boolean maybeRemoveLate(LeaderCore leader, LogWriter writer, ReplicaStep step) {
     List<Integer> replicas = isr.view().state().replicas();
@@ -178,8 +191,8 @@ public class SlowFollowerDetector {
   }
 
   /**
-   * Removes followers that do not confirm the leadership, if enough others have. Without a write,
-   * reads would wait for them for the whole lag time.
+   * Removes followers that do not respond to a leadership check, if enough members remain. On a
+   * partition without writes they would never become late, and would keep delaying reads.
    */
   void maybeRemoveSilent(Collection<Integer> silent, LeaderCore leader, ReplicaStep step) {
     List<Integer> members = silent.stream().filter(isr::contains).toList();
@@ -224,9 +237,9 @@ public class SlowFollowerDetector {
   }
 
   /**
-   * Times how long records take to reach a majority.
+   * Measures how long records take to reach a majority.
    *
-   * @param endOffset the leader's, with the append in flight
+   * @param endOffset the leader's log end offset, including the append in flight
    */
   private void majorityReached(long majorityEnd, long endOffset, long now) {
     if (timedOffset != NOTHING && majorityEnd >= timedOffset) {
@@ -294,7 +307,10 @@ public class SlowFollowerDetector {
     return timer.isOver(limit, now);
   }
 
-  /** On probation, a write must be twice as quick. Else a disk near the limit would come and go. */
+  /**
+   * The delay below which a write counts as quick. It is stricter on probation, so that a follower
+   * near the limit does not keep leaving and rejoining the ISR.
+   */
   private long quickNanos(boolean strict) {
     long limit = limitNanos(SILENT_TIMES);
     long least = limit / ReplicaSettings.SLOW_WRITES / (strict ? 2 : 1);
@@ -311,14 +327,18 @@ public class SlowFollowerDetector {
     follower.timer.start(now);
   }
 
-  /** Before its first fetch, a follower must learn of the epoch, and perhaps create its log. */
+  /**
+   * Returns how long the current wait may last before the follower is late. Before its first fetch,
+   * it gets at least a request timeout to learn of the epoch and perhaps create its log.
+   */
   private long limitFor(Follower follower, FollowerProgress progress) {
     long silence = heldBackNanos + limitNanos(SILENT_TIMES);
     if (!progress.hasFetched()) {
       return Math.max(silence, firstFetchNanos);
     }
     long left = heldBackNanos + limitNanos(SLOW_TIMES) - follower.delayNanos;
-    // The next write may be the quick one that clears the delays.
+    // Unless the follower has a backlog, leave it time for one quick write, which would clear its
+    // accumulated delays.
     long chance = follower.hasBacklog ? ReplicaSettings.NANOS_PER_MS : quickNanos(true);
     return Math.min(silence, Math.max(left, chance));
   }
@@ -337,7 +357,7 @@ public class SlowFollowerDetector {
     }
   }
 
-  /** Begins a probation for a follower that has held up something else than a write. */
+  /** Begins a probation for a follower that did not respond to a leadership check. */
   private void wasSilent(int replica, long now) {
     Follower follower = followers.get(replica);
     if (follower != null && !follower.onProbation) {

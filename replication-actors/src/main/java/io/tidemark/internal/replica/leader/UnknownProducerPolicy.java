@@ -30,7 +30,10 @@ import java.util.Map;
 public final class UnknownProducerPolicy {
   private static final int MAX_PRODUCERS = 1_000;
 
-  /** A batch that is not retried for so long was given up, or was written elsewhere. */
+  /**
+   * How long a rejection counts. A batch that is not retried by then is assumed to have been
+   * abandoned or written by another leader.
+   */
   private static final long RETRY_NANOS = 10_000_000_000L;
 
   private record Rejection(int sequence, long at) {
@@ -48,9 +51,10 @@ public final class UnknownProducerPolicy {
   }
 
   /**
-   * The replica has refused the request without a look at its batch, for example as a follower.
+   * Remembers a request that was rejected before its batch was examined, for example because this
+   * replica was a follower.
    *
-   * @param log null until it is recovered
+   * @param log null until the log is recovered
    */
   public void refused(ReplicaRequest<?> request, LogState log, long now) {
     if (request instanceof ProduceRequest produce
@@ -60,12 +64,16 @@ public final class UnknownProducerPolicy {
         refused(
             RecordBatch.at(produce.batches(), produce.batches().position()), log.producers(), now);
       } catch (CorruptRecordException e) {
-        // Its retry cannot be written either, so nothing must wait for it.
+        // A retry of a corrupt batch cannot be written either, so later batches need not wait for
+        // it.
       }
     }
   }
 
-  /** The leader has refused the batch for another reason, and its producer will retry it. */
+  /**
+   * Remembers a batch that the leader rejected with a retriable error, so that the producer's later
+   * batches do not overtake its retry.
+   */
   void refused(RecordBatch batch, ProducerStates producers, long now) {
     if (isFirst(batch, producers)) {
       remember(batch, now);
@@ -93,7 +101,9 @@ public final class UnknownProducerPolicy {
     return true;
   }
 
-  /** False if there is no room. */
+  /**
+   * Records the producer's lowest rejected sequence number, or returns false if the table is full.
+   */
   private boolean remember(RecordBatch batch, long now) {
     Rejection lowest = lowestRefused.get(batch.producerId());
     if (lowest == null

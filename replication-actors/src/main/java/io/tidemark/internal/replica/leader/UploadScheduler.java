@@ -35,10 +35,16 @@ public final class UploadScheduler {
   private static final long FIRST_BACKOFF_MS = 100;
   private static final long MAX_BACKOFF_MS = 30_000;
 
-  /** The folder is listed after this many intervals, because objects may have been deleted. */
+  /**
+   * The partition's objects are listed again after this many upload intervals, to notice deleted
+   * objects.
+   */
   private static final int INTERVALS_PER_LISTING = 12;
 
-  /** A restore reads at most about this many times the log's size. */
+  /**
+   * A new base is worthwhile once the uploads since the last base reach this multiple of the log's
+   * size, which bounds what a restore must read.
+   */
   private static final int BYTES_PER_BASE_BYTE = 4;
 
   private final ArchiveSettings settings;
@@ -59,7 +65,7 @@ public final class UploadScheduler {
   /** The records below this stable offset are uploaded without delay. */
   private long due;
 
-  /** How many of all bytes that the log has ever appended are uploaded, about. */
+  /** An estimate of how many of the bytes ever appended to the log have been uploaded. */
   private long uploadedBytes;
 
   private long uploadAt = NEVER;
@@ -69,7 +75,10 @@ public final class UploadScheduler {
   private boolean lastWasBase;
   private String failure;
 
-  /** The end of the last offsets that neither the disk nor the store has; 0 for none. */
+  /**
+   * The end of the last range of offsets that neither the disk nor the store has; 0 if there is
+   * none.
+   */
   private long lostBelow;
 
   public UploadScheduler(ArchiveSettings settings, LeaderCore leader, LogWriter writer) {
@@ -83,7 +92,7 @@ public final class UploadScheduler {
     leader.archived(0, 0);
   }
 
-  /** Objects have all records from the local start up to this offset. */
+  /** The offset up to which the store has all records from the local start offset onwards. */
   public long archivedOffset() {
     return Math.max(writer.log().localStartOffset(), progress == null ? 0 : progress.offset());
   }
@@ -93,7 +102,10 @@ public final class UploadScheduler {
     return progress == null ? null : progress.cover();
   }
 
-  /** Why the store lacks records; null if it works. A full store can still be listed. */
+  /**
+   * Why the store lacks records; null if it works. A successful listing alone does not clear an
+   * upload failure, because a full store can still be listed.
+   */
   public String failure() {
     return failure != null || !lacksTieredRecords()
         ? failure
@@ -118,14 +130,17 @@ public final class UploadScheduler {
     wanted = Math.max(wanted, offset);
   }
 
-  /** The controller misses records below this offset. If they were uploaded, an object is lost. */
+  /**
+   * Handles the controller's report that the store lacks records below this offset. If they count
+   * as uploaded, an object may have been lost, so the store is listed again.
+   */
   public void isMissedUpTo(long offset, long now) {
     if (offset <= archivedOffset()) {
       listAt = Math.min(listAt, now);
     }
   }
 
-  /** Follows each input of the leader. */
+  /** Starts a listing or an upload if one is due. Call this after every input to the leader. */
   public void advance(ReplicaTopicConfig topic, ReplicaStep step) {
     if (!leader.isStarted()) {
       return;
@@ -155,13 +170,19 @@ public final class UploadScheduler {
     }
   }
 
-  /** The cleaner waits for uploads, and must keep its maximum lag. */
+  /**
+   * The upload interval. It is shortened for a topic with a small maximum compaction lag, because
+   * compaction waits for uploads.
+   */
   private long intervalMs(ReplicaTopicConfig topic) {
     long lagMs = topic.compaction() == null ? NEVER : topic.compaction().maxLagMs();
     return Math.min(settings.uploadIntervalMs(), Math.max(FIRST_BACKOFF_MS, lagMs / 8));
   }
 
-  /** New records and the parts of a base take turns. Null when nothing is due. */
+  /**
+   * Returns the next upload, or null if none is due. New records alternate with the parts of a
+   * base, so that neither starves the other.
+   */
   private ArchiveTask nextUpload(LogState log, long stable) {
     long from = archivedOffset();
     boolean records =
@@ -193,7 +214,8 @@ public final class UploadScheduler {
   }
 
   /**
-   * Older values leave the store only after a newer base, so a rewritten log gets one within a day.
+   * Returns whether a new base should be uploaded. Values that compaction has erased leave the
+   * store only after a newer base, so a rewritten log gets a base within the base interval.
    */
   private boolean baseIsDue(LogState log) {
     long end = log.cleaning().highWatermark();
@@ -208,9 +230,10 @@ public final class UploadScheduler {
   }
 
   /**
-   * A change of leader alone is no reason to upload the log again. But a later sweep up to the same
-   * offset may have erased more. If the times of the two sweeps cannot be compared, because this
-   * log is a copy or the other leader's clock was ahead, the log counts as rewritten.
+   * Returns whether compaction has rewritten the log since the base in the store. A leader change
+   * alone does not count, but a later compaction up to the same offset does, because it may have
+   * erased more. If the two compaction times cannot be compared, because this log is a copy or the
+   * other leader's clock was ahead, the log counts as rewritten.
    */
   private boolean wasRewrittenAfter(ObjectName.Base known, ObjectName.Base own) {
     return ObjectName.Base.ORDER.compare(known, own) < 0
@@ -220,7 +243,10 @@ public final class UploadScheduler {
             || known.pass() > progress.wallClockMs());
   }
 
-  /** As of the last task. An object from a clock that was far ahead does not delay the base. */
+  /**
+   * The time left in the base interval, as of the last upload or listing. An object stamped by a
+   * clock that was far ahead does not postpone the base.
+   */
   private long msUntilBase() {
     List<ObjectName> objects = progress.cover().objects();
     return objects.isEmpty()
@@ -229,7 +255,10 @@ public final class UploadScheduler {
             - Math.abs(progress.wallClockMs() - objects.get(0).uploadedAt());
   }
 
-  /** Returns whether the archived offset may have changed. */
+  /**
+   * Handles the result of an upload or listing, and returns whether the archived offset may have
+   * changed.
+   */
   public boolean ended(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
     if (result.task() != running) {
       return false;
@@ -257,7 +286,8 @@ public final class UploadScheduler {
       listAt = Math.min(listAt, step.now() + MAX_BACKOFF_MS * MS);
     }
     if (0 < msUntilBase() && msUntilBase() < NEVER) {
-      // An idle leader learns the time only from a listing.
+      // Schedule a listing for when the base is due. An idle leader would not notice otherwise,
+      // because it learns the wall-clock time only from the results of store operations.
       listAt = Math.min(listAt, step.now() + msUntilBase() * MS);
     }
     leader.archived(progress.offset(), progress.stableOffset(writer.log()));

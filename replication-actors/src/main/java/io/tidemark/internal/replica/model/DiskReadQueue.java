@@ -46,7 +46,10 @@ public final class DiskReadQueue<R> {
     }
   }
 
-  /** What became of a request. */
+  /**
+   * Whether a request was accepted, and the read that the caller must start now, or null if there
+   * is none.
+   */
   public record Admission<R>(boolean accepted, Job<R> started) {}
 
   /**

@@ -53,7 +53,7 @@ public record PartitionView(
     return new PartitionView(partition, newer, brokerEpoch, rack, topic, peers, restore);
   }
 
-  /** The minimum is never above the number of replicas, before or after a reassignment. */
+  /** The topic's minimum ISR size, capped at the replication factor so that it can be reached. */
   public int effectiveMinInsync() {
     return Math.min(topic.minInsyncReplicas(), state.replicationFactor());
   }

@@ -107,8 +107,9 @@ public sealed interface ReplicaInput {
   record Cleaned(CleanerProgress progress, String failure, Disk disk) implements ReplicaInput {}
 
   /**
-   * From now on, records at or above this offset stay and replace nothing, because a reader on this
-   * node still needs them. An internal topic is not cleaned before its first limit.
+   * Keeps compaction below this offset, because a reader on this node still needs the later
+   * records. Those records are neither removed nor used to replace older records. An internal topic
+   * is not compacted until its first limit arrives.
    *
    * @param noLagBytes the total size so far of the records that replace older records without
    *     waiting for the minimum compaction lag

@@ -42,7 +42,9 @@ public final class ReplicaMemoryAccount {
             : Math.min(agesAt, now + HOUR_NANOS);
   }
 
-  /** When {@link #age} is due. */
+  /**
+   * When the producer state must next be aged with {@link #age}, so that idle producers can expire.
+   */
   public long agesAt() {
     return agesAt;
   }

@@ -29,7 +29,10 @@ final class DivergenceResolver {
   private final LogWriter writer;
   private final FollowerHighWatermark highWatermark;
 
-  /** The epoch of the last unclean election. The controller quorum has its own rule instead. */
+  /**
+   * The leader epoch of the last unclean election. The controller quorum leaves the default, which
+   * disables this check, because it has its own rule.
+   */
   private int uncleanEpoch = Integer.MAX_VALUE;
 
   private boolean aheadOfLeader;
@@ -128,8 +131,9 @@ final class DivergenceResolver {
   }
 
   /**
-   * Only an unclean election may lose committed records. Without one, the leader's disk has gone
-   * back in time, and this log may be the last copy.
+   * Returns whether discarding the records from this offset must be refused, and warns if so. Only
+   * an unclean election may lose committed records. Without one, the leader may run on an old copy
+   * of its directory, and this log may hold the last copy of those records.
    */
   private boolean refusesToLose(long from, ReplicaStep step) {
     LogState log = writer.log();

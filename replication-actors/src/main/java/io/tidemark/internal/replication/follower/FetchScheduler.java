@@ -36,7 +36,10 @@ final class FetchScheduler {
     FETCHING_EPOCH_OFFSETS,
     /** The follower reads the state at its leader's local start offset from the object store. */
     READING_TRAILER,
-    /** The log began after a deletion, and the follower asks which producers wrote before. */
+    /**
+     * The follower asks which producers wrote the records that were deleted before it began to copy
+     * the log.
+     */
     FETCHING_PRODUCERS,
     /** The log is being written. */
     WRITING,
@@ -69,13 +72,16 @@ final class FetchScheduler {
   /** Null while this replica is in sync, because it is not throttled then. */
   private CatchUpThrottle catchUp;
 
-  /** Null in a quorum. Its fetches are heartbeats, which are neither delayed nor parked. */
+  /**
+   * Spaces out the node's retries. Null in the controller quorum, whose fetches serve as heartbeats
+   * and are therefore neither delayed nor parked.
+   */
   private FetchRetryPacer retries;
 
-  /** Whether the deadline leads to a retry that has not reserved its time yet. */
+  /** Whether the next deadline triggers a retry that must first reserve a time with the pacer. */
   private boolean retriesNext;
 
-  /** The next fetch waits for the throttle or a turn. */
+  /** Whether the next fetch is waiting for the rate limit or for permission to catch up. */
   private boolean throttled;
 
   private long failingSince = Long.MAX_VALUE;
@@ -130,7 +136,8 @@ final class FetchScheduler {
     retries = throttle.retries();
     if (!inSync && catchUp == null) {
       catchUp = new CatchUpThrottle(throttle);
-      // A leader adds only a follower that has fetched recently.
+      // Repeat a parked fetch at once, because the leader adds a follower back to the ISR only if
+      // it has fetched recently.
       request.retryAt(isParked() ? Math.min(request.dueAt(), now) : request.dueAt());
     } else if (inSync && catchUp != null) {
       releaseTurn();
@@ -150,9 +157,9 @@ final class FetchScheduler {
   }
 
   /**
-   * Fetches again after a response without records. An idle partition should cost nothing, so an
-   * in-sync follower whose records are all committed parks its fetch. Only new records or deletions
-   * concern it then, and the leader wakes it if it does not acknowledge those.
+   * Fetches again after a response without records. To keep an idle partition cheap, an in-sync
+   * follower whose records are all committed parks its fetch. If that fetch is lost, the leader
+   * wakes the follower when new records or deletions go unacknowledged.
    *
    * @param progressed whether the response has changed the high watermark
    * @param awaitsUpload whether the follower needs to hear of an upload, and so must not park
@@ -161,7 +168,8 @@ final class FetchScheduler {
     if (lastFetch.maxWaitMs() == 0) {
       pushed.forgetMissing();
     }
-    // A lagging replica gets no records only while the leader throttles it.
+    // An empty response to a lagging replica means that the leader is throttling it, and not that
+    // the partition is idle.
     boolean idle = !progressed && !fetchingAhead && highWatermark.missingFrom(writer.log()) <= 0;
     waitMs = idle ? Math.min(2 * waitMs, settings.idleWaitMaxMs()) : settings.fetchMaxWaitMs();
     if (idle && !awaitsUpload && mayPark()) {
@@ -260,7 +268,8 @@ final class FetchScheduler {
   }
 
   /**
-   * Pauses after a failure. A partition's pause grows to half the time that it has been failing.
+   * Pauses after a failure. For a partition, the pause grows to half the time for which requests
+   * have been failing, up to a second.
    */
   void backOff(long now) {
     releaseTurn();
@@ -308,7 +317,8 @@ final class FetchScheduler {
 
   private void attemptFetch(ReplicaStep step) {
     fetchingAhead = false;
-    // Before it can lead, it must be able to tell a new producer from one whose batches it lacks.
+    // Ask which producers wrote before this log's start. If this replica becomes the leader, it
+    // must be able to tell a new producer from one whose batches were deleted.
     boolean lacksProducers =
         catchUp != null && !leaderForgotProducers && !writer.log().producers().earlier().areKnown();
     if (request.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers) {
@@ -320,14 +330,16 @@ final class FetchScheduler {
     long opensAt = mayFetchAt(writer.log(), step.now());
     throttled = opensAt > step.now();
     if (throttled) {
-      // While a repetition waits, the late answer to its first attempt still counts.
+      // Stay in FETCHING while a retry is throttled, so that a late response to the first attempt
+      // is still accepted.
       phase = request.isOpen() ? Phase.FETCHING : Phase.BACKING_OFF;
       request.retryAt(opensAt);
       retriesNext = false;
       return;
     }
     phase = Phase.FETCHING;
-    // The leader holds a fetch of records that it has pushed, unless the fetch may not wait.
+    // If pushed records were lost, fetch without a wait. The leader would otherwise hold the fetch,
+    // because it assumes that those records are still in transit.
     boolean isUrgent = fetchesOffsetsOnly() || pushed.areMissing(writer.log().endOffset());
     send(writer.log(), isUrgent ? 0 : waitMs, step);
   }

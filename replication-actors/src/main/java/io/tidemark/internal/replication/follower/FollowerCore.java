@@ -210,7 +210,10 @@ public final class FollowerCore {
     writer.write(event, step);
   }
 
-  /** Pushed records replace the response to the outstanding fetch. */
+  /**
+   * Handles buffered pushed records as if they were the response to the outstanding fetch, or
+   * fetches again if a push was lost.
+   */
   private void takePushed(ReplicaStep step) {
     if (fetcher.phase() != Phase.FETCHING) {
       return;
@@ -244,9 +247,10 @@ public final class FollowerCore {
   }
 
   /**
-   * Replaces the log by the leader's remote part, so that only the local part is copied (KIP-405).
+   * Replaces the log with a reference to the records in the object store, so that only the records
+   * on the leader's disk have to be copied (KIP-405).
    *
-   * @param event null if the read has failed
+   * @param event the log event that makes the replacement; null if the read has failed
    */
   public void trailerRead(long answeredId, LogEvent event, String failure, ReplicaStep step) {
     if (!awaits(answeredId) || fetcher.phase() != Phase.READING_TRAILER) {
@@ -289,7 +293,10 @@ public final class FollowerCore {
     return fetcher.nextDeadline();
   }
 
-  /** The leader misses this follower's fetch, so the parked fetch or its response was lost. */
+  /**
+   * Repeats a long-waiting fetch at the leader's request, because that fetch or its response was
+   * lost.
+   */
   public void wakeUp(ReplicaStep step) {
     fetcher.wakeUp(step);
   }
@@ -309,7 +316,9 @@ public final class FollowerCore {
     fetcher.setInSync(inSync, throttle, now);
   }
 
-  /** See {@code FetchPolicy.pushesTo}. */
+  /**
+   * Sets whether this follower accepts records that the leader sends without waiting for a fetch.
+   */
   public void setTakesPushes(boolean takes) {
     fetcher.setTakesPushes(takes);
   }
@@ -341,12 +350,15 @@ public final class FollowerCore {
     return highWatermark.local();
   }
 
-  /** What the leader has last said about the object store. */
+  /** How far the log is in the object store, according to the leader's last response. */
   public FetchResponse.Archived archived() {
     return cleanup.archived();
   }
 
-  /** Why this follower cannot take over its leader's remote part; null if it can, or need not. */
+  /**
+   * Why this follower could not read the log's state from the object store; null if the read
+   * succeeded or was not needed.
+   */
   public String trailerFailure() {
     return trailerFailure;
   }

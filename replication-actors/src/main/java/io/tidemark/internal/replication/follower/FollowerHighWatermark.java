@@ -29,7 +29,10 @@ final class FollowerHighWatermark {
     leader = offset;
   }
 
-  /** After a divergence, the leader's value says nothing about the records in the local log. */
+  /**
+   * Discards the leader's high watermark after a divergence. It could otherwise make local records
+   * count as committed that the leader does not have.
+   */
   void forgetLeader() {
     leader = local;
   }

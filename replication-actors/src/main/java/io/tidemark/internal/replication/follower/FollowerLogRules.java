@@ -44,9 +44,10 @@ public final class FollowerLogRules {
   }
 
   /**
-   * The event that deletes a follower's records before the leader's log start. If that is all of
-   * them, nobody can compare uncommitted ones of older epochs. The log then also forgets their
-   * producers: it must not acknowledge a retry of a lost batch, or wait for a marker that it has
+   * Returns the event that deletes a follower's records below the leader's log start offset. If
+   * that empties the log, uncommitted records of older epochs can no longer be compared with the
+   * leader's, so the log is restarted, which also drops their producer state. Otherwise the replica
+   * could acknowledge the retry of a lost batch, or wait for a transaction marker that it has
    * missed.
    */
   static LogEvent startAt(LogState log, long start, long highWatermark, int leaderEpoch) {

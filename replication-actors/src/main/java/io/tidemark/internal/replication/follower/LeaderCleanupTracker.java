@@ -69,18 +69,20 @@ final class LeaderCleanupTracker {
     return new LogRestarted(leaderStart, cleaned.highWatermark(), cleaned.tombstonesRemovedBelow());
   }
 
-  /** A repair can raise both offsets without a new pass. */
+  /**
+   * Returns whether the log is a copy of the leader's current compacted range. Comparing the pass
+   * is not enough, because repairing the leader's log can raise both offsets without a new pass.
+   */
   private static boolean hasRangeOf(FetchResponse.Cleaned cleaned, LogState log) {
     return log.cleaning().highWatermark() == cleaned.highWatermark()
         && log.cleaning().range().tombstonesRemovedBelow() == cleaned.tombstonesRemovedBelow();
   }
 
   /**
-   * Deletes records that the leader has already deleted. They may differ from the leader's old
-   * records, which can no longer be compared. The leader's next batches may also begin before this
-   * log's end.
+   * Deletes the records below the leader's log start offset. They may have diverged, which can no
+   * longer be checked, and the leader's next batches may begin before this log's end.
    *
-   * @return the event that deletes them; null if there are none
+   * @return the event that deletes the records; null if there are none
    */
   LogEvent followLogStart(LogState log, long highWatermark) {
     long start = Math.min(leaderStart, log.endOffset());

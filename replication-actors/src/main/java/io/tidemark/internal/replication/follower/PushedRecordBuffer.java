@@ -27,7 +27,7 @@ final class PushedRecordBuffer {
   private final List<RecordBatch> batches = new ArrayList<>();
   private long bytes;
 
-  /** The last answer with any of these batches. */
+  /** The latest response that added batches to the buffer. */
   private FetchResponse lastResponse;
 
   private long firstFetchId = NO_FETCH;
@@ -43,7 +43,10 @@ final class PushedRecordBuffer {
     firstFetchId = Math.min(firstFetchId, id);
   }
 
-  /** The log may not fit the leader's. Answers to earlier fetches no longer count. */
+  /**
+   * Empties the buffer and ignores further responses to earlier fetches, because the log may no
+   * longer be a prefix of the leader's.
+   */
   void reset() {
     firstFetchId = NO_FETCH;
     seenEnd = 0;
@@ -52,9 +55,9 @@ final class PushedRecordBuffer {
   }
 
   /**
-   * Notes the offsets of any answer.
+   * Checks whether a fetch response may be treated as a push, and if so remembers its offsets.
    *
-   * @return its batches; null if it cannot count as a push
+   * @return the response's batches; null if it may not be treated as a push
    */
   List<RecordBatch> received(long id, FetchResponse response, LogState log) {
     if (id < firstFetchId
@@ -84,7 +87,10 @@ final class PushedRecordBuffer {
     }
   }
 
-  /** One answer with the batches that continue the log; null for none. It drops all others. */
+  /**
+   * Empties the buffer, and returns the batches that continue the log as a single response, or null
+   * if no batch continues the log.
+   */
   FetchResponse take(long endOffset) {
     if (batches.isEmpty()) {
       return null;

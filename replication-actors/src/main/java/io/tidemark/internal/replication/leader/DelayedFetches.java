@@ -26,7 +26,7 @@ public final class DelayedFetches {
   private final Map<Integer, DelayedFetch> replicas = new LinkedHashMap<>();
   private final Map<Long, DelayedFetch> readers = new LinkedHashMap<>();
 
-  /** Returns false when there is no space. */
+  /** Adds a waiting fetch, or returns false if too many consumers are waiting already. */
   public boolean add(DelayedFetch delayed) {
     if (delayed.request().isFromReplica()) {
       replicas.put(delayed.request().replicaId(), delayed);
@@ -46,7 +46,7 @@ public final class DelayedFetches {
     return replicas.remove(replicaId);
   }
 
-  /** Null when none waits. */
+  /** Returns the follower's waiting fetch, or null if it has none. */
   DelayedFetch fetchOf(int replicaId) {
     return replicas.get(replicaId);
   }

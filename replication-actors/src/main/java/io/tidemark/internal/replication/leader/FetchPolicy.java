@@ -12,8 +12,8 @@ import java.util.Map;
  */
 public interface FetchPolicy {
   /**
-   * Returns NONE if this follower may fetch here, or the error for its answer. In that case the
-   * fetch has no effect.
+   * Returns NONE if this follower may fetch here, and otherwise the error to respond with. A
+   * rejected fetch acknowledges nothing.
    */
   ErrorCode admit(FetchRequest request);
 

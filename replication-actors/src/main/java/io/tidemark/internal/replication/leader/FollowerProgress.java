@@ -51,7 +51,8 @@ public final class FollowerProgress {
    */
   void fetched(long ackOffset, long epoch, long leaderEnd, long nowNanos) {
     if (epoch != brokerEpoch && brokerEpoch >= 0) {
-      // A new incarnation may have lost records, so earlier acknowledgements no longer count.
+      // The follower's broker has restarted and may have lost records, so its earlier
+      // acknowledgements no longer count.
       endOffset = UNKNOWN;
       everCaughtUp = false;
       leaderEndAtLastFetch = Long.MAX_VALUE;
@@ -69,12 +70,15 @@ public final class FollowerProgress {
     wakeUps = 0;
   }
 
-  /** Its fetch was answered, so the next one is due. */
+  /** Records that the leader has answered a fetch, and so expects the follower to fetch again. */
   void answered(long nowNanos) {
     lastContactNanos = nowNanos;
   }
 
-  /** When to wake it if it does not fetch. The pause doubles with each attempt. */
+  /**
+   * Returns when to send a wake-up request if the follower has not fetched by then. The delay
+   * doubles with each wake-up, up to a limit.
+   */
   public long wakeUpAt(long firstPauseNanos) {
     return lastContactNanos + (firstPauseNanos << Math.min(wakeUps, MAX_DOUBLINGS));
   }
@@ -88,7 +92,7 @@ public final class FollowerProgress {
     endOffset = UNKNOWN;
   }
 
-  /** It had all records of the leader at that time. */
+  /** Records that the follower had all of the leader's records at the given time. */
   public void caughtUpAt(long nanos) {
     if (!everCaughtUp || nanos - caughtUpNanos > 0) {
       caughtUpNanos = nanos;
@@ -114,7 +118,7 @@ public final class FollowerProgress {
     directoryId = directory;
   }
 
-  /** Sets the start offset of its log. */
+  /** Records the follower's log start offset. */
   void startsAt(long offset) {
     startOffset = offset;
   }
@@ -123,7 +127,9 @@ public final class FollowerProgress {
     return startOffset;
   }
 
-  /** Returns whether its log can serve a reader at the offset now or later. */
+  /**
+   * Returns whether the offset lies within the follower's log, so that a consumer can read there.
+   */
   public boolean holds(long offset) {
     return hasFetched() && startOffset <= offset && offset <= endOffset;
   }
@@ -145,7 +151,7 @@ public final class FollowerProgress {
     return endOffset == leaderEnd || (everCaughtUp && nowNanos - caughtUpNanos <= lagTimeNanos);
   }
 
-  /** Returns whether its last fetch was within the last {@code nanos}. */
+  /** Returns whether the follower has fetched within the last {@code nanos}. */
   public boolean hasFetchedWithin(long nanos, long nowNanos) {
     return hasFetched() && nowNanos - lastFetchNanos <= nanos;
   }

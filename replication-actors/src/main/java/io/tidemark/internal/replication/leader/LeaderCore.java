@@ -52,7 +52,7 @@ public final class LeaderCore {
   private boolean highWatermarkPaused;
 
   /**
-   * @param highWatermark the last known one; this epoch decides about later records
+   * @param highWatermark the high watermark that this replica knew before it became the leader
    */
   public LeaderCore(
       CurrentLeader leader,
@@ -70,7 +70,10 @@ public final class LeaderCore {
     this.highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
   }
 
-  /** Writes the epoch's entry, which allows followers to detect records of older epochs. */
+  /**
+   * Records the start of this epoch in the log, so that followers can find where their logs
+   * diverge.
+   */
   public void start(ReplicaStep step) {
     writer.write(new LeaderEpochStarted(epoch, epochStart), step);
   }
@@ -95,7 +98,7 @@ public final class LeaderCore {
     return writer.log().startOffset();
   }
 
-  /** Returns whether the epoch's entry is durable. */
+  /** Returns whether the start of this epoch is durably recorded in the log. */
   public boolean isStarted() {
     return started;
   }
@@ -104,7 +107,10 @@ public final class LeaderCore {
     started = true;
   }
 
-  /** See {@link FetchResponse.Archived}. Followers learn it with their next answers. */
+  /**
+   * Sets how far the log has been uploaded to the object store ({@link FetchResponse.Archived}).
+   * Followers learn this from their next fetch responses.
+   */
   public void archived(long offset, long stableOffset) {
     archived = new FetchResponse.Archived(offset, stableOffset, 0, -1);
   }
@@ -208,9 +214,9 @@ public final class LeaderCore {
   }
 
   /**
-   * Returns whether a follower must prove its history first. Without an epoch, the records before
-   * its fetch offset may never have been in this log. After an unclean election, the leader may
-   * have written others that the follower does not have.
+   * Returns whether a follower that sent no last epoch must start again at the log start offset.
+   * Its position cannot be verified without an epoch: after an unclean election, the leader may
+   * have written records below the fetch offset that the follower never received.
    */
   private boolean lacksHistory(FetchRequest request, LogState log) {
     return request.isFromReplica()
@@ -219,8 +225,8 @@ public final class LeaderCore {
   }
 
   /**
-   * After this answer, a follower may restart its log. So its earlier acknowledgement must no
-   * longer let it join the in-sync replicas.
+   * Responds with OFFSET_OUT_OF_RANGE. The follower may then empty its log, so its earlier
+   * acknowledgement must no longer qualify it to join the ISR.
    */
   private void outOfRange(long token, FetchRequest request, ReplicaStep step) {
     FollowerProgress follower = followers.get(request.replicaId());
@@ -239,8 +245,8 @@ public final class LeaderCore {
   }
 
   /**
-   * Returns whether the fetch is from an older incarnation, whose disk may have lost the
-   * acknowledged records since (KIP-903).
+   * Returns whether the fetch has an outdated broker epoch. The follower's broker may have
+   * restarted since, and lost the records that this fetch acknowledges (KIP-903).
    */
   private boolean isOfOlderIncarnation(FetchRequest request) {
     FollowerProgress known = followers.get(request.replicaId());
@@ -295,7 +301,9 @@ public final class LeaderCore {
     }
   }
 
-  /** Answers waiting fetches that have data or news, or whose time is up. */
+  /**
+   * Answers the waiting fetches that have expired, or for which there are new records or offsets.
+   */
   public void answerDelayed(ReplicaStep step) {
     for (DelayedFetch fetch :
         delayed.take(
@@ -460,8 +468,8 @@ public final class LeaderCore {
       }
     }
     if (lacksHighWatermark(request) && !request.hasReaders()) {
-      // Records carry the high watermark too, so steady writes need no answers without records.
-      // A follower with readers still gets those, because its readers wait for them.
+      // Responses with records carry the high watermark too, so postpone the next empty update. A
+      // follower that serves consumers is exempt, because they are waiting for that update.
       followers.get(request.replicaId()).highWatermarkSent(step.now());
     }
     if (request.isFromReplica() && mayRead(request, step.now())) {
@@ -523,8 +531,8 @@ public final class LeaderCore {
   }
 
   /**
-   * Returns whether the latest offset is known. Until the high watermark has reached this epoch,
-   * records above it may have been committed earlier (KIP-207).
+   * Returns whether the high watermark has reached the start of this epoch. Until then, an earlier
+   * leader may have committed records above it, so the latest offset is unknown (KIP-207).
    */
   public boolean knowsLatest() {
     return highWatermark >= epochStart;
@@ -568,7 +576,7 @@ public final class LeaderCore {
     return new CurrentLeader(self, epoch);
   }
 
-  /** Checks a request's leader epoch; −1 is from a reader that knows none. */
+  /** Checks a request's leader epoch. A client that does not know the epoch sends −1. */
   public ErrorCode checkEpoch(int requestEpoch) {
     if (requestEpoch >= 0 && requestEpoch < epoch) {
       return ErrorCode.FENCED_LEADER_EPOCH;

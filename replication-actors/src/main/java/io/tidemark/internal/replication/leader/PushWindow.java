@@ -13,7 +13,10 @@ import java.util.function.LongConsumer;
  * <p>Invariant: only fetches acknowledge records, so a lost push causes a delay but no data loss.
  */
 final class PushWindow {
-  /** A fetch of pushed records waits this long for the next fetch. Then they count as lost. */
+  /**
+   * How long the leader holds a fetch for records that it has already pushed. If no newer fetch
+   * arrives in that time, the push counts as lost and the records are sent again.
+   */
   static final int RESEND_MS = 150;
 
   private record Push(long endOffset, int bytes, long sentAt) {}
@@ -24,7 +27,7 @@ final class PushWindow {
   /** The size limit of the follower's last fetch; 0 while the follower accepts no pushes. */
   private int maxBytes;
 
-  /** The records in [from, end) were pushed. Those before them were answers to fetches. */
+  /** The offsets in [from, end) were pushed. Earlier records were sent in response to fetches. */
   private long from;
 
   private long end;
@@ -48,8 +51,8 @@ final class PushWindow {
   }
 
   /**
-   * A fetch was answered with records up to this limit at most. If they were sent before, the
-   * follower has dropped the pushes after them, so these are repeated.
+   * Records that a fetch was answered with records below the limit. If those records were sent
+   * before, the follower has dropped the later pushes too, so they no longer count as in transit.
    */
   void answered(long fetchOffset, long limit) {
     if (fetchOffset >= end) {

@@ -22,7 +22,7 @@ public final class SlowLeaderDiskDetector {
 
   private boolean lags;
 
-  /** The duration of the slow writes in a row before the one in flight. */
+  /** The total duration of the consecutive slow writes that preceded the write in flight. */
   private long earlierNanos;
 
   /**
@@ -34,9 +34,11 @@ public final class SlowLeaderDiskDetector {
   }
 
   /**
-   * Returns whether the disk lags with the append in flight.
+   * Returns whether the leader's disk is taking much longer for the append in flight than the
+   * followers did.
    *
-   * @param followersEnd the followers that could do without this leader have flushed up to here
+   * @param followersEnd the offset up to which the followers that could replace this leader have
+   *     flushed their logs
    */
   public boolean lags(long followersEnd, long now) {
     if (!lags && haveWholeAppend(followersEnd)) {
@@ -51,19 +53,27 @@ public final class SlowLeaderDiskDetector {
     return lags;
   }
 
-  /** Under load, one append is as large as several fetches. A part of it is no fair comparison. */
+  /**
+   * Returns whether the followers have the entire append in flight. Under load, one append spans
+   * several fetches, and timing only a part of it would make the leader's disk look slow.
+   */
   private boolean haveWholeAppend(long followersEnd) {
     return writer.isBusy()
         && followersEnd > writer.log().endOffset()
         && followersEnd >= writer.withInFlight().endOffset();
   }
 
-  /** Since when each write has been slow, without the idle time between them. */
+  /**
+   * Returns when the current series of slow writes began, leaving out the idle time between them.
+   */
   public long slowSince() {
     return writer.startedAt() - earlierNanos;
   }
 
-  /** Followers get only appends, so any other write is judged by its duration alone. */
+  /**
+   * Adds a finished write to the series of slow writes, or ends that series. Only appends can be
+   * compared with the followers, so any other write is judged by its duration alone.
+   */
   public void persisted(LogEvent event) {
     long took = writer.lastWriteNanos();
     boolean wasSlow = event instanceof LogEvent.BatchesAppended ? lags : took > leastNanos;

@@ -20,7 +20,9 @@ import java.util.Map;
 public class CatchUpScheduler {
   static final long TURN_NANOS = 5_000_000_000L;
 
-  /** Longer than the timeout of a fetch. */
+  /**
+   * How long a replica keeps its turn or its place without polling. It exceeds a fetch's timeout.
+   */
   public static final long LEASE_NANOS = 10_000_000_000L;
 
   private static final long PAUSE_NANOS = 20_000_000;

@@ -15,22 +15,22 @@ public class CleanerPermit {
 
   private final CleanerSizes sizes;
 
-  /** The first one has the turn. */
+  /** The replicas that want to compact. The first in the queue holds the permit. */
   private final ReplicaWaitQueue queue = new ReplicaWaitQueue();
 
   public CleanerPermit(CleanerSizes sizes) {
     this.sizes = sizes;
   }
 
-  /** The memory that the holder of the turn may use. */
+  /** The memory that the holder of the permit may use. */
   public CleanerSizes sizes() {
     return sizes;
   }
 
   /**
-   * Requests the turn. The caller keeps its place until it calls {@link #leave}.
+   * Requests the permit. The caller keeps its place until it calls {@link #leave}.
    *
-   * @return 0 if the caller has the turn; otherwise the nanoseconds until it should ask again
+   * @return 0 if the caller holds the permit; otherwise the nanoseconds until it should ask again
    */
   public long await(Object who) {
     // A place here never expires, so the time does not matter.

@@ -14,7 +14,10 @@ import java.util.Map;
 public class FetchRetryPacer {
   static final long SPACING_NANOS = 1_000_000;
 
-  /** Enough for 10,000 followers. Only retries that were given up can fill more than this. */
+  /**
+   * The longest delay of a retry, which suffices for 10,000 followers. A longer backlog is assumed
+   * to consist of abandoned retries, and is discarded.
+   */
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
 
   private final Map<Integer, Long> nextFree = new HashMap<>();

@@ -11,7 +11,7 @@ import java.util.Map;
  * constant.
  */
 final class ReplicaWaitQueue {
-  /** So many places are counted. The others are estimated. */
+  /** The number of positions at the front of the queue that are counted exactly. */
   static final int COUNTED_PLACES = 64;
 
   private static final class Waiting {
@@ -27,9 +27,10 @@ final class ReplicaWaitQueue {
   private long nextTicket;
 
   /**
-   * Joins the line, or keeps the place in it.
+   * Adds the replica to the queue, or renews its place.
    *
-   * @return how many are ahead. From {@link #COUNTED_PLACES} on, this may include some that left
+   * @return the number of replicas ahead of it. From {@link #COUNTED_PLACES} on, this may include
+   *     replicas that have left
    */
   int ask(Object who, long now) {
     Waiting own = queue.computeIfAbsent(who, it -> new Waiting(nextTicket++));
@@ -43,7 +44,7 @@ final class ReplicaWaitQueue {
     return (int) Math.min(queue.size() - 1, place + own.ticket - other.ticket);
   }
 
-  /** Removes those at the counted places that have not asked since that time. */
+  /** Removes the replicas near the front of the queue that have not polled since the given time. */
   void dropSilent(long since) {
     Iterator<Waiting> all = queue.values().iterator();
     for (int kept = 0; all.hasNext() && kept < COUNTED_PLACES; ) {

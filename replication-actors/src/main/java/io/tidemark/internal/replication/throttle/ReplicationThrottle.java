@@ -57,7 +57,10 @@ public record ReplicationThrottle(
         toFollowers, both, turns, nearTurns, restores, cleaning, moves, retries);
   }
 
-  /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
+  /**
+   * The maximum number of replicas that catch up at once. Each can have two fetch responses of 1
+   * MiB in transit to the node.
+   */
   public static final int MAX_TURNS = 3;
 
   /**
@@ -67,12 +70,13 @@ public record ReplicationThrottle(
   private static final int NEAR_TURNS = 16;
 
   /**
-   * A replica that catches up uses about one processor of its node, and its clients another one.
+   * The processors needed per replica that catches up: about one for copying, and one that is left
+   * for clients.
    */
   private static final int PROCESSORS_FOR_A_TURN = 2;
 
   /**
-   * A throttle for one thread. Actors use {@code replica.actor.ThreadSafeThrottle}.
+   * Creates limits that are not thread-safe. Actors use {@code replica.actor.ThreadSafeThrottle}.
    *
    * @param bytesPerSecond limit in each direction; 0 for none
    * @param processors number of the node's processors
@@ -81,7 +85,7 @@ public record ReplicationThrottle(
     return at(bytesPerSecond, processors, TokenBucket::new, CatchUpScheduler::new);
   }
 
-  /** The same, with the constructors of its parts. */
+  /** Creates the limits with the given factories, which may supply thread-safe implementations. */
   public static ReplicationThrottle at(
       long bytesPerSecond,
       int processors,

@@ -49,7 +49,7 @@ public class TokenBucket {
     return tokens > 0 ? now : now + 1 + (long) (-tokens / bytesPerSecond * NANOS_PER_SECOND);
   }
 
-  /** Adds nothing if the clock goes back. */
+  /** Adds the tokens earned since the last refill, or none if the clock has gone back. */
   private void fill(long now) {
     double gained =
         filled ? (now - filledAt) * (bytesPerSecond / NANOS_PER_SECOND) : bytesPerSecond;

@@ -27,18 +27,21 @@ import java.util.function.Consumer;
  * checkpoint covers.
  */
 public final class CheckpointLoader {
-  /** Without enough replicas, the high watermark may stay low. Local reads must still work then. */
+  /**
+   * How long to wait for the high watermark to reach the checkpoint. Without enough replicas it may
+   * stay lower, and the log is then replayed so that local reads still work.
+   */
   private static final long COMMIT_WAIT_NANOS = 60_000_000_000L;
 
   /** The empty state that waits for the checkpoint. */
   public interface Target {
-    /** Returns the origin that a checkpoint of this state would have now. */
+    /** Identifies this state's log and schema, which the stored checkpoint must match. */
     StateCheckpoint.Origin origin();
 
     void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned cleaned);
 
     /**
-     * @param reason why the checkpoint does not fit; null if there is none
+     * @param reason why the checkpoint is unusable; null if there is no checkpoint
      */
     void startWithoutCheckpoint(String reason);
   }

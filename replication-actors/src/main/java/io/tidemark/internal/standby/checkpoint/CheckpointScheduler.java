@@ -27,7 +27,10 @@ import java.util.function.Supplier;
  * <p>Invariant: at most one write or deletion runs at a time, so they take effect in order.
  */
 public final class CheckpointScheduler {
-  /** A checkpoint that compaction has passed is deleted if it cannot be replaced in this time. */
+  /**
+   * Once the log is compacted beyond a checkpoint, the checkpoint is deleted unless it is replaced
+   * in this time.
+   */
   private static final long REPLACE_WITHIN_NANOS = 30_000_000_000L;
 
   private static final long RETRY_NANOS = 10_000_000_000L;
@@ -90,7 +93,9 @@ public final class CheckpointScheduler {
     stored = offset;
   }
 
-  /** Has the checkpoint deleted, including one that is being written. */
+  /**
+   * Schedules the deletion of the stored checkpoint, or of the checkpoint that is being written.
+   */
   public void invalidate() {
     isInvalid = true;
   }
@@ -151,7 +156,10 @@ public final class CheckpointScheduler {
     }
   }
 
-  /** Waiting for at least the checkpoint's own size bounds the write amplification. */
+  /**
+   * Returns whether the log has grown enough for a new checkpoint. Requiring at least the
+   * checkpoint's own size bounds the write amplification.
+   */
   private boolean hasGrown(Source state) {
     return bytesSince >= setup.intervalBytes()
         && bytesSince >= state.checkpointBytes()
@@ -174,7 +182,8 @@ public final class CheckpointScheduler {
         () -> setup.store().write(copy.get()),
         succeeded -> {
           memory.set(0);
-          // A write that has failed late may have left a file, which must not outlive a compaction.
+          // Even a failed write may have left a file. Assume that a checkpoint exists, so that it
+          // is replaced or deleted after the next compaction.
           stored = succeeded ? offset : Math.max(stored, 1);
           deleteAt = succeeded ? NEVER : deleteAt;
           done.run();
