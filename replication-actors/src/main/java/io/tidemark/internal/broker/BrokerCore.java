@@ -174,7 +174,7 @@ public class BrokerCore {
     } else if (notice instanceof ReplicaNotice.DamageFound found) {
       damageFound(found, now, out);
     } else if (notice instanceof ReplicaNotice.DiskIsSlow) {
-      disk.isSlow(now);
+      disk.onSlowWrite(now);
     } else if (notice instanceof ReplicaNotice.ReplicaRemoved removed) {
       if (views.stopped(removed.partition())) {
         repairs.removed(removed.partition(), out);
@@ -412,7 +412,7 @@ public class BrokerCore {
   }
 
   private void logQuarantined(PartitionId partition, long now, List<BrokerEffect> out) {
-    repairs.isQuarantined(partition);
+    repairs.onQuarantined(partition);
     PartitionState state = image.partition(partition);
     if (state == null || !state.replicas().contains(self())) {
       // The replica is being removed.

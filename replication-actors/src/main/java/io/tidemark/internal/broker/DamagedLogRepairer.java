@@ -322,7 +322,7 @@ final class DamagedLogRepairer {
     }
   }
 
-  void isQuarantined(PartitionId partition) {
+  void onQuarantined(PartitionId partition) {
     damaged.remove(partition);
     awaitingRecovery.remove(partition);
     quarantined.add(partition);

@@ -60,7 +60,7 @@ final class DiskHealthMonitor {
    * time, so the report counts only if a disk operation was recently slow too. The verdict expires
    * after a while, and the replicas must then keep up as followers before they lead again.
    */
-  void isSlow(long now) {
+  void onSlowWrite(long now) {
     if (now < suspectUntil) {
       slowUntil = now + 2 * limitNanos;
     }

@@ -196,7 +196,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     long end = pendingProduces.endOffset();
     if (request.kind() == BackupRequest.Kind.UPLOAD) {
       if (uploads != null) {
-        uploads.isMissedUpTo(request.value(), step.now());
+        uploads.onMissingUpTo(request.value(), step.now());
       }
       uploadUpTo(request.value(), step);
       end = uploads == null ? 0 : uploads.archivedOffset();

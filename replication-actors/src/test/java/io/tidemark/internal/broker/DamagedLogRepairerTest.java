@@ -331,7 +331,7 @@ class DamagedLogRepairerTest {
     assertEquals(List.of(ID), repairs.step(image, 0, out));
     assertTrue(repairs.hasBegun(ID));
     assertEquals(List.of(), repairs.step(image, DamagedLogRepairer.AGAIN_NANOS, out));
-    repairs.isQuarantined(ID);
+    repairs.onQuarantined(ID);
 
     assertEquals(
         List.of(new BrokerEffect.QuarantineLog(ID), new BrokerEffect.QuarantineLog(ID)), out);
@@ -340,7 +340,7 @@ class DamagedLogRepairerTest {
 
   @Test
   void a_full_disk_deletes_only_those_old_records_that_the_new_log_has() {
-    repairs.isQuarantined(ID);
+    repairs.onQuarantined(ID);
 
     repairs.makeRoom(0, out);
     repairs.makeRoom(1, out);
@@ -354,7 +354,7 @@ class DamagedLogRepairerTest {
     cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
     repairs.step(image, 0, out);
-    repairs.isQuarantined(ID);
+    repairs.onQuarantined(ID);
     out.clear();
 
     repairs.step(image, 1, out);
@@ -368,7 +368,7 @@ class DamagedLogRepairerTest {
 
   @Test
   void an_old_log_is_kept_for_ever_when_its_half_filled_replacement_is_elected() {
-    repairs.isQuarantined(ID);
+    repairs.onQuarantined(ID);
     state(SELF, List.of(SELF), List.of(), List.of());
     repairs.step(image, 0, out);
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());

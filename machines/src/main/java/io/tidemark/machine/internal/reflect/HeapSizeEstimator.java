@@ -69,8 +69,8 @@ public final class HeapSizeEstimator {
 
   private long contentOf(Object value) {
     // The most frequent values need no lookup of their layout.
-    if (value instanceof String pattern) {
-      return NODE_BYTES + text(pattern);
+    if (value instanceof String string) {
+      return NODE_BYTES + text(string);
     } else if (value instanceof Number) {
       return FIELD_BYTES;
     }

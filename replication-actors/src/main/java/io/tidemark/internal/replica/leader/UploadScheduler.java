@@ -134,7 +134,7 @@ public final class UploadScheduler {
    * Handles the controller's report that the store lacks records below this offset. If they count
    * as uploaded, an object may have been lost, so the store is listed again.
    */
-  public void isMissedUpTo(long offset, long now) {
+  public void onMissingUpTo(long offset, long now) {
     if (offset <= archivedOffset()) {
       listAt = Math.min(listAt, now);
     }
