@@ -102,8 +102,15 @@ final class ExternalCallHistory {
           failed == before.record().progress().failedAttempts() + 1,
           "'%s' has miscounted its attempts",
           call);
+      // A release without the failure handler parks the call, until a newer release takes over.
+      boolean awaitsHandler =
+          call.bug().verb() == Verb.DECLINED
+              && call.bug().version() > 1
+              && after.progress().lastFailure().isFinal();
       require(
-          call.verb() != Verb.CHARGE || failed < AccountMachine.MAX_CHARGE_ATTEMPTS,
+          call.verb() != Verb.CHARGE
+              || failed < AccountMachine.MAX_CHARGE_ATTEMPTS
+              || awaitsHandler,
           "'%s' remains after its last attempt",
           call);
     }
