@@ -200,7 +200,8 @@ public final class Tidemark implements Extension {
 
   /**
    * Joins the Akka cluster of the active controller, or forms that cluster if this node is the
-   * controller. Use this instead of seed nodes or another bootstrap mechanism.
+   * controller. Use this instead of seed nodes or another bootstrap mechanism. The node joins only
+   * after the controller has accepted it as a broker.
    *
    * @param restartNode called if this node turns out to be in a different Akka cluster from the
    *     controller. It should terminate the actor system and arrange for a new one to start

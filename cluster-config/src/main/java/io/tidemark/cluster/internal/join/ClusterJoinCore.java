@@ -132,10 +132,12 @@ final class ClusterJoinCore {
       return checkCluster(joinState, now);
     }
     inOtherClusterSince = -1;
-    if (!leader.equals(self)) {
-      return follow(now);
+    if (!joinState.registered()) {
+      // A restarted leader asks only the nodes that it knows. If unknown nodes had kept the old
+      // cluster alive, the leader would form a second one.
+      return WAIT;
     }
-    return joinState.registered() ? lead(now) : WAIT;
+    return leader.equals(self) ? lead(now) : follow(now);
   }
 
   /**

@@ -131,6 +131,15 @@ class ClusterJoinCoreTest {
   }
 
   @Test
+  void a_node_joins_only_after_the_controller_has_accepted_it() {
+    choice.decide(alone("b", false), 0);
+    choice.answered("b", true, "b#1", 1);
+
+    assertEquals(WAIT, choice.decide(alone("b", false), 1));
+    assertEquals(new Decision.Join("b"), choice.decide(alone("b", true), 2));
+  }
+
+  @Test
   void a_node_joins_a_member_itself_when_the_leader_cannot_get_into_the_cluster() {
     choice.decide(alone("b", true), 0);
     long late = 2 * ClusterJoinCore.SILENCE_NANOS;
