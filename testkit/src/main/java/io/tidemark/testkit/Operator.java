@@ -52,6 +52,10 @@ public final class Operator {
   /**
    * Returns the cluster's status as the given node sees it. If the node does not answer, the status
    * is unhealthy and has the problem {@code NO_STATUS}.
+   *
+   * <p>A node needs a few seconds to notice that it has lost contact with the others. Just after
+   * {@link TidemarkProcesses#resume}, for example, it can still report a healthy cluster, although
+   * it has been fenced. To wait for the recovery from a fault, therefore, ask every node.
    */
   public ClusterStatus status(int id) {
     cluster.checkNodes();

@@ -73,6 +73,9 @@ final class Audit {
                   witness, status -> status.problems().keySet().equals(Set.of("SINGLE_NODE")))
               .healthy());
     } else {
+      // One node's word is not enough: a node that has just been resumed still reports the status
+      // from before its pause, until it notices that the others have removed it.
+      site.ids().forEach(node -> operator.awaitStatus(node, ClusterStatus::healthy));
       Life.log("  " + operator.awaitStatus(witness, ClusterStatus::healthy).summary());
       checkRedundancy();
     }
