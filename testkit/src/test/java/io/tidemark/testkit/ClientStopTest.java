@@ -37,7 +37,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ClientStopTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
-  private static final Pattern ACTOR_NAME = Pattern.compile("-> \\S+");
+  /**
+   * Skips the streams of Akka remoting, which opens its connections on demand. They belong to the
+   * test kit's own client in the same actor system, whereas the tested client uses the client port.
+   */
+  private static final Pattern ACTOR_NAME = Pattern.compile("-> (?!remote-\\d)\\S+");
+
   private static final ProducerRecord<String, String> RECORD =
       new ProducerRecord<>("orders", "key", "value");
 
