@@ -40,7 +40,9 @@ public final class Charts {
     Path home = Path.of(System.getProperty("benchmark.home"));
     Path target = args.length == 1 ? Path.of(args[0]) : home.resolve("docs/images");
     List<Comparison> all = read(home.resolve("benchmarks/results"));
-    Files.writeString(target.resolve("chart-ratios.svg"), ratios(all));
+    // The overview compares rates. Latencies appear only in the detailed charts.
+    List<Comparison> rates = all.stream().filter(it -> !it.lowerIsBetter()).toList();
+    Files.writeString(target.resolve("chart-ratios.svg"), ratios(rates));
     for (Map.Entry<String, List<Comparison>> chart :
         all.stream().collect(groupingBy(Comparison::chart)).entrySet()) {
       Files.writeString(target.resolve("chart-" + chart.getKey() + ".svg"), bars(chart.getValue()));

@@ -119,10 +119,10 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
     return unit.equals(LATENCY_UNIT);
   }
 
-  /** How many times as fast as the other contestant Tidemark was, in each round. */
+  /** For a comparison of rates: Tidemark's rate divided by the other system's, in each round. */
   List<Double> speedAgainst(String other) {
     List<Double> ours = values.getOrDefault(TIDEMARK, List.of());
     List<Double> theirs = values.getOrDefault(other, List.of());
-    return lowerIsBetter() ? Spread.ratios(theirs, ours) : Spread.ratios(ours, theirs);
+    return Spread.ratios(ours, theirs);
   }
 }
