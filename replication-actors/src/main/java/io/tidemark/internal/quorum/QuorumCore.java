@@ -287,6 +287,11 @@ public class QuorumCore {
         && roles.following.awaitsFetch(requestId)
         && !handleNewerEpoch(response.currentLeader(), step)) {
       roles.following.fetchAnswered(requestId, response, step);
+      if (response.error() == ErrorCode.FENCED_LEADER_EPOCH && !roles.mayBeElected()) {
+        // The old leader does not know its successor yet. Fetching has stopped, and a new leader
+        // announces itself only to voters, so this observer must search for it.
+        roles.following.resetFetchTimeout(step.now());
+      }
     }
   }
 

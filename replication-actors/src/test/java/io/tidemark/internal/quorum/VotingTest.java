@@ -289,6 +289,19 @@ class VotingTest {
   }
 
   @Test
+  void an_observer_searches_for_the_new_leader_as_soon_as_the_old_one_rejects_its_epoch() {
+    LoneMember member = LoneMember.restarted(new UUID(8, 8), knewLeader(5, 3));
+    assertEquals(List.of(), member.pass(1).all(QuorumEffect.SendHello.class));
+
+    member.give(
+        new QuorumInput.Answered(1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, -1, 6)));
+
+    assertEquals(2, member.pass(1).all(QuorumEffect.SendHello.class).size());
+    assertEquals(List.of(), member.pass(1).all(QuorumEffect.SendHello.class));
+    assertEquals(2, member.pass(200).all(QuorumEffect.SendHello.class).size());
+  }
+
+  @Test
   void an_observer_with_a_higher_epoch_than_the_live_leader_sends_end_quorum_epoch() {
     LoneMember member = LoneMember.restarted(new UUID(8, 8), votedFor(6, 1));
     member.pass(2_000);
