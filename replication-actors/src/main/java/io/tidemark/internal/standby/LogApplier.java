@@ -53,6 +53,9 @@ final class LogApplier
   private static final int SMALL_FETCH_BYTES = 32 << 10;
   private static final int FETCH_WAIT_MS = 2_000;
 
+  /** The shorter wait of a new replica, so that it counts as loaded soon after joining the ISR. */
+  private static final int JOINING_FETCH_WAIT_MS = 250;
+
   /** A replica that has not reached its high watermark for this long counts as loading. */
   private static final long BEHIND_NANOS = 1_000_000_000;
 
@@ -100,6 +103,11 @@ final class LogApplier
   private long caughtUpAt;
   private boolean leads;
   private boolean woken;
+
+  /** Whether this replica was in the ISR when the latest fetch was sent. */
+  private boolean fetchedInSync;
+
+  private boolean hasCaughtUpInSync;
 
   /** Why this state must be rebuilt from the log; null while it is valid. */
   private String reloadReason;
@@ -215,6 +223,7 @@ final class LogApplier
   void setLeading(boolean isLeading) {
     leads = isLeading;
     caughtUp |= isLeading;
+    hasCaughtUpInSync |= isLeading;
     caughtUpAt = sender.now;
   }
 
@@ -223,7 +232,9 @@ final class LogApplier
       loader.advance();
     } else if (!fetching && !leads && sender.now >= fetchAt) {
       fetching = true;
-      int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
+      fetchedInSync = sender.image.partition(partition).isr().contains(sender.self);
+      int idleWaitMs = hasCaughtUpInSync ? FETCH_WAIT_MS : JOINING_FETCH_WAIT_MS;
+      int waitMs = caughtUp ? idleWaitMs : 0;
       // Use small fetches when memory is short, because all of the node's partitions load at once
       // after a start.
       int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
@@ -296,6 +307,7 @@ final class LogApplier
     }
     if (applied >= response.highWatermark()) {
       caughtUp = true;
+      hasCaughtUpInSync |= fetchedInSync;
       caughtUpAt = sender.now;
     } else if (sender.now - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
       caughtUp = false;
@@ -392,6 +404,15 @@ final class LogApplier
   @Override
   public boolean isCaughtUp() {
     return caughtUp && isComplete();
+  }
+
+  /**
+   * Returns whether this replica could lead without first applying a backlog. Reaching the local
+   * high watermark proves that only once the replica is in the ISR, because a new replica's log is
+   * empty at first.
+   */
+  boolean isLoaded() {
+    return hasCaughtUpInSync && isCaughtUp();
   }
 
   @Override

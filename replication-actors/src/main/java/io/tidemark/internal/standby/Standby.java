@@ -298,7 +298,7 @@ public final class Standby implements CoordinatorCore {
         sender.image.topicsById().get(setup.partition().topicId()).name(),
         setup.partition(),
         leader != null && leader.isActive(),
-        applier.isCaughtUp() && applier.state.isHealthy(),
+        applier.isLoaded() && applier.state.isHealthy(),
         applier.state.mayRunExternalCalls(),
         applier.applied(),
         applier.runtime.sessions.size(),
@@ -374,7 +374,7 @@ public final class Standby implements CoordinatorCore {
     if (leads && (!leader.isIdle() || applier.state.isDueSoon())) {
       return LEADER_TICK_MS;
     }
-    boolean isIdle = sender.now >= busyUntil && applier.isCaughtUp() && !applier.state.isDueSoon();
+    boolean isIdle = sender.now >= busyUntil && applier.isLoaded() && !applier.state.isDueSoon();
     return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
   }
 

@@ -113,6 +113,7 @@ class StandbyTest {
   private final List<Long> compactionLimits = new ArrayList<>();
   private boolean isOwnPartMalformed;
   private boolean isDiskFull;
+  private boolean isLoaded;
   private StateCheckpoint checkpoint;
   private MetadataImage image = MetadataImage.EMPTY;
   private Standby standby;
@@ -139,7 +140,7 @@ class StandbyTest {
                 1,
                 PARTITION,
                 Follower::new,
-                status -> {},
+                status -> isLoaded = status.loaded(),
                 1,
                 () -> null,
                 MemoryBudget.unlimited(),
@@ -212,6 +213,27 @@ class StandbyTest {
 
     assertEquals(0, fetchOffset());
     assertEquals(2, hosts.size());
+  }
+
+  @Test
+  void a_new_replica_has_loaded_only_when_it_has_caught_up_after_joining_the_isr() {
+    checkpoint = null;
+    start();
+    elected(0, List.of(2));
+    answer(FetchResponse.of(0, 0, 2, 0));
+    tickAt(0);
+    assertFalse(isLoaded, "its log is still empty");
+
+    CoordinatorRuntimeEffect.Send earlier = fetch;
+    elected(0, List.of(1, 2));
+    fetch = earlier;
+    fetched(0, 2, FetchResponse.Cleaned.NONE);
+    tickAt(0);
+    assertFalse(isLoaded, "this fetch may have read a partial copy");
+
+    fetched(2, 4, FetchResponse.Cleaned.NONE);
+    tickAt(0);
+    assertTrue(isLoaded);
   }
 
   @Test
