@@ -53,7 +53,7 @@ final class LogApplier
   private static final int SMALL_FETCH_BYTES = 32 << 10;
   private static final int FETCH_WAIT_MS = 2_000;
 
-  /** The shorter wait of a new replica, so that it counts as loaded soon after joining the ISR. */
+  /** The shorter wait outside the ISR, so that a replica counts as loaded soon after it joins. */
   private static final int JOINING_FETCH_WAIT_MS = 250;
 
   /** A replica that has not reached its high watermark for this long counts as loading. */
@@ -307,7 +307,7 @@ final class LogApplier
     }
     if (applied >= response.highWatermark()) {
       caughtUp = true;
-      hasCaughtUpInSync |= fetchedInSync;
+      hasCaughtUpInSync = fetchedInSync;
       caughtUpAt = sender.now;
     } else if (sender.now - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
       caughtUp = false;
@@ -408,8 +408,8 @@ final class LogApplier
 
   /**
    * Returns whether this replica could lead without first applying a backlog. Reaching the local
-   * high watermark proves that only once the replica is in the ISR, because a new replica's log is
-   * empty at first.
+   * high watermark proves that only while the replica is in the ISR, because its own log may
+   * otherwise be empty or far behind.
    */
   boolean isLoaded() {
     return hasCaughtUpInSync && isCaughtUp();

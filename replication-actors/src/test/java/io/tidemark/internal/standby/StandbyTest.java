@@ -237,6 +237,20 @@ class StandbyTest {
   }
 
   @Test
+  void a_replica_that_has_left_the_isr_stops_counting_as_loaded() {
+    assertTrue(isLoaded);
+    CoordinatorRuntimeEffect.Send earlier = fetch;
+    elected(0, List.of(2));
+    fetch = earlier;
+
+    answer(FetchResponse.of(2, 0, 2, 0));
+    answer(FetchResponse.of(2, 0, 2, 0));
+    tickAt(0);
+
+    assertFalse(isLoaded);
+  }
+
+  @Test
   void it_serves_nothing_below_the_cleaned_high_watermark() {
     fetched(2, 4, new FetchResponse.Cleaned(6, 1, 0, 6));
     assertFalse(host().isCaughtUp());
