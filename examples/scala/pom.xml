@@ -47,7 +47,7 @@
     <dependency>
       <groupId>org.scalatest</groupId>
       <artifactId>scalatest_2.13</artifactId>
-      <version>3.2.20</version>
+      <version>3.2.19</version>
       <scope>test</scope>
     </dependency>
     <!-- The test kit's classes are also extensions of JUnit. -->
