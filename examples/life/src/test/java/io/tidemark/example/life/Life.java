@@ -38,6 +38,9 @@ final class Life implements AutoCloseable {
             .withManagement()
             .withSettings("bank.log = INFO, tidemark.backup.url = \"" + store + "\"")
             .withJvmOptions("-Xmx384m", "-XX:+UseSerialGC")
+            // When five JVMs start on two cores, a collection pauses a node for over ten times its
+            // CPU time. A small young generation keeps such pauses shorter than the node's lease.
+            .withJvmOptions("-Xmn24m", "-XX:MaxTenuringThreshold=1")
             // A life starts about thirty JVMs. These options make that faster; only Linux knows the
             // last.
             .withJvmOptions(
