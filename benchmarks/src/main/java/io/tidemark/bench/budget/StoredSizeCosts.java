@@ -112,8 +112,10 @@ final class StoredSizeCosts {
     setDayLength(SHORT_DAY_MS);
     // The first erasure deadline after a write scans the log once. That is a cost of the write.
     idleWeek();
-    settle();
     for (int i = 0; i < ROUNDS; i++) {
+      // A client's first session renewal, 15 s after its last write, appends a record and causes
+      // one more scan. Waiting before each round keeps that scan from covering all of them.
+      settle();
       Reading week = meter.measure(this::idleWeek);
       for (CostMetric metric : List.of(CostMetric.READ_BYTES, CostMetric.LOG_BYTES)) {
         add("day", metric, (double) week.counts().get(metric) / week.operations());
