@@ -1,7 +1,6 @@
 package io.tidemark.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.PartitionDescription;
@@ -31,8 +30,10 @@ class ThreeNodesTest {
       CompletableFuture<Void> more = numbers.write(500);
       TIDEMARK.kill(leader);
       InProcessNodes.await(more);
+      // The old leader may have acknowledged all of those, but these need a new leader.
+      InProcessNodes.await(numbers.write(100));
 
-      assertNotEquals(leader, TIDEMARK.leader("killed", 0));
+      TIDEMARK.awaitOtherLeader("killed", 0, leader);
       TIDEMARK.restart(leader);
       TIDEMARK.awaitInSync("killed");
       numbers.assertAllThere();
