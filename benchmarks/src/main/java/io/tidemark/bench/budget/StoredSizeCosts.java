@@ -18,9 +18,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts what an idle day, a restart and a recovery cost while the cluster stores a given amount of
- * data. Comparing two sizes reveals a cost that grows with the stored events, long before that cost
- * would be noticeable in a test.
+ * Counts the I/O that an idle day, a node's restart and an entity's recovery cause while the
+ * cluster stores a given amount of data. Comparing two sizes reveals a cost that grows with the
+ * stored events, long before that cost would be noticeable in a test.
+ *
+ * <p>An idle day is a day without requests, in which log compaction should have nothing to do. To
+ * simulate it, the topics' compaction lags are scaled down so that a day lasts 100 ms.
  *
  * <p>Background work can only add to a count, so the lowest of several rounds is reported.
  */
