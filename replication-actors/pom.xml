@@ -65,6 +65,13 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-persistence</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
         <!-- The simulator of groups runs the clients' cores, too. The server itself never uses them. -->
         <dependency>
           <groupId>io.tidemark</groupId>

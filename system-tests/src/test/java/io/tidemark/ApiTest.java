@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.Producer;
 import io.tidemark.common.TidemarkException;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -32,7 +33,6 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the types of the public API, that is, of the packages that are not internal. */
 class ApiTest {
-  private static final Path HOME = Path.of("..");
   private static final Pattern OWN_TYPE =
       Pattern.compile("io\\.tidemark(\\.[a-z]\\w*)*\\.[A-Z][\\w$]*(?![\\w$.(])");
 
@@ -142,13 +142,8 @@ class ApiTest {
   @Test
   void comments_name_no_internal_class() throws IOException {
     Set<String> internal = new HashSet<>();
-    for (Path module : list(HOME)) {
-      Path sources = module.resolve("src/main/java");
-      if (Files.isDirectory(sources) && !module.endsWith("benchmarks")) {
-        try (Stream<Path> files = Files.walk(sources)) {
-          files.forEach(it -> internal.add(it.getFileName().toString().replace(".java", "")));
-        }
-      }
+    for (Path source : ProjectTree.publishedFiles(".java")) {
+      internal.add(source.getFileName().toString().replace(".java", ""));
     }
     api.forEach(it -> internal.remove(it.getSimpleName()));
     // A single capitalized word, such as "Node", counts only at the start of an inline tag.
@@ -226,9 +221,9 @@ class ApiTest {
     return Class.forName(name, false, ApiTest.class.getClassLoader());
   }
 
-  private static List<Path> foldersOf(String name) throws IOException {
-    return list(HOME).stream()
-        .map(module -> module.resolve("src/main/java/" + name.replace('.', '/')))
+  private static List<Path> foldersOf(String name) {
+    return ProjectTree.modules().stream()
+        .map(module -> module.folder().resolve("src/main/java/" + name.replace('.', '/')))
         .filter(Files::isDirectory)
         .toList();
   }

@@ -17,6 +17,7 @@ import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.jvm.ProjectTree;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -184,7 +185,7 @@ class ArchitectureTest {
                 .flatMap(
                     path -> ProjectFiles.below(path, "java|scala|md|conf|xml|properties|ya?ml")))
         .isNotEmpty()
-        .filteredOn(file -> internal.matcher(ProjectFiles.read(file)).find())
+        .filteredOn(file -> internal.matcher(ProjectTree.read(file)).find())
         .isEmpty();
   }
 

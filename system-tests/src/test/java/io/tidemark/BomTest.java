@@ -2,6 +2,7 @@ package io.tidemark;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,21 +15,26 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The BOM has no parent, so it repeats what the main POM says. */
 class BomTest {
-  private static Set<String> find(String file, String regex) throws IOException {
+  private static final Path MAIN_POM = ProjectTree.path("pom.xml");
+  private static final Path BOM = ProjectTree.module("bom").folder().resolve("pom.xml");
+
+  private static Set<String> find(Path file, String regex) {
     Set<String> found = new TreeSet<>();
     Pattern.compile(regex)
-        .matcher(Files.readString(Path.of("..", file)))
+        .matcher(ProjectTree.read(file))
         .results()
         .forEach(it -> found.add(it.group(1)));
     return found;
   }
 
   @Test
-  void the_bom_has_each_module_for_applications() throws IOException {
-    Set<String> modules = find("pom.xml", "<module>([\\w-]+)<");
-    modules.removeAll(Set.of("tools", "benchmarks", "simulator", "system-tests"));
+  void the_bom_has_each_module_for_applications() {
+    Set<String> modules = new TreeSet<>();
+    ProjectTree.publishedModules().forEach(module -> modules.add(module.name()));
+    // The command line is a program, on which no application depends.
+    modules.remove("tools");
 
-    assertEquals(modules, find("bom/pom.xml", "<artifactId>tidemark-([a-z0-9-]+)(?:_2\\.13)?<"));
+    assertEquals(modules, find(BOM, "<artifactId>tidemark-([a-z0-9-]+)(?:_2\\.13)?<"));
   }
 
   @ParameterizedTest
@@ -38,10 +44,9 @@ class BomTest {
     "lz4.version, lz4-java",
     "jackson.version, jackson-bom"
   })
-  void the_bom_has_the_versions_of_the_main_pom(String property, String artifacts)
-      throws IOException {
+  void the_bom_has_the_versions_of_the_main_pom(String property, String artifacts) {
     assertEquals(
-        find("pom.xml", "<" + property + ">([^<]+)"),
-        find("bom/pom.xml", artifacts + "</artifactId>\\s*<version>([^<]+)"));
+        find(MAIN_POM, "<" + property + ">([^<]+)"),
+        find(BOM, artifacts + "</artifactId>\\s*<version>([^<]+)"));
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -58,7 +59,7 @@ class DefaultLocaleTest {
   @Test
   void no_source_file_depends_on_the_default_locale() throws IOException {
     List<String> found = new ArrayList<>();
-    List<Path> files = javaFiles();
+    List<Path> files = ProjectTree.allFiles(".java");
     for (Path file : files) {
       String name = file.getFileName().toString();
       if (!FORMATTED_ELSEWHERE.contains(name) && !NOT_FORMATS.contains(name)) {
@@ -106,28 +107,5 @@ class DefaultLocaleTest {
       }
     }
     return uses;
-  }
-
-  private static List<Path> javaFiles() throws IOException {
-    List<Path> files = new ArrayList<>();
-    Files.walkFileTree(
-        Path.of(".."),
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-            return directory.endsWith("target") || directory.endsWith(".git")
-                ? FileVisitResult.SKIP_SUBTREE
-                : FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            if (file.toString().endsWith(".java")) {
-              files.add(file);
-            }
-            return FileVisitResult.CONTINUE;
-          }
-        });
-    return files;
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,6 @@ import org.junit.jupiter.api.Test;
 
 /** The documentation shows only dependencies that CI builds, in projects without our parent POM. */
 class DocDependenciesTest {
-  private static final Path HOME = Path.of("..");
-
   @Test
   void each_dependency_block_stands_in_one_project() throws IOException {
     List<List<String>> projects = new ArrayList<>();
@@ -54,7 +53,7 @@ class DocDependenciesTest {
   @Test
   void pages_and_projects_name_the_version_of_the_build() throws IOException {
     List<String> version =
-        find("(?<=-Drevision=)\\S+", Files.readString(HOME.resolve(".mvn/maven.config")));
+        find("(?<=-Drevision=)\\S+", ProjectTree.read(".mvn/maven.config"));
 
     for (Path file : Stream.concat(pages().stream(), projects().stream()).toList()) {
       for (String named : find("\\d+\\.\\d+\\.\\d+-SNAPSHOT", Files.readString(file))) {
@@ -87,7 +86,7 @@ class DocDependenciesTest {
   }
 
   private static List<Path> files(String folder, int depth, String end) throws IOException {
-    try (Stream<Path> files = Files.walk(HOME.resolve(folder), depth)) {
+    try (Stream<Path> files = Files.walk(ProjectTree.path(folder), depth)) {
       return files.filter(file -> file.toString().endsWith(end)).toList();
     }
   }

@@ -1,9 +1,8 @@
 package io.tidemark;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,25 +10,18 @@ import java.util.stream.Stream;
 
 /** Finds the project's source files and packages, for the tests of the API boundary. */
 final class ProjectFiles {
-  private static final File HOME = new File("..");
-
   private ProjectFiles() {}
 
   /** Returns the number of Java and Scala source files in each package of the published modules. */
   static Map<String, Integer> publishedPackages() {
     Map<String, Integer> sizes = new TreeMap<>();
-    for (File module : HOME.listFiles()) {
-      File pom = new File(module, "pom.xml");
-      if (pom.exists() && !read(pom).contains("<maven.deploy.skip>true")) {
-        below(module.getName() + "/src/main", "java|scala")
-            .filter(file -> !file.getName().equals("package-info.java"))
-            .map(file -> file.getParent().replace(File.separatorChar, '.'))
-            .forEach(
-                path ->
-                    sizes.merge(
-                        path.replaceFirst(".*\\.src\\.main\\.\\w+\\.", ""), 1, Integer::sum));
-      }
-    }
+    Stream.of(".java", ".scala")
+        .flatMap(suffix -> ProjectTree.publishedFiles(suffix).stream())
+        .filter(file -> !file.endsWith("package-info.java"))
+        .map(file -> file.getParent().toString().replace(File.separatorChar, '.'))
+        .forEach(
+            path ->
+                sizes.merge(path.replaceFirst(".*\\.src\\.main\\.\\w+\\.", ""), 1, Integer::sum));
     return sizes;
   }
 
@@ -45,21 +37,8 @@ final class ProjectFiles {
   }
 
   /** Returns the files below a path of the project whose extension matches a regular expression. */
-  static Stream<File> below(String path, String extensions) {
-    File file = new File(HOME, path);
-    if (!file.isDirectory()) {
-      return path.matches(".*\\.(" + extensions + ")") ? Stream.of(file) : Stream.empty();
-    }
-    return Stream.of(file.list())
-        .filter(name -> !name.equals("target"))
-        .flatMap(name -> below(path + "/" + name, extensions));
-  }
-
-  static String read(File file) {
-    try {
-      return Files.readString(file.toPath());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  static Stream<Path> below(String path, String extensions) {
+    return ProjectTree.filesBelow(ProjectTree.path(path))
+        .filter(file -> file.toString().matches(".*\\.(" + extensions + ")"));
   }
 }

@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,11 +57,11 @@ class SourcesTest {
 
   /** A source file; {@code code} is its text without comments and literals. */
   private record Source(String module, String pkg, String name, String text, String code) {
-    static Source read(Path module, Path file) throws IOException {
+    static Source read(ProjectTree.Module module, Path file) throws IOException {
       String text = Files.readString(file);
       String pkg = PACKAGE.matcher(text).results().findFirst().orElseThrow().group(1);
       return new Source(
-          module.getFileName().toString(),
+          module.name(),
           pkg,
           pkg + "." + file.getFileName().toString().replace(".java", ""),
           text,
@@ -90,17 +91,12 @@ class SourcesTest {
 
   @BeforeAll
   static void readSources() throws IOException {
-    try (Stream<Path> modules = Files.list(Path.of(".."))) {
-      for (Path module : modules.filter(it -> !it.endsWith("benchmarks")).toList()) {
-        if (Files.isDirectory(module.resolve("src/main/java"))) {
-          try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
-            for (Path file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
-              SOURCES.add(Source.read(module, file));
-            }
-          }
-        }
+    for (ProjectTree.Module module : ProjectTree.publishedModules()) {
+      for (Path file : module.files("src/main/java", ".java")) {
+        SOURCES.add(Source.read(module, file));
       }
     }
+    assertThat(SOURCES).isNotEmpty();
   }
 
   @Test
@@ -261,8 +257,7 @@ class SourcesTest {
 
   @Test
   void the_dashboard_does_not_depend_on_the_wording_of_a_message() throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of("../management/src/main/resources"))) {
-      assertThat(files.filter(it -> it.toString().endsWith(".js")))
+    assertThat(ProjectTree.module("management").files("src/main/resources", ".js"))
           .isNotEmpty()
           .allSatisfy(
               it ->
@@ -270,7 +265,6 @@ class SourcesTest {
                       // In JavaScript, matches() tests an element against a CSS selector.
                       .map(line -> line.replace(".matches(", "("))
                       .noneMatch(TEST_OF_WORDING.asPredicate()));
-    }
   }
 
   @Test

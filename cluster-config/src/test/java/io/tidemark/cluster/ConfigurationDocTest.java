@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,18 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** docs/reference/configuration.md against the files that define the settings. */
 class ConfigurationDocTest {
-  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final Path PAGE = ROOT.resolve("docs/reference/configuration.md");
-  private static final List<String> REFERENCES =
-      List.of(
-          "persistence/src/main/resources/reference.conf",
-          "protocol/src/main/resources/reference.conf",
-          "client/src/main/resources/reference.conf",
-          "cluster-config/src/main/resources/reference.conf",
-          "entities/src/main/resources/reference.conf",
-          "machines/src/main/resources/reference.conf",
-          "kafka-protocol/src/main/resources/reference.conf",
-          "management/src/main/resources/reference.conf");
+  private static final Path PAGE = ProjectTree.path("docs/reference/configuration.md");
 
   /** The headings of the parts on these files. */
   private static final String NODE = "### tidemark-standalone.conf";
@@ -77,14 +67,14 @@ class ConfigurationDocTest {
     return found;
   }
 
-  private static Map<String, String> defined(String file) throws IOException {
-    Config config = ConfigFactory.parseFile(ROOT.resolve(file).toFile()).resolve();
+  private static Map<String, String> defined(Path file) throws IOException {
+    Config config = ConfigFactory.parseFile(file.toFile()).resolve();
     Map<String, String> found = new TreeMap<>();
     config
         .entrySet()
         .forEach(entry -> found.put(entry.getKey(), entry.getValue().unwrapped().toString()));
     found.keySet().removeIf(path -> isInherited(path, config));
-    for (String line : Files.readAllLines(ROOT.resolve(file))) {
+    for (String line : Files.readAllLines(file)) {
       Matcher required = REQUIRED.matcher(line);
       if (required.matches()) {
         String group = required.group(1).equals("id") ? "broker." : "controller.";
@@ -92,6 +82,10 @@ class ConfigurationDocTest {
       }
     }
     return found;
+  }
+
+  private static Path resource(String module, String name) {
+    return ProjectTree.module(module).folder().resolve("src/main/resources").resolve(name);
   }
 
   private static boolean isInherited(String path, Config config) {
@@ -105,7 +99,7 @@ class ConfigurationDocTest {
   @Test
   void every_setting_of_the_modules_is_described_with_its_default() throws IOException {
     Map<String, String> defined = new TreeMap<>();
-    for (String reference : REFERENCES) {
+    for (Path reference : ProjectTree.publishedFiles("reference.conf")) {
       defined.putAll(defined(reference));
     }
 
@@ -116,24 +110,24 @@ class ConfigurationDocTest {
   void every_setting_of_the_command_line_s_nodes_and_clients_is_described_with_its_value()
       throws IOException {
     assertSame(
-        defined("cluster-config/src/main/resources/tidemark-standalone.conf"),
+        defined(resource("cluster-config", "tidemark-standalone.conf")),
         documented(NODE, CLIENT));
     assertSame(
-        defined("cluster-config/src/main/resources/tidemark-client.conf"),
+        defined(resource("cluster-config", "tidemark-client.conf")),
         documented(CLIENT, ENTITIES));
   }
 
   @Test
   void every_setting_for_entities_is_described_with_its_value() throws IOException {
     assertSame(
-        defined("entities/src/main/resources/entity-failover.conf"), documented(ENTITIES, null));
+        defined(resource("entities", "entity-failover.conf")), documented(ENTITIES, null));
   }
 
   @Test
   void the_configured_topic_defaults_equal_the_built_in_defaults() {
     Map<String, String> defaults = new TreeMap<>();
     ConfigFactory.parseFile(
-            ROOT.resolve("cluster-config/src/main/resources/reference.conf").toFile())
+            resource("cluster-config", "reference.conf").toFile())
         .getConfig("tidemark.topic-defaults")
         .entrySet()
         .forEach(entry -> defaults.put(entry.getKey(), entry.getValue().unwrapped().toString()));

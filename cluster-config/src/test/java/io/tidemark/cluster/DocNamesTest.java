@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ class DocNamesTest {
     List<String> missing = new ArrayList<>();
 
     List<MatchResult> names =
-        NAME.matcher(Files.readString(Path.of("..", "docs", document))).results().toList();
+        NAME.matcher(ProjectTree.read("docs/" + document)).results().toList();
     for (MatchResult name : names) {
       if (!anyHas(sources.getOrDefault(name.group(1) + ".java", List.of()), name.group(2))) {
         missing.add(name.group());
@@ -59,16 +60,12 @@ class DocNamesTest {
   }
 
   /** By file name; where several modules have one of the same name, any of them. */
-  static Map<String, Path> sources() throws IOException {
+  static Map<String, Path> sources() {
     return files().stream().collect(toMap(DocNamesTest::nameOf, file -> file, (one, two) -> one));
   }
 
-  private static List<Path> files() throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of(".."))) {
-      return files
-          .filter(file -> file.toString().contains("/src/") && file.toString().endsWith(".java"))
-          .toList();
-    }
+  private static List<Path> files() {
+    return ProjectTree.allFiles(".java");
   }
 
   private static String nameOf(Path file) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,12 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the pages show as Java is compiled, and what they show as settings is checked. */
 class DocSnippetsTest {
-  private static final Path DOCS = Path.of("..", "docs");
-  private static final Path SOURCES = Path.of("src/test/java/io/tidemark/cluster");
-  private static final String PROJECTIONS =
-      "../../../../../../../projection/src/test/java/io/tidemark/projection/ProjectionsExampleTest.java";
+  private static final Path DOCS = ProjectTree.path("docs");
   private static final Pattern BLOCK = Pattern.compile("```(\\w+)\\R(.*?)```", Pattern.DOTALL);
-  private static final Path TUTORIAL = Path.of("..", "examples", "tutorial");
+  private static final Path TUTORIAL = ProjectTree.path("examples/tutorial");
 
   /** A block below the name of its file. */
   private static final Pattern FILE =
@@ -35,14 +33,14 @@ class DocSnippetsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "how-to/consuming.md, ConsumingSnippets.java " + PROJECTIONS,
+    "how-to/consuming.md, ConsumingSnippets.java ProjectionsExampleTest.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_page_stands_in_its_sources(String page, String sources)
       throws IOException {
     StringBuilder code = new StringBuilder();
     for (String source : sources.split(" ")) {
-      code.append(withoutIndentation(Files.readString(SOURCES.resolve(source))));
+      code.append(withoutIndentation(ProjectTree.read(ProjectTree.file(source))));
     }
 
     List<String> blocks = blocks("java", page);

@@ -3,6 +3,7 @@ package io.tidemark.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ class ProtocolScenariosTest {
   @Test
   void every_scenario_has_a_test_and_every_numbered_test_has_a_scenario() throws IOException {
     SortedSet<String> scenarios =
-        numbers(IN_DOCUMENT, Path.of("..", "docs", "internals/protocol.md"), new TreeSet<>());
+        numbers(IN_DOCUMENT, ProjectTree.path("docs/internals/protocol.md"), new TreeSet<>());
 
     SortedSet<String> tested = new TreeSet<>();
     for (Map.Entry<String, Path> source : DocNamesTest.sources().entrySet()) {

@@ -23,6 +23,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +91,7 @@ class EntitiesExamplesTest {
         Files.readString(Path.of("src/test/java/io/tidemark/entities/EntitiesExamplesTest.java"));
     List<String> examples =
         Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(Path.of("../docs/how-to/entities.md")))
+            .matcher(ProjectTree.read("docs/how-to/entities.md"))
             .results()
             .map(it -> it.group(1))
             .toList();

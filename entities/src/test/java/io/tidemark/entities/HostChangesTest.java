@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keeps the list of what Tidemark changes in Akka, and of the internals that it uses, complete. */
 class HostChangesTest {
-  private static final Path PAGE = Path.of("../docs/reference/akka-changes.md");
+  private static final Path PAGE = ProjectTree.path("docs/reference/akka-changes.md");
   private static final String PREFIX = akka.Done.class.getPackageName() + ".";
 
   /** Any release of Akka may change these types. Remove entries when you can, but never add one. */
@@ -70,12 +71,12 @@ class HostChangesTest {
         matches("(?m)^\\| ([^|]*)", section).flatMap(cell -> matches("`([^`]+)`", cell)).toList();
 
     assertThat(listed)
-        .containsExactlyInAnyOrderElementsOf(foreignSettings(mainFiles(include).get(0)));
+        .containsExactlyInAnyOrderElementsOf(foreignSettings(ProjectTree.publishedFiles(include).get(0)));
   }
 
   @Test
   void the_jars_alone_add_only_serializers_for_their_own_classes() throws IOException {
-    assertThat(mainFiles("reference.conf"))
+    assertThat(ProjectTree.publishedFiles("reference.conf"))
         .flatMap(HostChangesTest::foreignSettings)
         .isNotEmpty()
         .allMatch(
@@ -88,7 +89,7 @@ class HostChangesTest {
   void no_further_internal_type_is_used() throws IOException, ReflectiveOperationException {
     assumeTrue(!PREFIX.contains("apache"), "The generated edition has other access modifiers");
     Set<String> used = new TreeSet<>();
-    for (Path file : mainFiles(".java")) {
+    for (Path file : ProjectTree.publishedFiles(".java")) {
       String source = Files.readString(file);
       for (String name :
           matches("\\b" + PREFIX + "([a-z0-9.]*\\.[A-Z][\\w$.]*)", source).toList()) {
@@ -145,19 +146,5 @@ class HostChangesTest {
 
   private static Stream<String> matches(String regex, String text) {
     return Pattern.compile(regex).matcher(text).results().map(it -> it.group(1));
-  }
-
-  private static List<Path> mainFiles(String suffix) throws IOException {
-    List<Path> found = new ArrayList<>();
-    try (var modules = Files.newDirectoryStream(Path.of(".."))) {
-      for (Path module : modules) {
-        if (!module.endsWith("benchmarks") && Files.exists(module.resolve("src/main"))) {
-          try (Stream<Path> files = Files.walk(module.resolve("src/main"))) {
-            files.filter(it -> it.toString().endsWith(suffix)).forEach(found::add);
-          }
-        }
-      }
-    }
-    return found;
   }
 }

@@ -26,6 +26,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.entities.EntitiesExamplesTest.Account;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineType;
@@ -169,7 +170,7 @@ class ReadmeExamplesTest {
 
   private static List<String> blocks(String language) throws IOException {
     return Pattern.compile("```" + language + "\\R(.*?)```", Pattern.DOTALL)
-        .matcher(Files.readString(Path.of("..", "README.md")))
+        .matcher(ProjectTree.read("README.md"))
         .results()
         .map(block -> block.group(1))
         .toList();

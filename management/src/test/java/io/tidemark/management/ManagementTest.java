@@ -15,6 +15,7 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
@@ -183,8 +184,8 @@ class ManagementTest {
   private static Set<String> unknownNames(Set<String> series) throws IOException {
     Set<String> unknown = new TreeSet<>();
     for (String file :
-        List.of("prometheus/alerts.yml", "grafana/tidemark.json", "../docs/reference/metrics.md")) {
-      Matcher names = NAME.matcher(Files.readString(Path.of(file)));
+        List.of("management/prometheus/alerts.yml", "management/grafana/tidemark.json", "docs/reference/metrics.md")) {
+      Matcher names = NAME.matcher(ProjectTree.read(file));
       while (names.find()) {
         unknown.add(names.group());
       }

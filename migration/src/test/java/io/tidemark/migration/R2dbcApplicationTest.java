@@ -28,6 +28,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.entities.JournalQueries;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.migration.JournalMigration.Plugins;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -143,7 +144,7 @@ class R2dbcApplicationTest {
         0,
         MigrationCommand.run(
             List.of("tidemark", "r2dbc", "--projections=none"), config(""), System.out));
-    String guide = Files.readString(Path.of("../docs/how-to/journal-migration.md"));
+    String guide = ProjectTree.read("docs/how-to/journal-migration.md");
     postgres.sql("r2dbc", guide.split("```sql")[1].split("```")[0]);
     startOnR2dbc().project("totals-3", Plugins.R2DBC.query()).work(2);
   }

@@ -7,6 +7,7 @@ import io.tidemark.internal.controller.ControllerStory;
 import io.tidemark.internal.coordinator.group.GroupStory;
 import io.tidemark.internal.quorum.QuorumStory;
 import io.tidemark.internal.replica.PartitionStory;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ class StoriesTest {
 
   @Test
   void the_story_on_the_concepts_page_shows_what_the_code_does() throws IOException {
-    String page = Files.readString(Path.of("..", "docs", "learn", "concepts.md"));
+    String page = ProjectTree.read("docs/learn/concepts.md");
     String story = page.split("```text\n", -1)[1].split("```", -1)[0];
 
     assertEquals(story, run(story));

@@ -11,6 +11,7 @@ import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.jvm.JavaCommand;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 class DecodersTest {
   private static final String SECONDS = "tidemark.jazzer.seconds";
   private static final Path FROZEN =
-      Path.of("../replication-actors/src/test/resources/formats/version-1.txt");
+      ProjectTree.path("replication-actors/src/test/resources/formats/version-1.txt");
   private static final List<byte[]> SAMPLES = new ArrayList<>();
 
   @BeforeAll

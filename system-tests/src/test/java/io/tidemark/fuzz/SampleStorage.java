@@ -1,5 +1,6 @@
 package io.tidemark.fuzz;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystem;
@@ -13,7 +14,7 @@ import java.util.stream.Stream;
 /** A copy of the frozen storage directory, which has one event of each kind. */
 final class SampleStorage {
   private static final Path ZIP =
-      Path.of("../persistence/src/test/resources/formats/version-1.zip");
+      ProjectTree.path("persistence/src/test/resources/formats/version-1.zip");
 
   static final Path DIRECTORY;
   static final List<Path> FILES = new ArrayList<>();

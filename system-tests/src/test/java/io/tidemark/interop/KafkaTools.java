@@ -1,5 +1,6 @@
 package io.tidemark.interop;
 
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.ForkedCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -46,7 +47,7 @@ final class KafkaTools {
 
   private static List<String> command(String line, Object... values) throws IOException {
     List<String> words = new ArrayList<>(Program.words(line, values));
-    for (String known : Files.readAllLines(Path.of("../tools/kafka/commands"))) {
+    for (String known : Files.readAllLines(ProjectTree.path("tools/kafka/commands"))) {
       if (known.startsWith(words.get(0) + " ")) {
         words.set(0, known.split(" ")[1]);
       }

@@ -3,6 +3,7 @@ package io.tidemark.interop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.Brokers;
 import io.tidemark.processes.Polling;
 import java.io.IOException;
@@ -100,7 +101,7 @@ class ToolsTest {
   }
 
   private static Path documentedSettings() throws IOException {
-    String page = Files.readString(Path.of("../docs/learn/coming-from-kafka.md"));
+    String page = ProjectTree.read("docs/learn/coming-from-kafka.md");
     String settings = page.split("```properties\n")[1].split("```")[0];
     return Program.file(
         settings

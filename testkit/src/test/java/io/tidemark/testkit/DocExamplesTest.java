@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,9 +30,9 @@ class DocExamplesTest {
     "how-to/compaction.md, CompactionExamplesTest, 6",
     "how-to/operating.md, OperatingExamplesTest, 7",
     "how-to/producing.md, ProducingExamplesTest, 8",
-    "how-to/repairing-workflows.md, ../../../../../../../system-tests/src/test/java/io/tidemark/internal/cli/RepairableOrders, 2",
+    "how-to/repairing-workflows.md, RepairableOrders, 2",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
-    "how-to/state-machines.md, ../recipes/StateMachinesExamplesTest, 8",
+    "how-to/state-machines.md, StateMachinesExamplesTest, 8",
     "how-to/schema-evolution.md, ChangeExamplesTest, 2",
     "how-to/serialization.md, SerializationExamplesTest, 2",
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
@@ -41,10 +42,10 @@ class DocExamplesTest {
       throws IOException {
     StringBuilder all = new StringBuilder();
     for (String name : test.split(" ")) {
-      all.append(Files.readString(Path.of("src/test/java/io/tidemark/testkit", name + ".java")));
+      all.append(ProjectTree.read(ProjectTree.file(name + ".java")));
     }
     String source = lines(all.toString());
-    String text = Files.readString(Path.of("..", "docs", page));
+    String text = ProjectTree.read("docs/" + page);
 
     List<String> examples =
         JAVA.matcher(text).results().map(MatchResult::group).map(it -> example(it)).toList();
@@ -65,13 +66,13 @@ class DocExamplesTest {
       throws IOException {
     StringBuilder all = new StringBuilder();
     for (String directory : project.split(" ")) {
-      try (Stream<Path> files = Files.walk(Path.of("..", directory))) {
+      try (Stream<Path> files = Files.walk(ProjectTree.path(directory))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           all.append(lines(Files.readString(file))).append('\n');
         }
       }
     }
-    String page = Files.readString(Path.of("../docs/how-to", name));
+    String page = ProjectTree.read("docs/how-to/" + name);
 
     List<String> examples =
         (name.equals("scala.md") ? SCALA : JAVA)

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tidemark.jvm.ProjectTree;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,7 +84,7 @@ class DemoTest {
         .map(JsonNode::toString)
         .containsOnly("{\"0\":0,\"1000\":1,\"1009\":2}");
     String text = demo.output().substring(0, demo.output().indexOf('{'));
-    assertThat(Files.readString(Path.of("..", "README.md"))).contains("```text\n" + text + "```");
+    assertThat(ProjectTree.read("README.md")).contains("```text\n" + text + "```");
     demo.assertNothingLeft();
   }
 

@@ -16,6 +16,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
 import io.tidemark.serialization.Serializer;
@@ -46,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("share-8")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "Other systems have only one loopback address")
 class KubernetesExampleTest {
-  private static final Path EXAMPLE = Path.of("../management/kubernetes");
+  private static final Path EXAMPLE = ProjectTree.path("management/kubernetes");
 
   private final List<Integer> ports = FreePorts.find(3);
   private final Map<Integer, Process> pods = new HashMap<>();

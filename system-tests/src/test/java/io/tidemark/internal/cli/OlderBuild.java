@@ -3,6 +3,7 @@ package io.tidemark.internal.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.jvm.ProjectTree;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -81,12 +82,8 @@ final class OlderBuild {
 
   private static Map<Path, String> sources() throws IOException {
     Map<Path, String> sources = new HashMap<>();
-    for (String module : List.of("persistence", "protocol", "replication-actors")) {
-      try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
-        for (Path file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
-          sources.put(file, Files.readString(file));
-        }
-      }
+    for (Path file : ProjectTree.publishedFiles(".java")) {
+      sources.put(file, Files.readString(file));
     }
     return sources;
   }

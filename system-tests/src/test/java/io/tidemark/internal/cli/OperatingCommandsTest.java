@@ -11,6 +11,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.internal.cli.local.BlockingRequests;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.ForkedJava;
 import java.nio.file.Files;
@@ -42,8 +43,8 @@ class OperatingCommandsTest {
   @Test
   void each_command_behaves_as_documented() throws Exception {
     String pages =
-        Files.readString(Path.of("../docs/how-to/operating.md"))
-            + Files.readString(Path.of("../docs/how-to/troubleshooting.md"));
+        ProjectTree.read("docs/how-to/operating.md")
+            + ProjectTree.read("docs/how-to/troubleshooting.md");
     for (String section : pages.split("\\R#+ ")) {
       BLOCK
           .matcher(section)

@@ -20,6 +20,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.management.TidemarkManagement;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
@@ -45,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Tag("share-8")
 class TutorialGrowsTest {
-  private static final Path SOURCES = Path.of("../examples/tutorial/src/main").toAbsolutePath();
+  private static final Path SOURCES = ProjectTree.path("examples/tutorial/src/main");
 
   /** Enough for nearly all partitions of the shows and of the journal. */
   private static final int CUSTOMERS = 30;

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
 import io.tidemark.testkit.NumberedRecords;
@@ -78,7 +79,7 @@ class CertificateRotationTest {
 
   private List<String> options() throws IOException {
     String lines =
-        Files.readString(Path.of("../docs/how-to/security.md")).split("```(hocon)?")[1].strip();
+        ProjectTree.read("docs/how-to/security.md").split("```(hocon)?")[1].strip();
     assertEquals(4, lines.lines().count());
     String all =
         lines

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "The launcher is a Bash script")
 class LauncherScriptTest {
   private static final String TOOLS_JAR = "tools/target/tidemark-tools-1.jar";
+  private static final String NESTED_SOURCE = "deeply/nested/module/src/main/java/A.java";
 
   /** Like the real Maven, it keeps a jar that exists, and never deletes the copy of a resource. */
   private static final String MAVEN =
@@ -49,13 +51,14 @@ class LauncherScriptTest {
   @BeforeEach
   void createProject() throws IOException {
     home = parent.resolve("a project");
-    write("bin/tidemark", Files.readString(Path.of("../bin/tidemark")));
+    write("bin/tidemark", Files.readString(ProjectTree.path("bin/tidemark")));
     write("programs/mvn", MAVEN);
     write("programs/bin/java", "#!/usr/bin/env bash\necho Java runs\n");
     for (String source :
-        List.of("pom.xml", ".mvn/maven.config", "tools/pom.xml", "tools/src/main/resources/a")) {
+        List.of(".mvn/maven.config", "tools/pom.xml", "tools/src/main/resources/a", NESTED_SOURCE)) {
       write(source, "");
     }
+    write("pom.xml", "<module>tools</module>\n<module>deeply/nested/module</module>\n");
     try (Stream<Path> files = Files.walk(home)) {
       for (Path file : files.toList()) {
         Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
@@ -90,6 +93,28 @@ class LauncherScriptTest {
     launch("status", "");
 
     assertEquals(2, builds().size());
+  }
+
+  @Test
+  void an_edit_in_any_module_of_the_pom_starts_a_build() throws Exception {
+    launch("status", "");
+    FileTime later = FileTime.from(Instant.now().plusSeconds(60));
+    Files.setLastModifiedTime(home.resolve(NESTED_SOURCE), later);
+
+    launch("status", "");
+
+    assertEquals(2, builds().size());
+  }
+
+  @Test
+  void a_pom_without_modules_is_reported_instead_of_running_old_jars() throws Exception {
+    launch("status", "");
+    write("pom.xml", "");
+
+    Result result = launch("status", "");
+
+    assertEquals(1, result.exitCode());
+    assertTrue(result.output().contains("lists no modules"), result.output());
   }
 
   @Test

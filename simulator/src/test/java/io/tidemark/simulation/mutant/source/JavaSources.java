@@ -1,5 +1,6 @@
 package io.tidemark.simulation.mutant.source;
 
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,13 +10,13 @@ import java.util.stream.Stream;
 
 /** Finds the source files of mutated classes and of their tests by their simple names. */
 final class JavaSources {
-  private static final List<String> ROOTS =
+  private static final List<Path> ROOTS =
       List.of(
-          "../persistence/src/main/java",
-          "../replication-actors/src/main/java",
-          "../machines/src/main/java",
-          "../replication-actors/src/test/java",
-          "src/test/java");
+          root("persistence", "main"),
+          root("replication-actors", "main"),
+          root("machines", "main"),
+          root("replication-actors", "test"),
+          root("simulator", "test"));
 
   record Source(Path root, Path file) {
     String className() {
@@ -28,11 +29,15 @@ final class JavaSources {
   private final List<Source> sources = new ArrayList<>();
 
   JavaSources() throws IOException {
-    for (String root : ROOTS) {
-      try (Stream<Path> files = Files.walk(Path.of(root))) {
-        files.forEach(file -> sources.add(new Source(Path.of(root), file)));
+    for (Path root : ROOTS) {
+      try (Stream<Path> files = Files.walk(root)) {
+        files.forEach(file -> sources.add(new Source(root, file)));
       }
     }
+  }
+
+  private static Path root(String module, String kind) {
+    return ProjectTree.module(module).folder().resolve("src/" + kind + "/java");
   }
 
   Source find(String simpleName) {

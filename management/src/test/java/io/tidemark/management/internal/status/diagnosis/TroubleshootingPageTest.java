@@ -3,6 +3,7 @@ package io.tidemark.management.internal.status.diagnosis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * when a problem kind or an error code is added or renamed.
  */
 class TroubleshootingPageTest {
-  private static final Path PAGE = Path.of("../docs/how-to/troubleshooting.md");
+  private static final Path PAGE = ProjectTree.path("docs/how-to/troubleshooting.md");
   private static final Pattern CODE = Pattern.compile("`([A-Z_]{4,})`");
   private static final int FIRST_TIDEMARK_ERROR_CODE = 1_000;
 
