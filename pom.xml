@@ -18,25 +18,25 @@
   </licenses>
 
   <modules>
-    <module>bom</module>
+    <module>distribution/bom</module>
     <module>persistence</module>
-    <module>protocol</module>
-    <module>client</module>
+    <module>foundation/protocol</module>
+    <module>foundation/client</module>
     <module>replication-actors</module>
     <module>cluster-config</module>
-    <module>machines</module>
-    <module>entities</module>
-    <module>migration</module>
-    <module>kafka-protocol</module>
-    <module>s3</module>
-    <module>tools</module>
-    <module>testkit</module>
-    <module>projection</module>
-    <module>simulator</module>
-    <module>scaladsl</module>
-    <module>management</module>
-    <module>benchmarks</module>
-    <module>system-tests</module>
+    <module>extensions/machines</module>
+    <module>extensions/entities</module>
+    <module>extensions/migration</module>
+    <module>extensions/kafka-protocol</module>
+    <module>extensions/s3</module>
+    <module>distribution/tools</module>
+    <module>extensions/testkit</module>
+    <module>extensions/projection</module>
+    <module>verification/simulator</module>
+    <module>extensions/scaladsl</module>
+    <module>extensions/management</module>
+    <module>verification/benchmarks</module>
+    <module>verification/system-tests</module>
   </modules>
 
   <properties>
@@ -748,7 +748,7 @@
     </profile>
     <!-- akka -->
     <profile>
-      <!-- Lets system-tests/hosts/run resolve the class path of a host without installed modules. -->
+      <!-- Lets verification/system-tests/hosts/run resolve the class path of a host without installed modules. -->
       <id>host</id>
       <activation>
         <property>
@@ -756,7 +756,7 @@
         </property>
       </activation>
       <modules>
-        <module>system-tests/hosts/${tidemark.host}</module>
+        <module>verification/system-tests/hosts/${tidemark.host}</module>
       </modules>
     </profile>
     <!-- /akka -->

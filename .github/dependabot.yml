@@ -3,10 +3,10 @@ updates:
   - package-ecosystem: maven
     directories:
       - /
-      - /benchmarks/*
+      - /verification/benchmarks/*
       - /examples/*
-      - /system-tests/applications/*
-      - /tools/kafka
+      - /verification/system-tests/applications/*
+      - /distribution/tools/kafka
     schedule:
       interval: weekly
     groups:

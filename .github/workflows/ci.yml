@@ -61,7 +61,7 @@ jobs:
           path: |
             **/target/surefire-reports
             **/target/multi-jvm
-            system-tests/target/runs
+            verification/system-tests/target/runs
 
   # The README's two commands, as a user of a newer JDK runs them.
   newer-jdks:
@@ -103,5 +103,5 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B compile -pl entities -am -Dmaven.test.skip
-      - run: system-tests/hosts/run plain
+      - run: mvn -B compile -pl extensions/entities -am -Dmaven.test.skip
+      - run: verification/system-tests/hosts/run plain

@@ -1,6 +1,0 @@
-/**
- * Connects etcd to {@code benchmarks/run cluster}, which compares it with Tidemark's replicated
- * map. The load generator and the measurements are in the Maven module {@code workload}. Start with
- * {@code EtcdPeer}.
- */
-package io.tidemark.benchmark.etcd;

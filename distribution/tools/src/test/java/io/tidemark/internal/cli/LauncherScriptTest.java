@@ -1,0 +1,166 @@
+package io.tidemark.internal.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.jvm.ProjectTree;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Checks when {@code bin/tidemark} builds, in a tiny project with stand-ins for Maven and Java. CI
+ * runs the script with the real ones.
+ */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "The launcher is a Bash script")
+class LauncherScriptTest {
+  private static final String TOOLS_JAR = "distribution/tools/target/tidemark-tools-1.jar";
+  private static final String NESTED_SOURCE = "deeply/nested/module/src/main/java/A.java";
+
+  /** Like the real Maven, it keeps a jar that exists, and never deletes the copy of a resource. */
+  private static final String MAVEN =
+      """
+      #!/usr/bin/env bash
+      echo "$*" >>builds
+      mkdir -p distribution/tools/target/{classes,lib,demo-lib} verification/benchmarks/target/lib
+      cp -R distribution/tools/src/main/resources/. distribution/tools/target/classes
+      for jar in distribution/tools/target/{tidemark-tools,{lib,demo-lib}/tidemark-client}-1.jar; do
+        [ -e $jar ] || echo whole >$jar
+      done
+      eval "$DURING_BUILD"
+      """;
+
+  private record Result(int exitCode, String output) {}
+
+  @TempDir private Path parent;
+  private Path home;
+
+  @BeforeEach
+  void createProject() throws IOException {
+    home = parent.resolve("a project");
+    write("bin/tidemark", Files.readString(ProjectTree.path("bin/tidemark")));
+    write("programs/mvn", MAVEN);
+    write("programs/bin/java", "#!/usr/bin/env bash\necho Java runs\n");
+    for (String source :
+        List.of(".mvn/maven.config", "distribution/tools/pom.xml", "distribution/tools/src/main/resources/a", NESTED_SOURCE)) {
+      write(source, "");
+    }
+    write("pom.xml", "<module>distribution/tools</module>\n<module>deeply/nested/module</module>\n");
+    try (Stream<Path> files = Files.walk(home)) {
+      for (Path file : files.toList()) {
+        Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
+      }
+    }
+  }
+
+  @Test
+  void the_demo_is_built_once_and_without_tests() throws Exception {
+    assertEquals(0, launch("demo", "").exitCode());
+    assertEquals(new Result(0, "Java runs\n"), launch("demo", ""));
+
+    assertEquals(1, builds().size());
+    assertTrue(builds().get(0).contains("-Dmaven.test.skip -Dtidemark.demo"), builds().get(0));
+  }
+
+  @Test
+  void what_an_interrupted_build_has_left_is_not_used_by_any_command() throws Exception {
+    assertNotEquals(0, launch("bench", "echo half >" + TOOLS_JAR + "; kill -KILL $$").exitCode());
+
+    assertEquals(0, launch("status", "").exitCode());
+
+    assertEquals("whole\n", Files.readString(home.resolve(TOOLS_JAR)));
+  }
+
+  @Test
+  void a_source_that_is_edited_during_a_build_is_built_the_next_time() throws Exception {
+    launch(
+        "status",
+        "touch -t 209001010000 pom.xml; touch -t 209101010000 distribution/tools/target/{.,lib}/*.jar");
+
+    launch("status", "");
+
+    assertEquals(2, builds().size());
+  }
+
+  @Test
+  void an_edit_in_any_module_of_the_pom_starts_a_build() throws Exception {
+    launch("status", "");
+    FileTime later = FileTime.from(Instant.now().plusSeconds(60));
+    Files.setLastModifiedTime(home.resolve(NESTED_SOURCE), later);
+
+    launch("status", "");
+
+    assertEquals(2, builds().size());
+  }
+
+  @Test
+  void a_pom_without_modules_is_reported_instead_of_running_old_jars() throws Exception {
+    launch("status", "");
+    write("pom.xml", "");
+
+    Result result = launch("status", "");
+
+    assertEquals(1, result.exitCode());
+    assertTrue(result.output().contains("lists no modules"), result.output());
+  }
+
+  @Test
+  void the_copy_of_a_deleted_resource_is_deleted_too() throws Exception {
+    launch("status", "");
+    Path resources = home.resolve("distribution/tools/src/main/resources");
+    Files.delete(resources.resolve("a"));
+    Files.setLastModifiedTime(resources, FileTime.from(Instant.now().plusSeconds(60)));
+
+    assertEquals(0, launch("status", "").exitCode());
+
+    assertFalse(Files.exists(home.resolve("distribution/tools/target/classes/a")));
+  }
+
+  @Test
+  void a_failed_build_shows_its_cause_and_runs_nothing() throws Exception {
+    Result result =
+        launch("demo", "echo '[INFO] BUILD FAILURE'; echo '[ERROR] Demo.java:7'; exit 1");
+
+    assertEquals(1, result.exitCode());
+    assertTrue(result.output().contains("[ERROR] Demo.java:7"), result.output());
+    assertFalse(result.output().contains("Java runs"), result.output());
+  }
+
+  /** The stand-in for Maven ends by running the shell commands in {@code duringBuild}. */
+  private Result launch(String command, String duringBuild) throws Exception {
+    String programs = home.resolve("programs").toString();
+    ProcessBuilder launcher = new ProcessBuilder(home.resolve("bin/tidemark").toString(), command);
+    launcher.environment().put("PATH", programs + File.pathSeparator + System.getenv("PATH"));
+    launcher.environment().put("JAVA_HOME", programs);
+    launcher.environment().put("DURING_BUILD", duringBuild);
+    // Bash would print a warning if the user's locale is not installed.
+    launcher.environment().put("LC_ALL", "C");
+    Process process = launcher.redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    return new Result(process.waitFor(), output);
+  }
+
+  private List<String> builds() throws IOException {
+    return Files.readAllLines(home.resolve("builds"));
+  }
+
+  private void write(String name, String text) throws IOException {
+    Path file = home.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text);
+    assertTrue(file.toFile().setExecutable(true));
+  }
+}

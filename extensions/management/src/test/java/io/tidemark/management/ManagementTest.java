@@ -1,0 +1,229 @@
+package io.tidemark.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.typed.javadsl.Adapter;
+import akka.management.javadsl.AkkaManagement;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.jvm.ProjectTree;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Metrics and health of three nodes while one of them is down. */
+class ManagementTest {
+  private static final int HTTP = FreePorts.find(1).get(0);
+  private static final Pattern NAME = Pattern.compile("\\btidemark_[a-z_]+");
+
+  record TurnOn() implements Command<Boolean, Boolean> {}
+
+  private static final MachineType<TurnOn, Boolean> SWITCHES =
+      MachineType.<TurnOn, Boolean>of("switch", false)
+          .onCommand(TurnOn.class, (on, turn, effect) -> effect.persist(turn).thenReply(now -> now))
+          .onEvent(TurnOn.class, (on, turn) -> true)
+          .withPartitions(1);
+
+  @RegisterExtension
+  private static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.threeNodes()
+          .withNetworkFaults()
+          .withSettings(
+              "akka.management.http { hostname = \"127.0.0.1\", port = %s }".formatted(HTTP));
+
+  private final List<PrometheusMeterRegistry> registries = new ArrayList<>();
+
+  /** The sum over the nodes, by name and labels, as Prometheus builds it. */
+  private Map<String, Double> scrape() {
+    Map<String, Double> sums = new TreeMap<>();
+    for (PrometheusMeterRegistry registry : registries) {
+      registry
+          .scrape()
+          .lines()
+          .filter(line -> !line.startsWith("#"))
+          .forEach(
+              line -> {
+                int space = line.lastIndexOf(' ');
+                sums.merge(
+                    line.substring(0, space),
+                    Double.valueOf(line.substring(space + 1)),
+                    Double::sum);
+              });
+    }
+    return sums;
+  }
+
+  private Map<String, Double> await(Predicate<Map<String, Double>> condition) {
+    return polling().until(() -> scrape(), condition);
+  }
+
+  private static ConditionFactory polling() {
+    return Awaitility.await()
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(50))
+        .atMost(Duration.ofMinutes(1));
+  }
+
+  @Test
+  @Tag("long")
+  void the_sums_over_all_nodes_describe_the_cluster() throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      bind(id);
+    }
+    TIDEMARK.createTopic("orders", 6);
+    write();
+
+    Map<String, Double> healthy =
+        await(it -> it.get("tidemark_partitions") == 6 && it.get("tidemark_leaders") == 6);
+    assertEquals(1, healthy.get("tidemark_controller_active"));
+    assertEquals(3, healthy.get("tidemark_brokers"));
+    double levels = 3 * BuildVersion.CURRENT.maxLevel();
+    assertEquals(
+        levels,
+        healthy.get(
+            "tidemark_feature_level_supported{version=\"%s\"}"
+                .formatted(BuildVersion.CURRENT.version())));
+    await(it -> it.get("tidemark_feature_level") == levels);
+    assertEquals(3, healthy.get("tidemark_ready"));
+    assertEquals(18, healthy.get("tidemark_replicas"));
+    await(it -> it.get("tidemark_partitions_under_replicated") == 0);
+    assertThat(healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"))
+        .isNotNaN()
+        .isGreaterThan(0);
+    assertThat(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}"))
+        .isNotNaN()
+        .isGreaterThan(0);
+    assertEquals(
+        healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"),
+        healthy.get("tidemark_request_duration_total{le=\"+Inf\",request=\"Produce\"}"));
+    assertThat(healthy.get("tidemark_disk_free_bytes")).isNotNaN().isGreaterThan(0);
+
+    int killed = Tidemark.get(TIDEMARK.node(1)).isController() ? 2 : 1;
+    registries.remove(killed - 1);
+    TIDEMARK.kill(killed);
+
+    Map<String, Double> degraded = await(it -> it.get("tidemark_partitions_under_replicated") == 6);
+    assertEquals(1, degraded.get("tidemark_brokers_fenced"));
+    assertEquals(0, degraded.get("tidemark_partitions_offline"));
+    assertThat(degraded.get("tidemark_isr_shrinks_total"))
+        .as(degraded::toString)
+        .isNotNaN()
+        .isGreaterThanOrEqualTo(6);
+    assertThat(degraded.get("tidemark_leader_elections_total")).isNotNaN().isGreaterThan(0);
+    assertEquals(0, degraded.get("tidemark_leader_elections_unclean_total"));
+    TIDEMARK.restart(killed);
+    await(it -> it.get("tidemark_partitions_under_replicated") == 0);
+    bind(killed);
+
+    TIDEMARK
+        .client()
+        .admin()
+        .setGroupOffsets("billing", Map.of(new TopicPartition("orders", 0), 5L))
+        .toCompletableFuture()
+        .join();
+    Map<String, Double> lagging =
+        await(it -> it.getOrDefault("tidemark_group_lag{group=\"billing\"}", 0.0) == 15);
+    assertEquals(Set.of(), unknownNames(lagging.keySet()));
+
+    for (int id = 1; id <= 3; id++) {
+      Machines.get(TIDEMARK.node(id)).init(SWITCHES);
+    }
+    Machines.get(TIDEMARK.node(1)).init(SWITCHES).refFor("hall").ask(new TurnOn());
+    BackgroundFailures.get(TIDEMARK.node(2)).report("Job 'report'", "no database");
+    await(
+        it ->
+            it.get("tidemark_machines") == 1
+                && it.get("tidemark_problems{kind=\"BACKGROUND_TASK_FAILED\",severity=\"warning\"}")
+                    == 3
+                && it.get("tidemark_machines_in_memory") == 3
+                && it.get("tidemark_machines_commands_total") >= 1);
+  }
+
+  private void bind(int id) {
+    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    new TidemarkMetrics(Tidemark.get(TIDEMARK.node(id))).bindTo(registry);
+    registries.add(registry);
+  }
+
+  /** Metrics that the alerts, the dashboard or the documentation use, and no node has. */
+  private static Set<String> unknownNames(Set<String> series) throws IOException {
+    Set<String> unknown = new TreeSet<>();
+    for (String file :
+        List.of("distribution/prometheus/alerts.yml", "distribution/grafana/tidemark.json", "docs/reference/metrics.md")) {
+      Matcher names = NAME.matcher(ProjectTree.read(file));
+      while (names.find()) {
+        unknown.add(names.group());
+      }
+    }
+    assertThat(unknown.size()).as(unknown::toString).isGreaterThan(20);
+    series.forEach(each -> unknown.remove(each.replaceFirst("\\{.*", "")));
+    return unknown;
+  }
+
+  private static void write() {
+    Producer<String, String> orders =
+        Producer.create(
+            ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));
+    for (int i = 0; i < 20; i++) {
+      orders.send(new ProducerRecord<>("orders", 0, "" + i, "tea")).toCompletableFuture().join();
+    }
+  }
+
+  @Test
+  void a_node_is_ready_while_it_has_a_controller() throws Exception {
+    AkkaManagement management = AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3)));
+    management.start().toCompletableFuture().join();
+    awaitStatus("ready", 200);
+
+    TIDEMARK.isolate(3);
+    awaitStatus("ready", 500);
+    assertEquals(200, statusOf("alive"));
+    TIDEMARK.heal();
+  }
+
+  private static void awaitStatus(String path, int status) {
+    polling().alias(path + " answers " + status).until(() -> statusOf(path), it -> it == status);
+  }
+
+  private static int statusOf(String path) throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:%s/%s".formatted(HTTP, path));
+    return HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+        .statusCode();
+  }
+}

@@ -1,0 +1,97 @@
+package io.tidemark.testkit;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.jvm.ProjectTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Java in the documentation is Java that a test has run. */
+class DocExamplesTest {
+  private static final Pattern JAVA = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
+  private static final Pattern SCALA = Pattern.compile("```scala\\R(.*?)```", Pattern.DOTALL);
+
+  /** Without indentation, which depends on where it stands. */
+  private static String lines(String text) {
+    return text.lines().map(String::strip).filter(line -> !line.isEmpty()).collect(joining("\n"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "how-to/compaction.md, CompactionExamplesTest, 6",
+    "how-to/operating.md, OperatingExamplesTest, 7",
+    "how-to/producing.md, ProducingExamplesTest, 8",
+    "how-to/repairing-workflows.md, RepairableOrders, 2",
+    "how-to/transactions.md, TransactionsExamplesTest, 2",
+    "how-to/state-machines.md, StateMachinesExamplesTest, 8",
+    "how-to/schema-evolution.md, ChangeExamplesTest, 2",
+    "how-to/serialization.md, SerializationExamplesTest, 2",
+    "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
+        + " ThreeNodesTest, 3"
+  })
+  void every_example_of_a_page_is_in_a_test(String page, String test, int least)
+      throws IOException {
+    StringBuilder all = new StringBuilder();
+    for (String name : test.split(" ")) {
+      all.append(ProjectTree.read(ProjectTree.file(name + ".java")));
+    }
+    String source = lines(all.toString());
+    String text = ProjectTree.read("docs/" + page);
+
+    List<String> examples =
+        JAVA.matcher(text).results().map(MatchResult::group).map(it -> example(it)).toList();
+
+    assertThat(examples.size())
+        .as(page + " has " + examples.size() + " examples")
+        .isGreaterThanOrEqualTo(least);
+    examples.forEach(
+        example -> assertTrue(source.contains(example), test + " does not have: " + example));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "scala.md, examples/scala/src",
+    "messages-and-calls.md, examples/checkout/src extensions/testkit/src/test/java/io/tidemark/sagas"
+  })
+  void every_example_of_a_page_is_in_its_example_project(String name, String project)
+      throws IOException {
+    StringBuilder all = new StringBuilder();
+    for (String directory : project.split(" ")) {
+      try (Stream<Path> files = Files.walk(ProjectTree.path(directory))) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          all.append(lines(Files.readString(file))).append('\n');
+        }
+      }
+    }
+    String page = ProjectTree.read("docs/how-to/" + name);
+
+    List<String> examples =
+        (name.equals("scala.md") ? SCALA : JAVA)
+            .matcher(page)
+            .results()
+            .map(it -> lines(it.group(1)))
+            .toList();
+
+    assertThat(examples.size())
+        .as("the page has " + examples.size() + " examples")
+        .isGreaterThanOrEqualTo(6);
+    examples.forEach(
+        it ->
+            assertThat(all.indexOf(it))
+                .as(project + " does not have: " + it)
+                .isGreaterThanOrEqualTo(0));
+  }
+
+  private static String example(String block) {
+    return lines(block.replaceAll("```(java)?", ""));
+  }
+}

@@ -1,0 +1,128 @@
+package io.tidemark.benchmark;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The data for one panel of a performance chart: the values of one metric, such as records per
+ * second, for Tidemark and the other systems that were measured with the same parameters.
+ *
+ * @param chart the name of the chart that contains the panel
+ * @param values for each system, the results of its runs in chronological order
+ */
+record Comparison(String chart, String title, String unit, Map<String, List<Double>> values) {
+  static final String TIDEMARK = "Tidemark";
+
+  private static final String LATENCY_UNIT = "ms";
+
+  /**
+   * Groups the lines of one result file, from {@link ClusterBenchmark} or {@code
+   * verification/benchmarks/journals/run}.
+   */
+  static List<Comparison> allOf(List<Measurement> lines) {
+    if (lines.stream().allMatch(it -> it.fields().containsKey("journal"))) {
+      return List.of(
+          ofJournals("200 entities persist events", "events/s", lines, "busyEventsPerSecond"),
+          ofJournals("One entity persists events", "events/s", lines, "loneEventsPerSecond"),
+          ofJournals(
+              "Entities recover from 20 events", "entities/s", lines, "recoveriesPerSecond"));
+    }
+    List<Comparison> all = new ArrayList<>();
+    lines.stream()
+        .collect(groupingBy(Setup::of, LinkedHashMap::new, toList()))
+        .forEach((setup, runs) -> all.add(of(setup, runs)));
+    return all;
+  }
+
+  private static Comparison ofJournals(
+      String title, String unit, List<Measurement> runs, String field) {
+    return new Comparison("entities", title, unit, values(runs, "journal", field));
+  }
+
+  private static Comparison of(Setup setup, List<Measurement> runs) {
+    Plan.Workload workload = Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT));
+    String size = setup.size() % 1024 == 0 ? setup.size() / 1024 + " KiB" : setup.size() + " B";
+    String flush =
+        switch (setup.flush()) {
+          case "os" -> "not flushed";
+          case "each-commit" -> "flushed";
+          default -> "default settings";
+        };
+    String rate = String.format(Locale.ROOT, "%,d", setup.rate());
+    String title =
+        switch (workload) {
+          case THROUGHPUT -> "Write records of " + size + ", " + flush;
+          case READ -> "Read records of " + size;
+          case LATENCY -> "p99 of " + rate + " writes a second, " + flush;
+          case TRANSACTIONS -> "Commit transactions, " + flush;
+          case COMMANDS ->
+              "Commands, "
+                  + rate
+                  + (setup.onNodes() ? " callers on the nodes" : " in flight, " + flush);
+          case ORDERS -> "Orders, " + rate + " callers on the nodes";
+          case QUERIES -> "Linearizable queries, " + rate + " in flight";
+          case PUTS -> "Puts into the map, " + rate + " in flight";
+          case GETS -> "Gets from the map, " + rate + " in flight";
+        };
+    if (workload == Plan.Workload.LATENCY) {
+      return new Comparison("latency", title, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
+    }
+    if (workload.callsMachine() && setup.roundTripMs() > 0) {
+      String delayed = "p50 of %s, round trip of %s ms".formatted(workload, setup.roundTripMs());
+      return new Comparison("machines", delayed, LATENCY_UNIT, values(runs, "contestant", "p50Ms"));
+    }
+    String counted =
+        workload.callsMachine()
+            ? "calls"
+            : workload == Plan.Workload.TRANSACTIONS ? "commits" : "records";
+    return new Comparison(
+        workload.callsMachine() ? "machines" : "log",
+        title,
+        counted + "/s",
+        values(runs, "contestant", "recordsPerSecond"));
+  }
+
+  private static Map<String, List<Double>> values(
+      List<Measurement> runs, String contestant, String field) {
+    return runs.stream()
+        .collect(
+            groupingBy(
+                it -> nameOf(it.text(contestant)),
+                LinkedHashMap::new,
+                mapping(it -> it.number(field), toList())));
+  }
+
+  private static String nameOf(String contestant) {
+    return switch (contestant) {
+      case "tidemark" -> TIDEMARK;
+      case "tidemark-committable" -> TIDEMARK + ", committing";
+      case "tidemark-baseline" -> TIDEMARK + ", earlier build";
+      case "kafka" -> "Kafka";
+      case "kafka-committing" -> "Kafka, committing";
+      case "jraft" -> "JRaft";
+      case "jraft-batched" -> "JRaft, batched entries";
+      case "etcd" -> "etcd";
+      case "r2dbc" -> "PostgreSQL";
+      case "r2dbc-replicated" -> "PostgreSQL, 2 standbys";
+      default -> throw new IllegalArgumentException("unknown contestant '" + contestant + "'");
+    };
+  }
+
+  boolean lowerIsBetter() {
+    return unit.equals(LATENCY_UNIT);
+  }
+
+  /** For a comparison of rates: Tidemark's rate divided by the other system's, in each round. */
+  List<Double> speedAgainst(String other) {
+    List<Double> ours = values.getOrDefault(TIDEMARK, List.of());
+    List<Double> theirs = values.getOrDefault(other, List.of());
+    return Spread.ratios(ours, theirs);
+  }
+}

@@ -1,0 +1,217 @@
+package io.tidemark.benchmark;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The command-line options that describe the workload of {@code verification/benchmarks/run cluster}, such as
+ * the record size, flush policy and duration. Tidemark and every system with which it is compared
+ * get the same values.
+ */
+public final class Plan {
+  /** The kind of load that the benchmark generates. */
+  public enum Workload {
+    /** Writes records as fast as the cluster accepts them. */
+    THROUGHPUT,
+    /** Writes records at a fixed rate. Latency counts from each record's scheduled send time. */
+    LATENCY,
+    /** A backlog is written, and one consumer reads it again and again. */
+    READ,
+    /** One transaction after the other, each with a record for every partition. */
+    TRANSACTIONS,
+    /** Each command adds 1 to a replicated counter, and returns the sum. */
+    COMMANDS,
+    /** Callers on the nodes place orders, with skewed keys, timers and idempotency keys. */
+    ORDERS,
+    /** Linearizable reads of the counters. */
+    QUERIES,
+    /** Each command writes a value into a replicated map. */
+    PUTS,
+    /** Linearizable reads of that map. */
+    GETS;
+
+    /** Whether it calls a state machine, with a fixed number of calls in flight. */
+    public boolean callsMachine() {
+      return this == COMMANDS || this == ORDERS || this == PUTS || queriesMachine();
+    }
+
+    public boolean queriesMachine() {
+      return this == QUERIES || this == GETS;
+    }
+
+    /** The contestants that can run it. */
+    List<String> peers() {
+      return switch (this) {
+        case THROUGHPUT, LATENCY -> List.of("kafka", "jraft");
+        case READ, TRANSACTIONS -> List.of("kafka");
+        case COMMANDS, ORDERS, QUERIES -> List.of("jraft");
+        case PUTS, GETS -> List.of("etcd");
+      };
+    }
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** How durable a record is on the replicas when it is acknowledged. */
+  public enum Flush {
+    /** It is in the operating system's cache. */
+    OS("os"),
+    /** It was flushed to the disk. */
+    EACH_COMMIT("each-commit"),
+    /** For transactions: Tidemark flushes each commit, and Kafka does not. */
+    DEFAULTS("defaults");
+
+    private final String name;
+
+    Flush(String name) {
+      this.name = name;
+    }
+
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
+  private static final int REQUEST_BYTES = 64 << 10;
+
+  /** The producers' batch size. Of 64, 128 and 256 KiB, this was fastest for Kafka and Tidemark. */
+  public static final int BATCH_BYTES = 256 << 10;
+
+  /** The number of counters or map keys, which the requests use round-robin. */
+  public static final int KEYS = 1_000;
+
+  @Parameters(index = "0", description = "${COMPLETION-CANDIDATES}")
+  public Workload workload;
+
+  @Option(names = "--size", description = "Bytes of a record's value; default: ${DEFAULT-VALUE}")
+  public int size = 1024;
+
+  @Option(
+      names = "--partitions",
+      description = "Partitions, or Raft groups; default: ${DEFAULT-VALUE}")
+  public int partitions = 8;
+
+  @Option(names = "--flush", description = "${COMPLETION-CANDIDATES}; default: ${DEFAULT-VALUE}")
+  public Flush flush = Flush.OS;
+
+  @Option(names = "--seconds", description = "Seconds measured; default: ${DEFAULT-VALUE}")
+  public int seconds = 10;
+
+  @Option(names = "--warmup", description = "Seconds of warm-up; default: ${DEFAULT-VALUE}")
+  public int warmUp = 20;
+
+  @Option(
+      names = "--rate",
+      description = "Records per second of the latency workload; default: ${DEFAULT-VALUE}")
+  public int rate = 1000;
+
+  @Option(
+      names = "--in-flight",
+      description = "Number of state machine requests in flight; default: ${DEFAULT-VALUE}")
+  public int inFlight = 256;
+
+  @Option(
+      names = "--backlog",
+      description = "MiB of values for the read workload; default: ${DEFAULT-VALUE}")
+  public int backlog = 1024;
+
+  @Option(
+      names = "--turns",
+      description = "Keeps the clusters running between runs, and adds warm-up runs")
+  public boolean turns;
+
+  @Option(
+      names = "--restart",
+      description = "For read: kills and restarts all nodes after the backlog is written")
+  public boolean restart;
+
+  @Option(
+      names = "--on-nodes",
+      description = "For commands: the callers run on the nodes, as for orders")
+  public boolean onNodes;
+
+  /** Set for one contestant's process: whether all commands of a request are one log entry. */
+  @Option(names = "--batched", hidden = true)
+  public boolean batched;
+
+  /** Set for one contestant's process: whether its consumer commits what it has read. */
+  @Option(names = "--commits", hidden = true)
+  public boolean commits;
+
+  @Option(
+      names = "--directory",
+      description = "Where the nodes write, removed afterwards; default: ${DEFAULT-VALUE}")
+  public Path directory =
+      Path.of(System.getProperty("benchmark.home", "."), "verification/benchmarks/target/cluster");
+
+  /**
+   * Returns the number of records per request for a client that does no batching itself: 64 KiB of
+   * records, or a single record when latency is measured.
+   */
+  public int recordsInRequest() {
+    return workload == Workload.LATENCY ? 1 : Math.max(1, REQUEST_BYTES / size);
+  }
+
+  /** Returns how many records the read workload writes first, in all partitions together. */
+  int backlogRecords() {
+    return (int) Math.max(1, ((long) backlog << 20) / size);
+  }
+
+  void check() {
+    onNodes |= workload == Workload.ORDERS;
+    if (onNodes && workload != Workload.COMMANDS && workload != Workload.ORDERS) {
+      throw new IllegalArgumentException("--on-nodes works only with commands and orders");
+    }
+    if (turns && workload == Workload.TRANSACTIONS) {
+      throw new IllegalArgumentException("--turns does not work with transactions");
+    }
+    if (restart && workload != Workload.READ) {
+      throw new IllegalArgumentException("--restart works only with the workload read");
+    }
+    if (flush == Flush.DEFAULTS && workload != Workload.TRANSACTIONS) {
+      throw new IllegalArgumentException("--flush defaults works only with transactions");
+    }
+    if (workload.peers().contains("etcd") && flush != Flush.EACH_COMMIT) {
+      throw new IllegalArgumentException("etcd always flushes: add --flush each-commit");
+    }
+    requireWithin("--in-flight", inFlight, onNodes ? Nodes.COUNT : 1, 10_000);
+    requireWithin("--size", size, 1, 1 << 20);
+    requireWithin("--partitions", partitions, 1, 1024);
+    requireWithin("--seconds", seconds, 1, 3600);
+    requireWithin("--warmup", warmUp, 0, 3600);
+    requireWithin("--rate", rate, 1, 1_000_000);
+    requireWithin("--backlog", backlog, 1, 100_000);
+  }
+
+  private static void requireWithin(String option, int value, int least, int most) {
+    if (value < least || value > most) {
+      throw new IllegalArgumentException(
+          "%s must be from %s to %s, and is %s".formatted(option, least, most, value));
+    }
+  }
+
+  /** Returns the options for a child process, except those that differ between the systems. */
+  public List<String> arguments() {
+    return List.of(
+        workload.toString(),
+        "--size=" + size,
+        "--partitions=" + partitions,
+        "--flush=" + flush,
+        "--seconds=" + seconds,
+        "--warmup=" + warmUp,
+        "--rate=" + rate,
+        "--in-flight=" + inFlight,
+        "--backlog=" + backlog,
+        "--turns=" + turns,
+        "--on-nodes=" + onNodes,
+        "--restart=" + restart,
+        "--directory=" + directory);
+  }
+}

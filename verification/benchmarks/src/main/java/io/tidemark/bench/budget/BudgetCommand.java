@@ -1,0 +1,175 @@
+package io.tidemark.bench.budget;
+
+import io.tidemark.bench.budget.CostMeter.Reading;
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.limits.StoredDataExtension;
+import io.tidemark.testkit.internal.faults.FaultInjectionAgent;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Implements {@code bench budget}, with which CI detects performance regressions. Timings vary too
+ * much between hosts for that purpose. This command therefore runs fixed workloads on three nodes,
+ * counts costs such as actor messages, flushes and allocated bytes per operation, and fails if a
+ * count violates its limit in {@code budget.txt}.
+ */
+@Command(
+    name = "budget",
+    description = {
+      "Counts messages, system calls, flushes, wake-ups of threads, allocated bytes and written"
+          + " bytes: for each record of several fixed workloads, and for an idle minute. It fails when a"
+          + " count exceeds its limit in verification/benchmarks/src/main/resources/budget.txt.",
+      "The workload 'size' counts a recovery, a restart and an idle day at two sizes, four times apart."
+          + " It fails if one of these costs grows with the number of stored events.",
+      "It needs Linux. The limits hold for the default options."
+    })
+public final class BudgetCommand implements Callable<Integer> {
+  private static final String IDLE = "idle";
+  private static final String SIZE = "size";
+  private static final int IDLE_PARTITIONS = 30;
+  private static final int BACKGROUND_SECONDS = 2;
+
+  /** Lets the compaction of earlier workloads finish first. Compaction passes are 10 s apart. */
+  private static final int SETTLE_SECONDS = 20;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(
+      names = "--works",
+      paramLabel = "WORK",
+      split = ",",
+      description = "The workloads to run, for example lone,batches (default: all).")
+  private List<String> names;
+
+  @Option(
+      names = "--idle-seconds",
+      paramLabel = "S",
+      description = "The idle minute is computed from this time (default: ${DEFAULT-VALUE}).")
+  private int idleSeconds = 60;
+
+  private CostBudget budget;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    List<String> known =
+        new ArrayList<>(BudgetWorkloads.all().stream().map(BudgetWorkload::name).toList());
+    known.add(IDLE);
+    known.add(SIZE);
+    names = cluster.choose("--works", names, known);
+    cluster.require("--idle-seconds", idleSeconds, 1, 3_600);
+    cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
+    budget = CostBudget.load();
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("works", String.join(",", names));
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(cluster, parameters, new CountedNodes(), this::measure);
+  }
+
+  private static final class CountedNodes implements BenchCluster.NodeOptions {
+    @Override
+    public void prepare(NodeProcesses nodes) throws IOException {
+      nodes.withSettings(
+          BudgetWorkloads.all().stream()
+              .map(BudgetWorkload::nodeSettings)
+              .collect(Collectors.joining("\n", "", "\n" + StoredDataExtension.SETTINGS)));
+    }
+
+    /**
+     * Makes the counts reproducible. The optimizing JIT compiler would remove allocations at
+     * unpredictable times, and the number of cores determines the size of thread pools.
+     */
+    @Override
+    public List<String> of(NodeProcesses nodes, int id) {
+      return List.of(
+          FaultInjectionAgent.jvmOption(nodes.directoryOf(id)),
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-XX:ActiveProcessorCount=2");
+    }
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    RunResults figures = new RunResults();
+    CostMeter meter = new CostMeter(bench);
+    for (BudgetWorkload work : BudgetWorkloads.all()) {
+      if (names.contains(work.name())) {
+        measure(work, bench, meter, figures);
+      }
+    }
+    if (names.contains(IDLE)) {
+      bench.createTopic(IDLE, IDLE_PARTITIONS);
+      rest(bench, SETTLE_SECONDS);
+      bench.progress().report("idle for " + idleSeconds + " s");
+      Reading idle = meter.measure(() -> rest(bench, idleSeconds));
+      for (CostMetric count : CostMetric.USUAL) {
+        add(budget, figures, IDLE, count, 60 * idle.perSecond(count));
+      }
+    }
+    // This comes last, because its data and restarts would change the other counts.
+    if (names.contains(SIZE)) {
+      StoredSizeCosts costs = new StoredSizeCosts(bench, meter);
+      compareSizes(budget, costs.measureAt(1), costs.measureAt(4), figures);
+    }
+    return figures;
+  }
+
+  static void compareSizes(
+      CostBudget budget,
+      Map<StoredSizeCosts.Cost, Double> small,
+      Map<StoredSizeCosts.Cost, Double> large,
+      RunResults figures) {
+    small.forEach(
+        (cost, value) -> {
+          add(budget, figures, cost.work(), cost.metric(), value);
+          add(budget, figures, cost.work() + "Growth", cost.metric(), large.get(cost) - value);
+        });
+  }
+
+  private void measure(BudgetWorkload work, BenchCluster bench, CostMeter meter, RunResults figures)
+      throws Exception {
+    work.prepare(bench.processes());
+    bench.progress().report("counting " + work.name());
+    work.warmUp();
+    List<Reading> rounds = new ArrayList<>();
+    for (int i = 0; i < work.rounds(); i++) {
+      rounds.add(meter.measure(work::run));
+    }
+    // The followers still have to learn the last high watermark, and files are being prepared.
+    rest(bench, 1);
+    Reading background = meter.measure(() -> rest(bench, BACKGROUND_SECONDS));
+    for (CostMetric count : work.counts()) {
+      double[] values =
+          rounds.stream().mapToDouble(it -> it.perOperation(count, background)).toArray();
+      add(budget, figures, work.name(), count, MeasurementWindow.median(values));
+    }
+  }
+
+  private static long rest(BenchCluster bench, int seconds) throws InterruptedException {
+    bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
+    return 0;
+  }
+
+  private static void add(
+      CostBudget budget, RunResults figures, String work, CostMetric count, double value) {
+    int decimals = Math.abs(value) >= 1_000 ? 0 : Math.abs(value) >= 1 ? 2 : 4;
+    figures.add(work + "." + count, work + ": " + count, value, decimals);
+    budget.check(work, count, value).ifPresent(fault -> figures.faultIf(true, fault));
+  }
+}

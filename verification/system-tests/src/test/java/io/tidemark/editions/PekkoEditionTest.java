@@ -1,0 +1,82 @@
+package io.tidemark.editions;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.jvm.JavaCommand;
+import io.tidemark.jvm.ProjectTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tidemark for Apache Pekko is made from these sources by a program. */
+@Tag("long")
+class PekkoEditionTest {
+  private static final Path ROOT = ProjectTree.ROOT;
+
+  @TempDir private Path dir;
+
+  @Test
+  void all_texts_of_these_sources_translate() throws Exception {
+    Path target = dir.resolve("pekko");
+
+    Outcome outcome = translate(ROOT, target);
+
+    assertEquals(0, outcome.code(), outcome.output());
+    String serializer = "foundation/client/src/main/java/io/tidemark/serialization/Serializer.java";
+    List<String> lines = Files.readAllLines(ROOT.resolve(serializer));
+    List<String> translated = Files.readAllLines(target.resolve(serializer));
+    assertEquals(lines.size(), translated.size(), "lines in " + serializer);
+    assertTrue(translated.contains("import org.apache.pekko.actor.typed.ActorSystem;"));
+
+    String keptRecord = "0001-akka-2.8.5.md";
+    assertTrue(Files.exists(target.resolve("docs/adr/" + keptRecord)));
+    assertTrue(
+        Files.readString(target.resolve("docs/adr/README.md")).contains(keptRecord),
+        "the index must link to " + keptRecord);
+  }
+
+  @Test
+  void an_untranslatable_text_is_reported_with_its_line_and_a_suggested_fix() throws Exception {
+    Path source = dir.resolve("foundation/client/src/main/java/Client.java");
+    Files.createDirectories(source.getParent());
+    Files.createDirectories(dir.resolve("distribution/pekko/replace"));
+    Files.createDirectories(dir.resolve("distribution/pekko/add"));
+    Files.writeString(source, "class Client {\n  Object done = completedStage(null);\n}\n");
+    Files.writeString(dir.resolve("README.md"), "# Client\n\nIt needs Akka 2.8.5.\n");
+    Path target = dir.resolve("target/pekko");
+
+    Outcome outcome = translate(dir, target);
+
+    assertEquals(1, outcome.code(), outcome.output());
+    assertTrue(
+        outcome.output().contains("foundation/client/src/main/java/Client.java:2: completedStage"),
+        outcome.output());
+    assertTrue(outcome.output().contains("Write completedFuture"), outcome.output());
+    assertTrue(outcome.output().contains("README.md:3: Akka 2.8"), outcome.output());
+    assertFalse(Files.exists(target));
+  }
+
+  private record Outcome(int code, String output) {}
+
+  private static Outcome translate(Path sources, Path target)
+      throws IOException, InterruptedException {
+    Process process =
+        new ProcessBuilder(
+                JavaCommand.JAVA,
+                "-XX:TieredStopAtLevel=1",
+                ROOT.resolve("distribution/pekko/PekkoEdition.java").toString(),
+                sources.toString(),
+                target.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    return new Outcome(process.waitFor(), output);
+  }
+}
