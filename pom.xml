@@ -19,6 +19,7 @@
 
   <modules>
     <module>distribution/bom</module>
+    <module>foundation/common</module>
     <module>persistence</module>
     <module>foundation/protocol</module>
     <module>foundation/client</module>
@@ -110,6 +111,11 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-common</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>

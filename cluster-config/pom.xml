@@ -54,7 +54,7 @@
       <dependencies>
         <dependency>
           <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-persistence</artifactId>
+          <artifactId>tidemark-common</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-persistence</artifactId>
   <name>Tidemark persistence</name>
-  <description>Local storage for a node: record batches, event-sourced partition logs and a file-based Akka Persistence plugin</description>
+  <description>Local storage for a node: event-sourced partition logs and a file-based Akka Persistence plugin</description>
 
   <properties>
     <module.name>io.tidemark.persistence</module.name>
@@ -21,20 +21,16 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-persistence-typed_${scala.binary}</artifactId>
     </dependency>
     <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-persistence-query_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-annotations</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
     </dependency>
     <!-- The journal counts the members, if the application has a cluster. -->
     <dependency>
@@ -46,57 +42,7 @@
       <groupId>org.pcollections</groupId>
       <artifactId>pcollections</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.github.luben</groupId>
-      <artifactId>zstd-jni</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>at.yawk.lz4</groupId>
-      <artifactId>lz4-java</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.xerial.snappy</groupId>
-      <artifactId>snappy-java</artifactId>
-    </dependency>
   </dependencies>
-
-  <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <excludes>
-          <exclude>**/version.txt</exclude>
-        </excludes>
-      </resource>
-      <resource>
-        <directory>src/main/resources</directory>
-        <includes>
-          <include>**/version.txt</include>
-        </includes>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- JavaCommand, for the tests of other modules. -->
-            <id>jvm</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>io/tidemark/jvm/**</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 
   <profiles>
     <profile>
@@ -108,6 +54,13 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-common</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
@@ -136,11 +89,6 @@
         <dependency>
           <groupId>co.helmethair</groupId>
           <artifactId>scalatest-junit-runner</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.kafka</groupId>
-          <artifactId>kafka-clients</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -21,6 +21,11 @@
     <dependencies>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-persistence</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -3,7 +3,7 @@ package io.tidemark.cluster.internal;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
-import io.tidemark.internal.journal.files.DirectMemory;
+import io.tidemark.internal.memory.DirectMemory;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.tidemark.cluster.internal;
 
 import io.tidemark.internal.controller.healing.HealingSettings;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;

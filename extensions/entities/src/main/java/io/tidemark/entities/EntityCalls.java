@@ -3,7 +3,7 @@ package io.tidemark.entities;
 import akka.actor.ActorSystem;
 import akka.actor.ClassicActorSystemProvider;
 import akka.annotation.ApiMayChange;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;

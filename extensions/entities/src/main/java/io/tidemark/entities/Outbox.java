@@ -17,7 +17,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.internal.journal.JournalCommand.SetCompactionLimit;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;

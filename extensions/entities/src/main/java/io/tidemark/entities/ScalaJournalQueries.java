@@ -16,7 +16,7 @@ import akka.persistence.query.typed.scaladsl.EventTimestampQuery;
 import akka.persistence.query.typed.scaladsl.EventsBySliceQuery;
 import akka.persistence.query.typed.scaladsl.LoadEventQuery;
 import akka.stream.scaladsl.Source;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import scala.Option;

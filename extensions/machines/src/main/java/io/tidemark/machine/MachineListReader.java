@@ -6,7 +6,7 @@ import akka.pattern.Patterns;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.machine.internal.StartedMachineType;

@@ -5,7 +5,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.annotation.ApiMayChange;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;

@@ -19,7 +19,7 @@ import akka.persistence.query.typed.javadsl.DurableStateStoreBySliceQuery;
 import akka.persistence.query.typed.javadsl.EventTimestampQuery;
 import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.migration.internal.journal.PersistencePluginClient;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;

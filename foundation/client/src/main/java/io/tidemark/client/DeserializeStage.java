@@ -11,7 +11,7 @@ import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import io.tidemark.client.PartitionFeed.Fetched;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

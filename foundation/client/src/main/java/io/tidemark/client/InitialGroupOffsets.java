@@ -3,7 +3,7 @@ package io.tidemark.client;
 import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ForeignStages;

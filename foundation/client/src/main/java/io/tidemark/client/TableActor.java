@@ -9,7 +9,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.ReaderActor.FetchResult;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.core.consumer.TableCore;
 import io.tidemark.client.internal.core.consumer.TableEffect;

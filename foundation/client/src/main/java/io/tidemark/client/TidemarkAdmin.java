@@ -3,7 +3,7 @@ package io.tidemark.client;
 import static java.util.Objects.requireNonNull;
 
 import akka.Done;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;

@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.record.Record;
 import java.util.HashSet;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
-import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -13,7 +13,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;

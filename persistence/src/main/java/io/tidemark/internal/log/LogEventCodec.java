@@ -13,7 +13,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
 import io.tidemark.internal.log.producer.LogTransactionsCodec;
 import io.tidemark.internal.record.ParsedBatches;

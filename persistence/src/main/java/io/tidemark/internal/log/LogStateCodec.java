@@ -6,7 +6,7 @@ import io.tidemark.internal.log.index.MaxTimestamp;
 import io.tidemark.internal.log.index.OffsetIndex;
 import io.tidemark.internal.log.index.TruncationHistory;
 import io.tidemark.internal.log.index.TruncationHistory.Truncation;
-import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
 import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.LogTransactionsCodec;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
 import java.nio.ByteBuffer;
 import java.util.List;

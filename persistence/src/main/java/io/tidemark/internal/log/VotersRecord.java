@@ -1,6 +1,7 @@
 package io.tidemark.internal.log;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;

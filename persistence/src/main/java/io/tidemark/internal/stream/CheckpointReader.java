@@ -1,5 +1,6 @@
 package io.tidemark.internal.stream;
 
+import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.memory.MemoryAccount;
 import java.util.Iterator;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.stream;
 
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import java.util.ArrayList;
 import java.util.List;

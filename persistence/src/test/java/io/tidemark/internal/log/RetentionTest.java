@@ -11,7 +11,7 @@ import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogFixtures.Memory;
-import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.format.StreamPage;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;

@@ -2,7 +2,7 @@ package io.tidemark.internal.quorum;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;

@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.follower.FollowerCore;
@@ -76,7 +77,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   private FetchResponse emptyResponse() {
     FollowerIdentity identity = follower.following();
-    return FetchResponse.of(
+    return LogResponses.emptyFetch(
         writer.log(),
         highWatermark(),
         new CurrentLeader(identity.leader(), identity.leaderEpoch()));

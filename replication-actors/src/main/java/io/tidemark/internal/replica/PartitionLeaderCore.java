@@ -38,6 +38,7 @@ import io.tidemark.internal.replica.leader.ValidatedProduce;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaMemoryAccount;
+import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -182,7 +183,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     } else if (request instanceof BackupRequest backup) {
       backup(ask, backup, step);
     } else if (request instanceof DescribeProducersRequest) {
-      step.answer(ask.token(), DescribeProducersResponse.of(writer.log().producers()));
+      step.answer(ask.token(), LogResponses.describeProducers(writer.log().producers()));
     } else {
       throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
     }

@@ -16,7 +16,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.record.RecordBatches;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 
 /**
@@ -96,7 +96,7 @@ public sealed interface ReplicaEffect {
     public FetchResponse answerWith(ByteBuffer read, AbortedTransactionIndex aborted) {
       ByteBuffer records = untilRecord ? read : RecordBatches.atMost(read, maxBytes);
       return readsCommitted
-          ? AbortedTransactionFilter.name(head, records, aborted)
+          ? LogResponses.withAbortedTransactions(head, records, aborted)
           : head.withRecords(records);
     }
 

@@ -2,7 +2,7 @@ package io.tidemark.internal.standby;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;

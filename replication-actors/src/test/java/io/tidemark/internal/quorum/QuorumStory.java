@@ -1,6 +1,6 @@
 package io.tidemark.internal.quorum;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.VoterChange;

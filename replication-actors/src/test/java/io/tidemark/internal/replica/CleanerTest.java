@@ -20,7 +20,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.log.compaction.CompactionSettings;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -34,9 +34,10 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaScenario;
-import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.internal.format.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -262,7 +263,7 @@ class CleanerTest {
   void c10_a_read_that_a_pass_overtakes_is_not_out_of_range() {
     partition.write("a=1", "a=2");
     LogState before = partition.log(1);
-    FetchResponse head = FetchResponse.of(before, 2, FetchResponse.CurrentLeader.UNKNOWN);
+    FetchResponse head = LogResponses.emptyFetch(before, 2, FetchResponse.CurrentLeader.UNKNOWN);
     ReplicaEffect.ReadAndAnswer read =
         new ReplicaEffect.ReadAndAnswer(1, head, 0, 2, 100, before, false, false, false, false);
     FetchResponse late = read.answerUpToGap(builder("a=2").build(1, 1));

@@ -23,7 +23,7 @@ import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;

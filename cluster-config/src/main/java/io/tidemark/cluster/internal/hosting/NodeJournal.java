@@ -30,7 +30,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
 import java.time.Duration;

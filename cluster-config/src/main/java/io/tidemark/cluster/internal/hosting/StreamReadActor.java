@@ -14,7 +14,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.security.Caller;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.function.Consumer;

@@ -3,8 +3,8 @@ package io.tidemark.cluster.internal.journal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.List;

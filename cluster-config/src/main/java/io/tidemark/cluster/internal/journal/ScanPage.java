@@ -2,8 +2,8 @@ package io.tidemark.cluster.internal.journal;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.tidemark.cluster.internal.journal;
 
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 
 /**

@@ -2,9 +2,9 @@ package io.tidemark.cluster.internal.journal;
 
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.Record;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
-import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.format.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

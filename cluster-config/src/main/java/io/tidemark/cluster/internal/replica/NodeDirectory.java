@@ -8,7 +8,7 @@ import io.tidemark.internal.controller.member.QuorumMemberDirectory;
 import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.journal.files.DurableFiles;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailure;

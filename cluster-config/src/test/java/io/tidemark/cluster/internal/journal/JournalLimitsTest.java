@@ -18,7 +18,7 @@ import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.stream.StreamIndex;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

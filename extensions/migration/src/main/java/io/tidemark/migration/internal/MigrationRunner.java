@@ -1,7 +1,7 @@
 package io.tidemark.migration.internal;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.internal.journal.JournalRecord.State;
 import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.ErrorCode;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol;
 
 import io.tidemark.internal.record.encoding.NewerFormatException;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.tidemark.internal.wire;
 
-import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.protocol.codec.CborCodec;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.wire;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -29,8 +29,8 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
-import io.tidemark.internal.stream.StreamPage;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamPage;
+import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

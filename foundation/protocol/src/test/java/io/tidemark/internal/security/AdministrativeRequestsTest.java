@@ -22,7 +22,7 @@ import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldWriter;
 import java.lang.reflect.Array;
 import java.lang.reflect.RecordComponent;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.archive.format;
 
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
-import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.archive.format;
 
-import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.files;
 
+import io.tidemark.internal.memory.DirectMemory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

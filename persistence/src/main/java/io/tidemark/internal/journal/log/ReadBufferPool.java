@@ -1,6 +1,6 @@
 package io.tidemark.internal.journal.log;
 
-import io.tidemark.internal.journal.files.DirectMemory;
+import io.tidemark.internal.memory.DirectMemory;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;

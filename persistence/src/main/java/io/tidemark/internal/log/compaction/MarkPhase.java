@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.compaction;
 
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordReader;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.compaction;
 
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.CleanedRange.Tombstones;
 import io.tidemark.internal.log.LogEvent;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.index;
 
+import io.tidemark.internal.record.encoding.BinarySearch;
 import java.util.ArrayList;
 import java.util.List;
 

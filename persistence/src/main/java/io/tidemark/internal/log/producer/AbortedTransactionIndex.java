@@ -1,6 +1,6 @@
 package io.tidemark.internal.log.producer;
 
-import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.log.producer;
 
-import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.ProducerIds;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.TransactionMarker;

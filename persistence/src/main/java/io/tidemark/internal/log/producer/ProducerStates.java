@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.producer;
 
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.record.ProducerIds;
 import io.tidemark.internal.record.RecordBatch;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.broker.access;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.replica.ReplicaStatus;
 import java.util.List;
 

@@ -20,7 +20,7 @@ import io.tidemark.internal.controller.member.QuorumMemberDirectory;
 import io.tidemark.internal.controller.member.QuorumMessageFilter.Sender;
 import io.tidemark.internal.log.LogDamage;
 import io.tidemark.internal.log.LogEvent;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataChange;

@@ -2,7 +2,7 @@ package io.tidemark.internal.controller.healing;
 
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.NodesImage;
 import io.tidemark.internal.metadata.RegisteredBroker;

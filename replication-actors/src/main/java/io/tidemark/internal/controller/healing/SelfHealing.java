@@ -10,7 +10,7 @@ import io.tidemark.internal.controller.node.BrokerRegistration;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Purpose;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.NodeState;

@@ -5,7 +5,7 @@ import static io.tidemark.internal.protocol.metadata.NodeState.NOBODY;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerInput.Heal;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.NodeState;

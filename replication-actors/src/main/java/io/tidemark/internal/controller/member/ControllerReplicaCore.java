@@ -10,7 +10,7 @@ import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.node.NodeChanges;
 import io.tidemark.internal.controller.recovery.StartupRestoreChanges;
 import io.tidemark.internal.controller.topic.TopicDeletion;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;

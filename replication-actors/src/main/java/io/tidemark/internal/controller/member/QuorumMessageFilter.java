@@ -1,6 +1,6 @@
 package io.tidemark.internal.controller.member;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;

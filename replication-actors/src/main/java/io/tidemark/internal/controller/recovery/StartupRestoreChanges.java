@@ -5,7 +5,7 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.refu
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.BackupsImage;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;

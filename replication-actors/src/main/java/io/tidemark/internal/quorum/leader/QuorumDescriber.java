@@ -1,6 +1,6 @@
 package io.tidemark.internal.quorum.leader;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumDescription.Replica;
 import io.tidemark.internal.quorum.model.VoterSet;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.quorum.leader;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;

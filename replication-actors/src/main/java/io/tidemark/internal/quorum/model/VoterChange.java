@@ -1,6 +1,6 @@
 package io.tidemark.internal.quorum.model;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 
 /**
  * A request to the controller quorum's leader to add or remove one voter (KIP-853). Voters change

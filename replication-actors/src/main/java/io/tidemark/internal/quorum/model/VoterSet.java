@@ -1,6 +1,6 @@
 package io.tidemark.internal.quorum.model;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import java.util.List;
 import java.util.UUID;
 

@@ -23,7 +23,7 @@ import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.io.IOException;

@@ -14,6 +14,7 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -116,7 +117,7 @@ public final class LeaderCore {
   }
 
   public FetchResponse.Archived archived() {
-    archived = archived.in(writer.log());
+    archived = LogResponses.withLocalStart(archived, writer.log());
     return archived;
   }
 
@@ -603,7 +604,7 @@ public final class LeaderCore {
   }
 
   private FetchResponse emptyResponse() {
-    return FetchResponse.of(writer.log(), highWatermark, currentLeader());
+    return LogResponses.emptyFetch(writer.log(), highWatermark, currentLeader());
   }
 
   private void fail(long token, ErrorCode error, ReplicaStep step) {

@@ -16,7 +16,7 @@ import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;

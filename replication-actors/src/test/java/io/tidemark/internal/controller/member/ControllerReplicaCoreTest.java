@@ -8,7 +8,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.log.LogEvent;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;

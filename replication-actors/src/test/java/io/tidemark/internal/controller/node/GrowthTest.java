@@ -10,7 +10,7 @@ import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.controller.recovery.BackupChanges;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;

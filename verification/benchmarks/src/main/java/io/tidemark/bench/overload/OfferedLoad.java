@@ -4,7 +4,7 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.workload.SendSchedule;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.entities.CallRefusedException;
 import io.tidemark.machine.MachineException;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.tidemark.simulation.model;
 
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.common.Header;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.TransactionMarker;

@@ -1,8 +1,8 @@
 package io.tidemark.cluster.internal.journal.state;
 
 import io.tidemark.cluster.internal.journal.IndexKey;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -3,8 +3,8 @@ package io.tidemark.cluster.internal.journal.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package io.tidemark.cluster.internal.journal.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.internal.journal.EntityHeads;
 import io.tidemark.cluster.internal.journal.JournalCommand;
 import io.tidemark.cluster.internal.journal.JournalCommand.Append;
@@ -16,8 +16,8 @@ import io.tidemark.common.JournalException;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamPage;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamPage;
+import io.tidemark.internal.format.StreamWalk;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.tidemark.cluster.internal.journal.JournalRecord.LargeValuePart;
 import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -10,7 +10,7 @@ import io.tidemark.cluster.internal.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.retry.InFlightRequests;
 import io.tidemark.internal.retry.InFlightRequests.Entry;
 import io.tidemark.internal.retry.RequestIdGenerator;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.cluster.internal.journal.IndexKey;
 import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

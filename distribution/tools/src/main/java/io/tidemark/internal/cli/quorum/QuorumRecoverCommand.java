@@ -5,7 +5,7 @@ import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.journal.directory.StorageDirectory;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.text.EscapingPrinter;

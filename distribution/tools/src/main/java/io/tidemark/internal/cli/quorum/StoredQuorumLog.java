@@ -13,7 +13,7 @@ import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.metadata.MetadataBatchCodec;

@@ -1,7 +1,7 @@
 package io.tidemark.entities.internal.handler;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;

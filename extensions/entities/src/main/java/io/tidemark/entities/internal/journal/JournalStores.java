@@ -7,7 +7,7 @@ import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.hosting.NodeJournal;
 import io.tidemark.cluster.internal.journal.JournalCommand;

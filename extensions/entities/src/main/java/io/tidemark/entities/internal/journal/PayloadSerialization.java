@@ -7,7 +7,7 @@ import akka.serialization.Serialization$;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.internal.journal.SerializedPayload;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;

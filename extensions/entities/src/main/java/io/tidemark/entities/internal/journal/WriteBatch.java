@@ -6,7 +6,7 @@ import akka.persistence.JournalProtocol;
 import akka.persistence.JournalProtocol.WriteMessages;
 import akka.persistence.PersistentEnvelope;
 import akka.persistence.PersistentRepr;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
 import io.tidemark.cluster.internal.journal.store.EntityIncarnation;
 import io.tidemark.cluster.internal.journal.store.EventStore;

@@ -18,7 +18,7 @@ import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
 import io.tidemark.machine.internal.core.model.MachineRecords;

@@ -9,7 +9,7 @@ import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import akka.stream.stage.TimerGraphStageLogic;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.JournalException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

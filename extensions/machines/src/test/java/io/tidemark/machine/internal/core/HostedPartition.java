@@ -3,7 +3,7 @@ package io.tidemark.machine.internal.core;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;

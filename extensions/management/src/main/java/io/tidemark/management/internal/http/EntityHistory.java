@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.http;
 
 import akka.http.javadsl.model.StatusCodes;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.cluster.internal.journal.JournalPartitions;
 import io.tidemark.cluster.internal.journal.JournalRecord;
 import io.tidemark.cluster.internal.journal.SerializedPayload;

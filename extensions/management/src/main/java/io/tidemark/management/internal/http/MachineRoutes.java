@@ -2,7 +2,7 @@ package io.tidemark.management.internal.http;
 
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.StatusCodes;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.machine.internal.core.MachineTypeDescription;

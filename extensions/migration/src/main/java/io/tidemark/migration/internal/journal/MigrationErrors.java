@@ -1,6 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 

@@ -22,7 +22,7 @@ import akka.persistence.state.javadsl.DurableStateStore;
 import akka.persistence.state.javadsl.GetObjectResult;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.DurableStateOperations;

@@ -19,7 +19,7 @@ import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
 import io.tidemark.cluster.internal.journal.store.StateStore;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.internal.format.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

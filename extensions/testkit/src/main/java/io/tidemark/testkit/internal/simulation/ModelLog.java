@@ -1,6 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.Record;

@@ -8,7 +8,7 @@ import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.text.EscapingLogger;

@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.transport;
 
 import akka.actor.typed.ActorRef;
-import io.tidemark.client.internal.FailureCauses;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.wire.BrokerMessage;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.channel.socket;
 
-import io.tidemark.internal.journal.files.DirectMemory;
+import io.tidemark.internal.memory.DirectMemory;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

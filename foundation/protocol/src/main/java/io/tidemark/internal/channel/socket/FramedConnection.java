@@ -1,7 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
-import io.tidemark.internal.journal.files.DirectMemory;
+import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.security.ConnectionLimits;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
-import io.tidemark.internal.journal.files.DirectMemory;
+import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -80,7 +80,7 @@ public sealed interface QuorumMessage {
       UUID directoryId,
       String address,
       boolean blank,
-      java.util.List<io.tidemark.internal.log.Voter> voters,
+      java.util.List<io.tidemark.internal.format.Voter> voters,
       int leaderId,
       int epoch)
       implements QuorumMessage {}

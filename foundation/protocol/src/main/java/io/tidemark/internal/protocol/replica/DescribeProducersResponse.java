@@ -23,21 +23,4 @@ public record DescribeProducersResponse(ErrorCode error, List<ActiveProducer> pr
   @JsonPropertyOrder({"id", "epoch", "lastSequence", "coordinatorEpoch", "openFrom"})
   public record ActiveProducer(
       long id, short epoch, int lastSequence, int coordinatorEpoch, long openFrom) {}
-
-  public static DescribeProducersResponse of(ProducerStates states) {
-    LogTransactions transactions = states.transactions();
-    List<ActiveProducer> all = new ArrayList<>();
-    states
-        .asMap()
-        .forEach(
-            (id, batches) ->
-                all.add(
-                    new ActiveProducer(
-                        id,
-                        states.epochOf(id),
-                        batches.get(batches.size() - 1).lastSequence(),
-                        transactions.markerOf(id).coordinatorEpoch(),
-                        transactions.isOpen(id) ? transactions.openOf(id).firstOffset() : -1)));
-    return new DescribeProducersResponse(ErrorCode.NONE, all);
-  }
 }

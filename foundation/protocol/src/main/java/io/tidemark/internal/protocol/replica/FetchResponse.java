@@ -81,16 +81,6 @@ public record FetchResponse(
    */
   public record Cleaned(long highWatermark, long pass, long tombstonesRemovedBelow, long end) {
     public static final Cleaned NONE = new Cleaned(0, 0, 0, 0);
-
-    static Cleaned of(CompactionState part) {
-      return part.highWatermark() == 0
-          ? NONE
-          : new Cleaned(
-              part.highWatermark(),
-              part.pass(),
-              part.range().tombstonesRemovedBelow(),
-              part.range().firstDirty());
-    }
   }
 
   /**
@@ -110,14 +100,6 @@ public record FetchResponse(
     public static final Archived NONE = new Archived(Long.MAX_VALUE, Long.MAX_VALUE, 0, -1);
 
     public static final Archived UNKNOWN = new Archived(0, 0, 0, -1);
-
-    /** Returns a copy that says where the given log starts on the local disk. */
-    public Archived in(LogState log) {
-      long local = log.hasRemotePart() ? log.localStartOffset() : 0;
-      return local == localStartOffset
-          ? this
-          : new Archived(offset, stableOffset, local, log.epochs().epochAt(local - 1));
-    }
   }
 
   /** The end of the highest epoch that both logs may have in common. */
@@ -157,23 +139,6 @@ public record FetchResponse(
         List.of(),
         -1,
         NO_RECORDS);
-  }
-
-  /** An answer without records, with the offsets of this log. */
-  public static FetchResponse of(LogState log, long highWatermark, CurrentLeader leader) {
-    return new FetchResponse(
-        ErrorCode.NONE,
-        highWatermark,
-        log.lastStableOffset(highWatermark),
-        log.startOffset(),
-        null,
-        leader,
-        List.of(),
-        -1,
-        NO_RECORDS,
-        List.of(),
-        Cleaned.of(log.cleaning()),
-        Archived.NONE);
   }
 
   public FetchResponse with(Cleaned part) {

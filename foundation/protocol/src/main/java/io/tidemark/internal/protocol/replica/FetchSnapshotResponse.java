@@ -1,7 +1,7 @@
 package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.producer.EarlierProducers;
+import io.tidemark.internal.format.EarlierProducers;
 
 /**
  * Says where a leader epoch ends in the leader's log. A follower or consumer uses this to find the

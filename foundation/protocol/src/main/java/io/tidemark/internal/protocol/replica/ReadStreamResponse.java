@@ -1,7 +1,7 @@
 package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.stream.StreamPage;
+import io.tidemark.internal.format.StreamPage;
 import java.nio.ByteBuffer;
 
 /**

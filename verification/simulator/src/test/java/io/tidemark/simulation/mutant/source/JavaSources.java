@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 final class JavaSources {
   private static final List<Path> ROOTS =
       List.of(
+          root("common", "main"),
           root("persistence", "main"),
           root("replication-actors", "main"),
           root("machines", "main"),

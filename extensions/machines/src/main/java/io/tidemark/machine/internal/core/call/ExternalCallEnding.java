@@ -2,8 +2,8 @@ package io.tidemark.machine.internal.core.call;
 
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.encoding.NewerFormatException;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.util.List;
 
 /**

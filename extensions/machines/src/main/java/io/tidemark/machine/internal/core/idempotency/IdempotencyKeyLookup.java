@@ -6,7 +6,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.stream.StreamWalk;
+import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

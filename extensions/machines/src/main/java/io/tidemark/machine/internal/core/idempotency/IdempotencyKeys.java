@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.idempotency;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.model;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
 

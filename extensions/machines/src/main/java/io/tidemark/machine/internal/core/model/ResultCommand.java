@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.call.StoredFailure;
 import java.util.UUID;
 

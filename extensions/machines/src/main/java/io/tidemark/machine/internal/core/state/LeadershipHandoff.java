@@ -2,8 +2,8 @@ package io.tidemark.machine.internal.core.state;
 
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;

@@ -4,7 +4,7 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.internal.stream.StreamLinkHeader;
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineRecords;

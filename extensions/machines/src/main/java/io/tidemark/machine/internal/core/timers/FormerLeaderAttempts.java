@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.timers;
 
-import io.tidemark.internal.stream.FieldReader;
-import io.tidemark.internal.stream.FieldWriter;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.Payload;
 import io.tidemark.machine.internal.core.model.ResultCommand;
 import io.tidemark.machine.internal.core.timers.ExternalCallAttempts.Attempt;

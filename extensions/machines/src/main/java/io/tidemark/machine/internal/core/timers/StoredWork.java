@@ -1,6 +1,6 @@
 package io.tidemark.machine.internal.core.timers;
 
-import io.tidemark.internal.stream.FieldReader;
+import io.tidemark.internal.format.FieldReader;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;

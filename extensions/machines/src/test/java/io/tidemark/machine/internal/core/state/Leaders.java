@@ -3,7 +3,7 @@ package io.tidemark.machine.internal.core.state;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.LengthPrefixedList;

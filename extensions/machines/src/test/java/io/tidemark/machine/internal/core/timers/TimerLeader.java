@@ -13,7 +13,7 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.standby.TimeSlice;
-import io.tidemark.internal.stream.StreamPage;
+import io.tidemark.internal.format.StreamPage;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MonotonicClusterTime;
 import io.tidemark.machine.internal.core.model.TimerRecord;

@@ -1,6 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import io.tidemark.internal.log.Voter;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.BackupStatus;

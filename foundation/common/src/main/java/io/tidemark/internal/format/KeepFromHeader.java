@@ -1,4 +1,4 @@
-package io.tidemark.internal.log.compaction;
+package io.tidemark.internal.format;
 
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.Record;
@@ -42,7 +42,7 @@ public final class KeepFromHeader {
    * Returns the offset below which the record supersedes the records with the same key. A header
    * value that is not 8 bytes long counts as 0.
    */
-  static long of(RecordReader record, boolean isInternal) {
+  public static long of(RecordReader record, boolean isInternal) {
     return isInternal && record.hasHeader(KEEP_ALL) ? 0 : of(record.header(NAME), record.offset());
   }
 
@@ -66,11 +66,11 @@ public final class KeepFromHeader {
     return value.remaining() == Long.BYTES ? Math.min(value.getLong(0), offset) : 0;
   }
 
-  static boolean isTombstone(RecordReader record) {
+  public static boolean isTombstone(RecordReader record) {
     return !record.hasValue() && record.hasKey() && !record.hasHeader(NAME);
   }
 
-  static boolean hasNoLag(RecordReader record) {
+  public static boolean hasNoLag(RecordReader record) {
     return record.hasHeader(NO_LAG_NAME);
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.internal.log;
+package io.tidemark.internal.format;
 
 import java.util.UUID;
 

@@ -1,4 +1,4 @@
-package io.tidemark.internal.stream;
+package io.tidemark.internal.format;
 
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;

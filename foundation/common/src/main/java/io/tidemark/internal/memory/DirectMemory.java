@@ -1,4 +1,4 @@
-package io.tidemark.internal.journal.files;
+package io.tidemark.internal.memory;
 
 import com.typesafe.config.ConfigValueFactory;
 import java.io.IOException;

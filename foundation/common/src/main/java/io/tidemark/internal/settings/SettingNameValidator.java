@@ -90,7 +90,7 @@ public final class SettingNameValidator {
     Config all =
         ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader());
     Config reference = all.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
-    if (!reference.hasPath("tidemark.storage")) {
+    if (!reference.hasPath("tidemark.memory")) {
       throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE_HINT);
     }
     Set<String> known = new HashSet<>(REQUIRED);

@@ -1,8 +1,7 @@
-package io.tidemark.internal.stream;
+package io.tidemark.internal.format;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
-import io.tidemark.internal.log.index.BinarySearch;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;

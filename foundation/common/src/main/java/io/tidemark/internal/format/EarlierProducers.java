@@ -1,4 +1,4 @@
-package io.tidemark.internal.log.producer;
+package io.tidemark.internal.format;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import java.util.List;
  * @param ids the producer IDs in ascending order
  */
 public record EarlierProducers(boolean areKnown, List<Long> ids) {
-  static final int MAX_IDS = 10_100;
+  public static final int MAX_IDS = 10_100;
 
   public static final EarlierProducers NONE = new EarlierProducers(true, List.of());
   public static final EarlierProducers UNKNOWN = new EarlierProducers(false, List.of());

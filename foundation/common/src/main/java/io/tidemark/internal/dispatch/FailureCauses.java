@@ -1,4 +1,4 @@
-package io.tidemark.client.internal;
+package io.tidemark.internal.dispatch;
 
 import java.util.concurrent.CompletionException;
 

@@ -1,4 +1,4 @@
-package io.tidemark.internal.log.index;
+package io.tidemark.internal.record.encoding;
 
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,4 +1,4 @@
-package io.tidemark.internal.stream;
+package io.tidemark.internal.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

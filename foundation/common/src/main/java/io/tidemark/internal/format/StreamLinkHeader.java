@@ -1,7 +1,6 @@
-package io.tidemark.internal.stream;
+package io.tidemark.internal.format;
 
 import io.tidemark.common.Header;
-import io.tidemark.internal.log.compaction.KeepFromHeader;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

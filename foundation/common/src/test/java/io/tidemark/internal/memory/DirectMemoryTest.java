@@ -1,4 +1,4 @@
-package io.tidemark.internal.journal.files;
+package io.tidemark.internal.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

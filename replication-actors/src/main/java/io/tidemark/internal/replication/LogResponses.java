@@ -1,0 +1,122 @@
+package io.tidemark.internal.replication;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.CompactionState;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.log.producer.LogTransactions;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse.ActiveProducer;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
+import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
+import io.tidemark.internal.protocol.replica.FetchResponse.Cleaned;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Builds the responses that describe a replica's log. The response types cannot do this themselves,
+ * because clients use them too, and must not depend on the storage engine.
+ */
+public final class LogResponses {
+  /**
+   * The maximum number of aborted transactions that one response lists. The records are cut short
+   * at that point, so that the response's header stays small.
+   */
+  private static final int MAX_NAMED = 64;
+
+  private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
+
+  private LogResponses() {}
+
+  /** Returns a fetch response that has the log's offsets, but no records yet. */
+  public static FetchResponse emptyFetch(LogState log, long highWatermark, CurrentLeader leader) {
+    return new FetchResponse(
+        ErrorCode.NONE,
+        highWatermark,
+        log.lastStableOffset(highWatermark),
+        log.startOffset(),
+        null,
+        leader,
+        List.of(),
+        -1,
+        NO_RECORDS,
+        List.of(),
+        compactedPart(log.cleaning()),
+        Archived.NONE);
+  }
+
+  private static Cleaned compactedPart(CompactionState compaction) {
+    if (compaction.highWatermark() == 0) {
+      return Cleaned.NONE;
+    }
+    return new Cleaned(
+        compaction.highWatermark(),
+        compaction.pass(),
+        compaction.range().tombstonesRemovedBelow(),
+        compaction.range().firstDirty());
+  }
+
+  /** Returns a copy of {@code archived} that says where the log starts on the local disk. */
+  public static Archived withLocalStart(Archived archived, LogState log) {
+    long localStart = log.hasRemotePart() ? log.localStartOffset() : 0;
+    if (localStart == archived.localStartOffset()) {
+      return archived;
+    }
+    int lastRemoteEpoch = log.epochs().epochAt(localStart - 1);
+    return new Archived(archived.offset(), archived.stableOffset(), localStart, lastRemoteEpoch);
+  }
+
+  /** Adds records to a response, and lists the aborted transactions that they belong to (KIP-98). */
+  public static FetchResponse withAbortedTransactions(
+      FetchResponse head, ByteBuffer records, AbortedTransactionIndex index) {
+    if (index.entries().isEmpty() || !records.hasRemaining()) {
+      return head.withRecords(records);
+    }
+    List<RecordBatch> batches = RecordBatches.list(records);
+    Map<Long, Deque<AbortedTransactionIndex.Entry>> unnamed = new HashMap<>();
+    index
+        .overlapping(batches.get(0).baseOffset(), batches.get(batches.size() - 1).nextOffset())
+        .forEach(it -> unnamed.computeIfAbsent(it.producerId(), id -> new ArrayDeque<>()).add(it));
+    List<AbortedTransaction> named = new ArrayList<>();
+    int bytes = 0;
+    for (RecordBatch batch : batches) {
+      Deque<AbortedTransactionIndex.Entry> own = unnamed.get(batch.producerId());
+      if (own != null && !own.isEmpty() && own.peek().firstOffset() <= batch.baseOffset()) {
+        if (named.size() == MAX_NAMED) {
+          break;
+        }
+        named.add(new AbortedTransaction(batch.producerId(), own.poll().firstOffset()));
+      }
+      bytes += batch.sizeInBytes();
+    }
+    return head.withRecords(records.slice(records.position(), bytes), named);
+  }
+
+  /** Lists the log's producers and their open transactions (KIP-664). */
+  public static DescribeProducersResponse describeProducers(ProducerStates states) {
+    LogTransactions transactions = states.transactions();
+    List<ActiveProducer> all = new ArrayList<>();
+    states
+        .asMap()
+        .forEach(
+            (id, batches) ->
+                all.add(
+                    new ActiveProducer(
+                        id,
+                        states.epochOf(id),
+                        batches.get(batches.size() - 1).lastSequence(),
+                        transactions.markerOf(id).coordinatorEpoch(),
+                        transactions.isOpen(id) ? transactions.openOf(id).firstOffset() : -1)));
+    return new DescribeProducersResponse(ErrorCode.NONE, all);
+  }
+}
