@@ -24,6 +24,7 @@
     <module>foundation/protocol</module>
     <module>foundation/client</module>
     <module>replication-actors</module>
+    <module>services</module>
     <module>cluster-config</module>
     <module>extensions/machines</module>
     <module>extensions/entities</module>
@@ -135,6 +136,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-replication-actors</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-services</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-replication-actors</artifactId>
   <name>Tidemark replication</name>
-  <description>Leader and follower replication, the Raft-like controller quorum, and the group and transaction coordinators</description>
+  <description>Leader and follower replication, the Raft-like controller quorum, the controller and the broker</description>
 
   <properties>
     <module.name>io.tidemark.replication</module.name>
@@ -44,7 +44,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- For the simulator, and for the tests of the fail-over. -->
+            <!-- For the simulator, and for the tests of services and of the failover. -->
             <id>fixtures</id>
             <goals>
               <goal>test-jar</goal>
@@ -72,7 +72,7 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-        <!-- The simulator of groups runs the clients' cores, too. The server itself never uses them. -->
+        <!-- Some scenarios run the producer's core, too. The server itself never uses it. -->
         <dependency>
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-client</artifactId>
@@ -96,13 +96,6 @@
         <dependency>
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-client</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-protocol</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

@@ -45,6 +45,7 @@ class ArchitectureTest {
           "controller",
           "coordinator",
           "standby",
+          "entityjournal",
           "backup",
           "broker");
 
@@ -191,7 +192,11 @@ class ArchitectureTest {
 
   @Test
   void only_the_servers_actor_packages_use_akka_clocks_threads_or_io() {
-    assertEquals(Set.of(), impurities(server().filter(it -> !isInActorPackage(it))));
+    // The replicated journal has a test of its own below.
+    Stream<JavaClass> cores =
+        server().filter(it -> !isInActorPackage(it) && !isBelow(it, "internal.entityjournal"));
+
+    assertEquals(Set.of(), impurities(cores));
   }
 
   @Test
@@ -239,7 +244,7 @@ class ArchitectureTest {
   @Test
   void the_cores_of_the_replicated_journal_are_pure_except_for_futures() {
     Set<String> found =
-        impurities(classes.stream().filter(it -> isBelow(it, "cluster.internal.journal")));
+        impurities(classes.stream().filter(it -> isBelow(it, "internal.entityjournal")));
     found.removeIf(
         it ->
             it.matches(".*java.util.concurrent.(Complet|ConcurrentHashMap).*")
@@ -249,8 +254,8 @@ class ArchitectureTest {
     found.removeIf(it -> it.contains("CommandDeadlines") && it.contains("AtomicLong"));
     assertEquals(
         Set.of(
-            "THREADS: io.tidemark.cluster.internal.journal.store.CommandDeadlines.aheadMs is volatile",
-            "THREADS: io.tidemark.cluster.internal.journal.store.EntityIncarnation.since is volatile"),
+            "THREADS: io.tidemark.internal.entityjournal.store.CommandDeadlines.aheadMs is volatile",
+            "THREADS: io.tidemark.internal.entityjournal.store.EntityIncarnation.since is volatile"),
         found);
   }
 
@@ -369,9 +374,9 @@ class ArchitectureTest {
   }
 
   private static Stream<JavaClass> server() {
+    Pattern location = Pattern.compile("/(replication-actors|services)/target/|/tidemark-(replication-actors|services)-");
     return classes.stream()
-        .filter(
-            it -> it.getSource().orElseThrow().getUri().toString().contains("replication-actors"));
+        .filter(it -> location.matcher(it.getSource().orElseThrow().getUri().toString()).find());
   }
 
   private static boolean isInActorPackage(JavaClass type) {

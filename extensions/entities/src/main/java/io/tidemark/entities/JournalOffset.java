@@ -1,8 +1,8 @@
 package io.tidemark.entities;
 
 import akka.persistence.query.Offset;
-import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.internal.entityjournal.JournalTopic;
+import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package io.tidemark.entities;
 import akka.NotUsed;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;

@@ -18,7 +18,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.cluster.internal.journal.JournalCommand.SetCompactionLimit;
+import io.tidemark.internal.entityjournal.JournalCommand.SetCompactionLimit;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;

@@ -19,7 +19,7 @@ import akka.persistence.query.PersistenceQuery;
 import akka.persistence.state.DurableStateStoreRegistry;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.serialization.AsyncSerializerWithStringManifestCS;
-import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.cluster.internal.node.Node;
 import java.time.Duration;
 import java.util.List;

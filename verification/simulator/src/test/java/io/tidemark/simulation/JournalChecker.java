@@ -2,9 +2,9 @@ package io.tidemark.simulation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.cluster.internal.journal.JournalCommand;
-import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalTopic;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;

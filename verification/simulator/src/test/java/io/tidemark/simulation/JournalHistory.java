@@ -3,12 +3,12 @@ package io.tidemark.simulation;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
-import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotRange;
-import io.tidemark.cluster.internal.journal.SerializedPayload;
-import io.tidemark.cluster.internal.journal.StoredEvent;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotPart;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.stream.StreamHead;

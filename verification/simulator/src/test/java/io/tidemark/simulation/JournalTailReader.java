@@ -2,13 +2,13 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.cluster.internal.journal.IndexKey;
-import io.tidemark.cluster.internal.journal.JournalCommand;
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.ScanFilter;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;

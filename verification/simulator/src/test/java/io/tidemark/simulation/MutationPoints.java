@@ -1,6 +1,6 @@
 package io.tidemark.simulation;
 
-import io.tidemark.cluster.internal.journal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.entities.internal.lease.EndedSessions;
 import io.tidemark.entities.internal.lease.FailoverCore;

@@ -1,6 +1,6 @@
 package io.tidemark.simulation;
 
-import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.broker.CoordinatorKinds;
+import io.tidemark.cluster.internal.node.CoordinatorKinds;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;

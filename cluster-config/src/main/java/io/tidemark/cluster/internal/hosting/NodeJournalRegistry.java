@@ -4,7 +4,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.TidemarkSettings;
-import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;

@@ -8,7 +8,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.client.internal.transport.ActorTransport;
-import io.tidemark.cluster.internal.journal.store.StreamReadCore;
+import io.tidemark.internal.entityjournal.store.StreamReadCore;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;

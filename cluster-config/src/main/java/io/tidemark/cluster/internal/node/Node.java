@@ -26,7 +26,7 @@ import io.tidemark.cluster.internal.hosting.NodeJournalRegistry;
 import io.tidemark.cluster.internal.hosting.StandbyHost;
 import io.tidemark.cluster.internal.join.ClusterJoinActor;
 import io.tidemark.cluster.internal.join.StartupIdentity;
-import io.tidemark.cluster.internal.journal.JournalTopic;
+import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.cluster.internal.replica.NodeDirectory;
 import io.tidemark.cluster.internal.replica.NodeReplicas;
@@ -540,7 +540,7 @@ public final class Node implements Extension {
         this::imageChanged,
         this::controllerMoved,
         settings.voters().size(),
-        settings.groups(),
+        CoordinatorKinds.all(settings.groups()),
         replicas.peers(),
         gate,
         this::wasRefused);

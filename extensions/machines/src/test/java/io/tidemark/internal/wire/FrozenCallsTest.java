@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.platform.commons.support.ReflectionSupport.findMethod;
 import static org.junit.platform.commons.support.ReflectionSupport.invokeMethod;
 
-import io.tidemark.cluster.internal.journal.JournalCommand;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.machine.internal.core.messaging.Delivery;
 import io.tidemark.machine.internal.core.model.MachineCall;

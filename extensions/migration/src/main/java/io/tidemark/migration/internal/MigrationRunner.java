@@ -2,8 +2,8 @@ package io.tidemark.migration.internal;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.PayloadSerialization;

@@ -2,8 +2,8 @@ package io.tidemark.migration.internal;
 
 import akka.persistence.journal.Tagged;
 import akka.persistence.state.javadsl.GetObjectResult;
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.migration.internal.journal.EntityEvent;

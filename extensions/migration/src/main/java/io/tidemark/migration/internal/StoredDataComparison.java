@@ -1,9 +1,9 @@
 package io.tidemark.migration.internal;
 
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.SerializedPayload;
-import io.tidemark.cluster.internal.journal.StoredEvent;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.StoredJournal.Characteristic;

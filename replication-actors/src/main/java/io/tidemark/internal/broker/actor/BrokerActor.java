@@ -12,16 +12,15 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.broker.BrokerCore;
 import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.BrokerInput;
-import io.tidemark.internal.broker.CoordinatorKinds;
 import io.tidemark.internal.broker.TruncationSummarizer;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.internal.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.internal.controller.actor.ControllerReplica.VotersKnown;
+import io.tidemark.internal.coordinator.CoordinatorKind;
 import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
-import io.tidemark.internal.coordinator.group.GroupSettings;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
@@ -119,7 +118,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
    * @param controllerObserver receives the address of each new controller, or null for none; must
    *     not block
    * @param voters number of voters in the controller quorum, which is the minimum number of brokers
-   * @param groups settings of the group coordinators
+   * @param coordinators the kinds of coordinators that this broker runs
    * @param gate checks each request from outside
    * @param refused called if this broker can never join the cluster
    */
@@ -133,7 +132,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
       Consumer<MetadataImage> imageObserver,
       Consumer<String> controllerObserver,
       int voters,
-      GroupSettings groups,
+      List<CoordinatorKind<?, ?, ?>> coordinators,
       RemoteReplicas remote,
       RequestGate gate,
       Consumer<BrokerEffect.RegistrationRejected> refused) {}
@@ -196,7 +195,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
                         id ->
                             new CoordinatorRuntime(
                                 self,
-                                CoordinatorKinds.all(setup.groups()),
+                                setup.coordinators(),
                                 id,
                                 MemoryBudgetExtension.of(context.getSystem())),
                         (request, answer) -> running.ask(request, true, answer::accept),

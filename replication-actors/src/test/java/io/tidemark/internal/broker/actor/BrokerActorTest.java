@@ -18,7 +18,6 @@ import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.internal.controller.actor.ControllerReplica.ImageChanged;
-import io.tidemark.internal.coordinator.group.GroupSettings;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -106,7 +105,7 @@ class BrokerActorTest {
                     image -> {},
                     moved -> {},
                     1,
-                    GroupSettings.DEFAULT,
+                    List.of(),
                     (broker, request) -> {},
                     new RequestGate(Authorizer.ALL, partition -> ""),
                     refused -> {})));

@@ -2,17 +2,17 @@ package io.tidemark.simulation.mutant;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.cluster.internal.journal.EntityHeads;
-import io.tidemark.cluster.internal.journal.JournalCommand;
-import io.tidemark.cluster.internal.journal.JournalCommand.Append;
-import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
-import io.tidemark.cluster.internal.journal.JournalPartitions;
-import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.JournalRecord.SnapshotPart;
-import io.tidemark.cluster.internal.journal.JournalTopic;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.EntityHeads;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalCommand.Append;
+import io.tidemark.internal.entityjournal.JournalCommand.Entry;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotPart;
+import io.tidemark.internal.entityjournal.JournalTopic;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;

@@ -2,8 +2,8 @@ package io.tidemark.entities.internal.journal;
 
 import akka.Done;
 import akka.persistence.state.javadsl.GetObjectResult;
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.store.StateStore;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.store.StateStore;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -8,7 +8,7 @@ import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.cluster.internal.journal.SerializedPayload;
+import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.dispatch.ForeignStages;

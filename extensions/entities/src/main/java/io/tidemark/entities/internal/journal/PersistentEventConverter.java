@@ -8,7 +8,7 @@ import akka.persistence.journal.EventAdapters;
 import akka.persistence.journal.IdentityEventAdapter$;
 import akka.persistence.journal.NoopWriteEventAdapter;
 import akka.persistence.journal.Tagged;
-import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.internal.entityjournal.StoredEvent;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import scala.jdk.javaapi.CollectionConverters;

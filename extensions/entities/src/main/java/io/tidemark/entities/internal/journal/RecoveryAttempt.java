@@ -2,7 +2,7 @@ package io.tidemark.entities.internal.journal;
 
 import akka.actor.ActorRef;
 import akka.actor.NoSerializationVerificationNeeded;
-import io.tidemark.cluster.internal.journal.EntityHeads;
+import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import java.util.Optional;

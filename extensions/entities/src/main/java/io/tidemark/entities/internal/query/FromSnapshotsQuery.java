@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
-import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.ScannedRecord;
-import io.tidemark.cluster.internal.journal.StoredEvent;
-import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;

@@ -1,8 +1,8 @@
 package io.tidemark.entities.internal.query;
 
-import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.ScannedRecord;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;

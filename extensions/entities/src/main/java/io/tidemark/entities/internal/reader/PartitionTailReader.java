@@ -1,12 +1,12 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.IndexKey;
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.ScanFilter;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
-import io.tidemark.cluster.internal.journal.ScannedRecord;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanPage;
 import java.time.Duration;
 
 /**

@@ -1,8 +1,8 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScannedRecord;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.memory.MemoryAccount;
 import java.util.LinkedHashSet;
 import java.util.List;

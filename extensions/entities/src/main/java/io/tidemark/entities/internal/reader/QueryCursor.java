@@ -1,8 +1,8 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.ScanFilter;
-import io.tidemark.cluster.internal.journal.ScannedRecord;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScannedRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
 

@@ -1,6 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.memory.MemoryAccount;
 import java.time.Duration;
 import java.util.ArrayList;

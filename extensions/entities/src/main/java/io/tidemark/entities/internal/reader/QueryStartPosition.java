@@ -1,6 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogPosition;
+import io.tidemark.internal.entityjournal.LogPosition;
 
 /**
  * The point at which a persistence query starts or resumes in one journal partition. One record can

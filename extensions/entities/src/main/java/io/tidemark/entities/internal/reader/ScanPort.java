@@ -1,7 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.time.Duration;
 import java.util.function.BiConsumer;

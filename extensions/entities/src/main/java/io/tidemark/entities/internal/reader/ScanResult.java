@@ -1,7 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.ScannedRecord;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScannedRecord;
 
 /**
  * A journal record that matches a persistence query, or a notice that the query has advanced

@@ -2,13 +2,13 @@ package io.tidemark.entities.internal.reader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
-import io.tidemark.cluster.internal.journal.SerializedPayload;
-import io.tidemark.cluster.internal.journal.StoredEvent;
-import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;

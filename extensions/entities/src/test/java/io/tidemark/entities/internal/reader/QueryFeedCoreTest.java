@@ -1,15 +1,15 @@
 package io.tidemark.entities.internal.reader;
 
-import static io.tidemark.cluster.internal.journal.StreamId.Kind.EVENTS;
+import static io.tidemark.internal.entityjournal.StreamId.Kind.EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cluster.internal.journal.IndexKey;
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.ScanFilter;
-import io.tidemark.cluster.internal.journal.ScanRequest;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;

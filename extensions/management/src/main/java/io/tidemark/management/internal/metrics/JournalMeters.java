@@ -2,7 +2,7 @@ package io.tidemark.management.internal.metrics;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tidemark.cluster.internal.journal.JournalReplicaStatus;
+import io.tidemark.internal.entityjournal.JournalReplicaStatus;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ReplicaStatus;

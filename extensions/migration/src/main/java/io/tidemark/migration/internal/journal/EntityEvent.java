@@ -1,6 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
-import io.tidemark.cluster.internal.journal.StoredEvent;
+import io.tidemark.internal.entityjournal.StoredEvent;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package io.tidemark.migration.internal.journal;
 
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import java.util.Optional;
 
 /**

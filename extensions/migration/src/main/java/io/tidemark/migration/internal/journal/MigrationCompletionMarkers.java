@@ -1,15 +1,15 @@
 package io.tidemark.migration.internal.journal;
 
-import static io.tidemark.cluster.internal.journal.JournalCommand.ANY;
+import static io.tidemark.internal.entityjournal.JournalCommand.ANY;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.cluster.internal.journal.JournalCommand.Append;
-import io.tidemark.cluster.internal.journal.JournalCommand.Entry;
-import io.tidemark.cluster.internal.journal.LogPosition;
-import io.tidemark.cluster.internal.journal.MigrationJournalPartitions;
-import io.tidemark.cluster.internal.journal.ScanPage;
-import io.tidemark.cluster.internal.journal.ScanRequest;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.JournalCommand.Append;
+import io.tidemark.internal.entityjournal.JournalCommand.Entry;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;

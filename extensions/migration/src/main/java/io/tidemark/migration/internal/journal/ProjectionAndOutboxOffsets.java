@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.GroupDescription;
-import io.tidemark.cluster.internal.journal.JournalRecord;
-import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.state.JournalState;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.internal.protocol.group.GroupRequestRules;

@@ -2,9 +2,9 @@ package io.tidemark.migration.internal.sql;
 
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.StoredEvent;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
 import io.tidemark.migration.internal.journal.PersistencePluginClient;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
-import io.tidemark.cluster.internal.journal.JournalRecord.State;
-import io.tidemark.cluster.internal.journal.SerializedPayload;
-import io.tidemark.cluster.internal.journal.StoredEvent;
-import io.tidemark.cluster.internal.journal.StreamId;
-import io.tidemark.cluster.internal.journal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
 import io.tidemark.migration.internal.journal.PersistencePluginClient;

@@ -2,7 +2,7 @@ package io.tidemark.migration.internal.sql;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cluster.internal.journal.StreamId;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import java.sql.Timestamp;
 import java.time.Duration;

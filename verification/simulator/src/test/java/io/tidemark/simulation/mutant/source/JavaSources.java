@@ -15,8 +15,10 @@ final class JavaSources {
           root("common", "main"),
           root("persistence", "main"),
           root("replication-actors", "main"),
+          root("services", "main"),
           root("machines", "main"),
           root("replication-actors", "test"),
+          root("services", "test"),
           root("simulator", "test"));
 
   record Source(Path root, Path file) {

@@ -1,0 +1,70 @@
+package io.tidemark.internal.entityjournal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The answer of a replicated journal's partition leader to a recovering entity that asks where its
+ * stored data ends. For each of the entity's events, snapshots and durable state, it contains a
+ * <em>head</em>: the highest sequence number and the log offset of the last record. The recovery
+ * then reads the records from those offsets, and need not write anything to the log.
+ *
+ * <p>Invariant: the leader gives this answer only while none of the entity's writes is uncommitted,
+ * so the heads include every write that the leader has accepted (J8).
+ *
+ * @param position the log offset below which all records are reflected in the heads
+ * @param timeMs the time on the leader's clock for record timestamps, from which the entity's node
+ *     computes the deadlines of its later writes
+ */
+public record EntityHeads(
+    StreamHead events, StreamHead snapshots, StreamHead state, long position, long timeMs) {
+  /** The query consists of this prefix and the persistence ID. No stream's key begins with it. */
+  public static final String QUERY_PREFIX = "heads/";
+
+  public static ByteBuffer query(String persistenceId) {
+    return ByteBuffer.wrap((QUERY_PREFIX + persistenceId).getBytes(UTF_8));
+  }
+
+  /** Returns what a {@link JournalCommand.Recover} of this stream would have replied. */
+  public JournalCommand.Result recoveryOf(StreamId.Kind kind) {
+    StreamHead head =
+        switch (kind) {
+          case EVENTS -> events;
+          case SNAPSHOTS -> snapshots;
+          case STATE -> state;
+        };
+    return new JournalCommand.Result(true, head, position, timeMs);
+  }
+
+  /** The reply of a replica that cannot rule out an uncommitted write. */
+  public static ByteBuffer unavailable() {
+    return new FieldWriter().number(ErrorCode.OFFSET_NOT_AVAILABLE.code()).toBuffer();
+  }
+
+  public ByteBuffer encode() {
+    FieldWriter out = new FieldWriter().number(ErrorCode.NONE.code());
+    List.of(events, snapshots, state)
+        .forEach(head -> out.number(head.number()).number(head.offset()));
+    return out.number(position).number(timeMs).toBuffer();
+  }
+
+  /** Returns empty for any refusal, after which the caller recovers with a command. */
+  public static Optional<EntityHeads> decode(ByteBuffer reply) {
+    FieldReader in = new FieldReader(reply);
+    return in.number() == ErrorCode.NONE.code()
+        ? Optional.of(
+            new EntityHeads(readHead(in), readHead(in), readHead(in), in.number(), in.number()))
+        : Optional.empty();
+  }
+
+  private static StreamHead readHead(FieldReader in) {
+    return new StreamHead(in.number(), in.number());
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+
+/**
+ * A criterion by which a query selects records of the replicated journal: a tag, an entity type,
+ * one entity, or all entities. Each replica keeps an index from these keys to offset ranges, so
+ * that a query such as {@code eventsByTag} need not read the whole log. To save memory, a single
+ * entity is looked up under its entity type.
+ */
+public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
+  /**
+   * What a key selects by, and thus whether its name is an entity type, a persistence ID or a tag.
+   */
+  public enum Attribute {
+    ALL,
+    TYPE,
+    ENTITY,
+    TAG
+  }
+
+  public static IndexKey all(StreamId.Kind kind) {
+    return new IndexKey(kind, Attribute.ALL, "");
+  }
+
+  public static IndexKey type(StreamId.Kind kind, String entityType) {
+    return new IndexKey(kind, Attribute.TYPE, entityType);
+  }
+
+  public static IndexKey entity(StreamId id) {
+    return new IndexKey(id.kind(), Attribute.ENTITY, id.persistenceId());
+  }
+
+  public static IndexKey tag(StreamId.Kind kind, String tag) {
+    return new IndexKey(kind, Attribute.TAG, tag);
+  }
+
+  /**
+   * Returns a hash that is the same in every JVM. A key for one entity maps to the hash of its
+   * entity type, because indexing each entity would take too much memory.
+   */
+  public int indexKey() {
+    return by == Attribute.ENTITY
+        ? type(kind, kind.of(name).entityType()).indexKey()
+        : 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
+  }
+
+  static void write(FieldWriter out, IndexKey key) {
+    out.text(key.kind.name()).text(key.by.name()).text(key.name);
+  }
+
+  static IndexKey read(FieldReader in) {
+    return new IndexKey(StreamId.Kind.valueOf(in.text()), Attribute.valueOf(in.text()), in.text());
+  }
+}

@@ -1,0 +1,186 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A command that a node sends to the leader of one partition of the replicated journal, for example
+ * to append an entity's events.
+ *
+ * <p>Commands refer to <em>streams</em>. A stream is the sequence of records that holds one
+ * entity's events, its snapshots or its durable state. To detect a conflicting write, the leader
+ * checks the stream's head, that is, its highest sequence number and the offset of its last record.
+ * It never deserializes events, so it does not need the application's classes.
+ */
+public sealed interface JournalCommand {
+  /** Disables a check when it is given as the expected sequence number or offset. */
+  long ANY = -2;
+
+  /** The maximum overhead of a record in the log, beyond its key and value. */
+  int RECORD_BYTES = 160;
+
+  /**
+   * Appends all entries to a stream, or none if its head is not the expected one.
+   *
+   * @param number the expected highest sequence number, or {@link #ANY}
+   * @param offset the expected offset of the last record, or {@link #ANY}
+   * @param since the append fails if the entity was purged at or after this offset; {@link #ANY} if
+   *     the writer has no such offset
+   */
+  record Append(String key, long number, long offset, long since, List<Entry> entries)
+      implements JournalCommand {}
+
+  /**
+   * One record to append.
+   *
+   * @param number the stream's new highest sequence number, unless the current one is higher
+   * @param keepFrom the offset below which compaction may remove the stream's records
+   * @param previous the offset of the record that readers visit after this one when they read
+   *     backwards, or {@link #ANY} for the stream's current last record
+   */
+  record Entry(long number, long keepFrom, long previous, ByteBuffer value) {
+    public static final long KEEP_ALL = 0;
+    public static final long KEEP_NONE = Long.MAX_VALUE;
+
+    public Entry(long number, long keepFrom, ByteBuffer value) {
+      this(number, keepFrom, ANY, value);
+    }
+  }
+
+  /**
+   * Erases all streams of an entity, so that its sequence numbers restart.
+   *
+   * @param stateTag the tag of the entity's durable state, so that queries by this tag report the
+   *     deletion
+   */
+  record Purge(String persistenceId, String stateTag) implements JournalCommand {}
+
+  /**
+   * Reads a stream's head for a recovering entity. It is a command rather than a query so that it
+   * is ordered after all writes that the leader has accepted, and so that no write that its session
+   * has abandoned can be stored afterwards (J8).
+   */
+  record Recover(String key) implements JournalCommand {}
+
+  /**
+   * A command that must not run once its caller may have given up (J3).
+   *
+   * @param deadlineMs on the clock that the leader uses for record timestamps
+   */
+  record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
+
+  /**
+   * Stops log compaction at an offset, so that records are kept until a reader such as an outbox
+   * has processed them. A reader's limit never decreases.
+   *
+   * @param offset the new limit, or {@link #RELEASE} to remove it
+   */
+  record SetCompactionLimit(String reader, long offset) implements JournalCommand {
+    public static final long RELEASE = -1;
+  }
+
+  /**
+   * The leader's reply to a command.
+   *
+   * @param head the stream's head after the command. For a compaction limit, its number is the
+   *     limit
+   * @param position the log end offset in the reply to a {@link Recover} or to a command that
+   *     missed its deadline, and −1 otherwise
+   * @param timeMs the leader's timestamp for new records, valid only if the position is not −1
+   */
+  record Result(boolean accepted, StreamHead head, long position, long timeMs) {
+    public Result(boolean accepted, StreamHead head) {
+      this(accepted, head, -1, 0);
+    }
+
+    public ByteBuffer encode() {
+      FieldWriter out = new FieldWriter().number(ErrorCode.NONE.code());
+      out.number((accepted ? 1 : 0) + (position < 0 ? 0 : 2))
+          .number(head.number())
+          .number(head.offset());
+      return ByteBuffer.wrap((position < 0 ? out : out.number(position).number(timeMs)).toArray());
+    }
+
+    /** The reply to a command that did not run. */
+    public static ByteBuffer failure(ErrorCode error, String reason) {
+      return ByteBuffer.wrap(new FieldWriter().number(error.code()).text(reason).toArray());
+    }
+
+    /**
+     * @throws JournalException for a {@link #failure}
+     */
+    public static Result decode(ByteBuffer bytes) {
+      FieldReader in = new FieldReader(bytes);
+      ErrorCode error = ErrorCode.of((short) in.number());
+      if (error != ErrorCode.NONE) {
+        throw new JournalException(error, in.text());
+      }
+      long flags = in.number();
+      StreamHead head = new StreamHead(in.number(), in.number());
+      return flags < 2
+          ? new Result(flags == 1, head)
+          : new Result(flags == 3, head, in.number(), in.number());
+    }
+  }
+
+  default ByteBuffer encode() {
+    FieldWriter out = new FieldWriter();
+    write(out);
+    return out.toBuffer();
+  }
+
+  private void write(FieldWriter out) {
+    if (this instanceof Append append) {
+      out.number(1)
+          .text(append.key())
+          .number(append.number())
+          .number(append.offset())
+          .number(append.since());
+      out.list(
+          append.entries(),
+          (to, e) ->
+              to.number(e.number()).number(e.keepFrom()).number(e.previous()).bytes(e.value()));
+    } else if (this instanceof Purge purge) {
+      out.number(2).text(purge.persistenceId()).text(purge.stateTag());
+    } else if (this instanceof Recover recover) {
+      out.number(4).text(recover.key());
+    } else if (this instanceof WithDeadline timed) {
+      timed.command().write(out.number(5).number(timed.deadlineMs()));
+    } else if (this instanceof SetCompactionLimit limit) {
+      out.number(3).text(limit.reader()).number(limit.offset());
+    } else {
+      throw new IllegalArgumentException("unknown command " + this);
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException if the bytes are not a valid command
+   */
+  static JournalCommand decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    int kind = (int) in.number();
+    return kind == 5 ? new WithDeadline(in.number(), read((int) in.number(), in)) : read(kind, in);
+  }
+
+  private static JournalCommand read(int kind, FieldReader in) {
+    return switch (kind) {
+      case 1 ->
+          new Append(
+              in.text(),
+              in.number(),
+              in.number(),
+              in.number(),
+              in.list(it -> new Entry(it.number(), it.number(), it.number(), it.bytes())));
+      case 2 -> new Purge(in.text(), in.text());
+      case 3 -> new SetCompactionLimit(in.text(), in.number());
+      case 4 -> new Recover(in.text());
+      default -> throw NewerFormatException.ofKind("journal command", kind);
+    };
+  }
+}

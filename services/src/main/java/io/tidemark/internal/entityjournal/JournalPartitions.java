@@ -1,0 +1,60 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.format.StreamWalk;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * The interface through which the event, snapshot and state stores reach the partitions of a
+ * replicated journal. It hides routing and retries, so that the stores run unchanged on a real node
+ * and in the simulator.
+ *
+ * <p>Within one partition, commands such as appends ({@link #run}) and lookups of an entity's last
+ * record ({@link #head}) take effect in the order in which they were made. A command that fails may
+ * still have taken effect.
+ */
+public interface JournalPartitions {
+  JournalTopic journal();
+
+  /** Runs a command on the partition's leader at most once, even if it has to be resent. */
+  CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command);
+
+  /**
+   * Reads the highest sequence number and the last offset of a stream. The read is linearizable.
+   */
+  CompletionStage<StreamHead> head(int partition, String key);
+
+  /**
+   * Reads all heads of an entity from the leader, for a recovery. The result is empty if an earlier
+   * write may still commit, and a {@link JournalCommand.Recover} must then wait for that write.
+   */
+  CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId);
+
+  /**
+   * Reads the next page of a scan.
+   *
+   * @param kind READ, READ_LOCAL, or WATCH, which waits some seconds for a record at the position
+   */
+  CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan);
+
+  /**
+   * Reads a page of an entity's records, newest first, from any replica that has committed the
+   * offset at which the walk starts.
+   */
+  CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk);
+
+  /** Runs the load of a large value when the node has memory for it. Loads must not nest. */
+  default <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return load.get();
+  }
+
+  /** Returns the maximum total size of one command's records, in bytes. */
+  int maxBytes();
+
+  /** Returns this node's broker ID, which is stored in records to identify their writer. */
+  int node();
+}

@@ -1,0 +1,161 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The value of a record in the replicated journal's topic: an entity's events, part of a snapshot,
+ * a durable state or a deletion. {@code docs/internals/storage-format.md} specifies the encoding.
+ */
+public sealed interface JournalRecord {
+  /**
+   * The length of a value's prefix that suffices to decode its leading numeric fields, for readers
+   * that do not need the payload.
+   */
+  int FIELDS_BYTES = 64;
+
+  /**
+   * One atomic write. Without events, it only raises the entity's highest sequence number.
+   *
+   * @param node the writer's broker ID, or a negative number if a journal migration copied the
+   *     events
+   */
+  record Events(int node, List<StoredEvent> events) implements JournalRecord {
+    public boolean migrated() {
+      return node < 0;
+    }
+  }
+
+  /**
+   * One chunk of a value that exceeds a record. It counts only once a {@link LargeValueCommit}
+   * follows.
+   */
+  record LargeValuePart(ByteBuffer bytes) implements JournalRecord {}
+
+  /**
+   * Completes a write of {@link Events} or a {@link State} that was split into chunks because it
+   * exceeds the record size. See {@code LargeValueStore}.
+   *
+   * @param firstPart the offset of the value's first chunk
+   * @param tags the distinct tags of the events or the state
+   */
+  record LargeValueCommit(long firstPart, long lastPart, boolean migrated, List<String> tags)
+      implements JournalRecord {}
+
+  /** Hides the earlier events up to this sequence number. */
+  record EventsDeleted(long toSequenceNr) implements JournalRecord {}
+
+  /**
+   * A part of a snapshot. The parts are consecutive in their stream, and the snapshot becomes
+   * visible only when its last part is stored.
+   *
+   * @param index the part's position in the snapshot, starting at 0
+   */
+  record SnapshotPart(long sequenceNr, long timestamp, int index, int count, ByteBuffer bytes)
+      implements JournalRecord {
+    public boolean isLast() {
+      return index + 1 == count;
+    }
+  }
+
+  /**
+   * Selects snapshots by inclusive bounds. As a record, it deletes the matching snapshots that
+   * precede it. It also serves as the criteria for loading a snapshot.
+   */
+  record SnapshotRange(long minSequenceNr, long maxSequenceNr, long minTimestamp, long maxTimestamp)
+      implements JournalRecord {
+    public static final SnapshotRange ALL = new SnapshotRange(0, Long.MAX_VALUE, 0, Long.MAX_VALUE);
+
+    public boolean contains(SnapshotPart part) {
+      return minSequenceNr <= part.sequenceNr()
+          && part.sequenceNr() <= maxSequenceNr
+          && minTimestamp <= part.timestamp()
+          && part.timestamp() <= maxTimestamp;
+    }
+  }
+
+  /**
+   * A durable state. It replaces all records before it.
+   *
+   * @param value empty for a deleted state
+   */
+  record State(
+      int node, long revision, long timestamp, String tag, Optional<SerializedPayload> value)
+      implements JournalRecord {}
+
+  default ByteBuffer encode() {
+    FieldWriter out = new FieldWriter();
+    if (this instanceof Events write) {
+      out.number(1).number(write.node()).list(write.events(), StoredEvent::write);
+    } else if (this instanceof EventsDeleted deletion) {
+      out.number(2).number(deletion.toSequenceNr());
+    } else if (this instanceof SnapshotPart part) {
+      out.number(3).number(part.sequenceNr()).number(part.timestamp());
+      out.number(part.index()).number(part.count()).rest(part.bytes());
+    } else if (this instanceof SnapshotRange range) {
+      out.number(4).number(range.minSequenceNr()).number(range.maxSequenceNr());
+      out.number(range.minTimestamp()).number(range.maxTimestamp());
+    } else if (this instanceof State state) {
+      out.number(5)
+          .number(state.node())
+          .number(state.revision())
+          .number(state.timestamp())
+          .text(state.tag());
+      SerializedPayload.writeOptional(out, state.value());
+    } else if (this instanceof LargeValuePart part) {
+      out.number(6).rest(part.bytes());
+    } else if (this instanceof LargeValueCommit commit) {
+      out.number(7)
+          .number(commit.firstPart())
+          .number(commit.lastPart())
+          .number(commit.migrated() ? 1 : 0);
+      out.list(commit.tags(), FieldWriter::text);
+    } else {
+      throw new IllegalArgumentException("unknown record " + this);
+    }
+    return out.toBuffer();
+  }
+
+  /**
+   * Decodes a record of an event stream but leaves out its events and tags, so the value may be
+   * truncated to {@link #FIELDS_BYTES}.
+   */
+  static JournalRecord fieldsOf(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    int kind = (int) in.number();
+    return switch (kind) {
+      case 1 -> new Events((int) in.number(), List.of());
+      case 7 -> new LargeValueCommit(in.number(), in.number(), in.number() == 1, List.of());
+      default -> decode(value);
+    };
+  }
+
+  static JournalRecord decode(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    int kind = (int) in.number();
+    return switch (kind) {
+      case 1 -> new Events((int) in.number(), in.list(StoredEvent::read));
+      case 2 -> new EventsDeleted(in.number());
+      case 3 ->
+          new SnapshotPart(
+              in.number(), in.number(), (int) in.number(), (int) in.number(), in.rest());
+      case 4 -> new SnapshotRange(in.number(), in.number(), in.number(), in.number());
+      case 5 ->
+          new State(
+              (int) in.number(),
+              in.number(),
+              in.number(),
+              in.text(),
+              SerializedPayload.readOptional(in));
+      case 6 -> new LargeValuePart(in.rest());
+      case 7 ->
+          new LargeValueCommit(
+              in.number(), in.number(), in.number() == 1, in.list(FieldReader::text));
+      default -> throw NewerFormatException.ofKind("journal record", kind);
+    };
+  }
+}

@@ -1,0 +1,86 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.internal.entityjournal.JournalCommand.Append;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.format.StreamWalk;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Wraps the target journal of a journal migration, so that the migration can write while entities
+ * cannot.
+ *
+ * <p>While a migration copies a whole Akka Persistence journal into the replicated journal, it has
+ * the partition leaders reject entities' recoveries and ordinary appends, because entities would
+ * otherwise recover from a partly copied history. This wrapper marks each append so that the leader
+ * accepts it anyway, even if the entity was purged (erased) earlier.
+ */
+public record MigrationJournalPartitions(JournalPartitions streams) implements JournalPartitions {
+  /**
+   * The name of the compaction limit that marks a partition as closed. While it exists, the
+   * partition accepts no recovery, and only a migration's appends.
+   */
+  public static final String HOLD = "migration";
+
+  public static final long SINCE = Long.MAX_VALUE;
+
+  /** Closes a partition to entities' recoveries and appends, or reopens it. */
+  public CompletionStage<JournalCommand.Result> setClosed(int partition, boolean isClosed) {
+    return run(
+        partition,
+        new JournalCommand.SetCompactionLimit(
+            HOLD, isClosed ? Long.MAX_VALUE : JournalCommand.SetCompactionLimit.RELEASE));
+  }
+
+  @Override
+  public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+    return streams.run(
+        partition,
+        command instanceof Append append
+            ? new Append(append.key(), append.number(), append.offset(), SINCE, append.entries())
+            : command);
+  }
+
+  @Override
+  public JournalTopic journal() {
+    return streams.journal();
+  }
+
+  @Override
+  public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
+    return streams.settledHeads(partition, persistenceId);
+  }
+
+  @Override
+  public CompletionStage<StreamHead> head(int partition, String key) {
+    return streams.head(partition, key);
+  }
+
+  @Override
+  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan) {
+    return streams.scan(kind, partition, scan);
+  }
+
+  @Override
+  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    return streams.read(partition, walk);
+  }
+
+  @Override
+  public <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
+    return streams.withMemory(bytes, load);
+  }
+
+  @Override
+  public int maxBytes() {
+    return streams.maxBytes();
+  }
+
+  @Override
+  public int node() {
+    return streams.node();
+  }
+}

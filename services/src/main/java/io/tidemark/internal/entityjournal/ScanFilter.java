@@ -1,0 +1,47 @@
+package io.tidemark.internal.entityjournal;
+
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Selects the records that a replica of the replicated journal returns to a query such as {@code
+ * eventsByTag}. A record must match at least one of the criteria in {@code terms}, such as a tag or
+ * an entity type, and its entity must be within the inclusive range of Akka Persistence slices.
+ *
+ * @param needsValues false if the query needs no event or state payloads, as when it lists
+ *     persistence IDs, so that the replica may omit them
+ */
+public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boolean needsValues) {
+  private static final int MAX_TERMS = 4;
+
+  public ScanFilter {
+    if (minSlice < 0 || maxSlice < minSlice || maxSlice >= StreamId.SLICES) {
+      throw new IllegalArgumentException(
+          "slices %s to %s; allowed: a range within 0 to 1023".formatted(minSlice, maxSlice));
+    }
+    if (terms.size() > MAX_TERMS) {
+      throw new IllegalArgumentException(
+          "%s terms; allowed: %s".formatted(terms.size(), MAX_TERMS));
+    }
+  }
+
+  public static ScanFilter of(IndexKey... terms) {
+    return new ScanFilter(List.of(terms), 0, StreamId.SLICES - 1, true);
+  }
+
+  public ScanFilter inSlices(int min, int max) {
+    return new ScanFilter(terms, min, max, needsValues);
+  }
+
+  public ScanFilter withoutValues() {
+    return new ScanFilter(terms, minSlice, maxSlice, false);
+  }
+
+  public boolean hasSliceOf(StreamId id) {
+    return minSlice <= id.slice() && id.slice() <= maxSlice;
+  }
+
+  public boolean matches(ScannedRecord entry) {
+    return hasSliceOf(entry.id()) && !Collections.disjoint(entry.terms(), terms);
+  }
+}

@@ -1,0 +1,65 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A replica's response to a {@link ScanRequest}, with which a query such as {@code eventsByTag}
+ * reads one partition of the replicated journal page by page. It contains the matching records and
+ * the position at which the next request continues.
+ *
+ * @param diverges true if the query has read records that this log does not contain, for example
+ *     because the log was since restored from a backup
+ * @param isCut true if a size limit has ended the page early, so that more records may be available
+ *     at once
+ * @param next the position for the next request or, if {@code diverges} is true, the position up to
+ *     which the query's history and this log agree
+ * @param end the end of the committed records that the replica has indexed so far
+ * @param lastEntry the offset of the last record of any entity before {@code end}, or −1 if there
+ *     is none
+ * @param lastPurge the offset of the last purge (complete erasure of an entity) before {@code end},
+ *     or −1 if there is none
+ * @param cleanedTo how far log compaction has come: a record may have been removed because a newer
+ *     record below this offset supersedes it
+ */
+public record ScanPage(
+    boolean diverges,
+    boolean isCut,
+    LogPosition next,
+    LogPosition end,
+    long lastEntry,
+    long lastPurge,
+    long cleanedTo,
+    List<ScannedRecord> entries) {
+
+  public ByteBuffer encode() {
+    FieldWriter out =
+        new FieldWriter()
+            .number(ErrorCode.NONE.code())
+            .number(diverges ? 1 : 0)
+            .number(isCut ? 1 : 0);
+    end.write(next.write(out)).number(lastEntry).number(lastPurge).number(cleanedTo);
+    return out.list(entries, ScannedRecord::write).toBuffer();
+  }
+
+  public static ScanPage decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    ErrorCode error = ErrorCode.of((short) in.number());
+    if (error != ErrorCode.NONE) {
+      throw new JournalException(error, in.text());
+    }
+    return new ScanPage(
+        in.number() == 1,
+        in.number() == 1,
+        LogPosition.read(in),
+        LogPosition.read(in),
+        in.number(),
+        in.number(),
+        in.number(),
+        in.list(ScannedRecord::read));
+  }
+}

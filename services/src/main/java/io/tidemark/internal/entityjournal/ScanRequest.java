@@ -1,0 +1,54 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import java.nio.ByteBuffer;
+
+/**
+ * Asks a replica of the replicated journal for the next records of its partition that match a
+ * filter, in log order. Queries across entities, such as {@code eventsByTag} and {@code
+ * eventsBySlices}, are a series of these requests.
+ *
+ * @param until the offset at which the replica stops reading
+ * @param maxBytes the size limit of the response, which only the first record may exceed. It is 0
+ *     in requests that need no records, such as a check that the position {@code from} exists in
+ *     the replica's log
+ */
+public record ScanRequest(ScanFilter filter, LogPosition from, long until, int maxBytes) {
+  public static ScanRequest check(LogPosition position) {
+    return new ScanRequest(ScanFilter.of(), position, position.offset(), 0);
+  }
+
+  /**
+   * Asks for the offset at which the entity was last purged (erased). The response has no entry if
+   * the replica knows of no purge.
+   */
+  public static ScanRequest lastPurgeOf(StreamId id) {
+    return new ScanRequest(ScanFilter.of(IndexKey.entity(id)), LogPosition.START, 0, 0);
+  }
+
+  /**
+   * Distinguishes a scan from a query for a stream's head, whose key never begins with a zero byte.
+   */
+  public static boolean isScan(ByteBuffer query) {
+    return query.hasRemaining() && query.get(query.position()) == 0;
+  }
+
+  public ByteBuffer encode() {
+    FieldWriter out = new FieldWriter().number(0).list(filter.terms(), IndexKey::write);
+    out.number(filter.minSlice()).number(filter.maxSlice()).number(filter.needsValues() ? 1 : 0);
+    return from.write(out).number(until).number(maxBytes).toBuffer();
+  }
+
+  /**
+   * @throws IllegalArgumentException if the bytes are not a valid scan request
+   */
+  public static ScanRequest decode(ByteBuffer bytes) {
+    FieldReader in = new FieldReader(bytes);
+    in.number();
+    ScanFilter filter =
+        new ScanFilter(
+            in.list(IndexKey::read), (int) in.number(), (int) in.number(), in.number() == 1);
+    return new ScanRequest(filter, LogPosition.read(in), in.number(), (int) in.number());
+  }
+}

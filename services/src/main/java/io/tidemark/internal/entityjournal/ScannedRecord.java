@@ -1,0 +1,151 @@
+package io.tidemark.internal.entityjournal;
+
+import io.tidemark.common.Header;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.format.StreamLinkHeader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A record that a replica of the replicated journal returns to a query such as {@code eventsByTag},
+ * with the entity that it belongs to and its place in the log. It can also report that the entity
+ * was purged, that is, completely erased.
+ *
+ * @param link the record's sequence number (0 for a purge) and the offset of the entity's previous
+ *     record
+ * @param value the encoded events or state, or empty if there is no payload to return. For the
+ *     purge of a durable state, it encodes a deletion, so that queries report the state as deleted
+ */
+public record ScannedRecord(
+    StreamId id, long offset, int epoch, StreamLinkHeader link, Status status, ByteBuffer value) {
+  /**
+   * The header in which the tombstone of a purged durable state describes the deletion to queries.
+   */
+  private static final String PURGE_NOTE = "tidemark.purged";
+
+  public static final ByteBuffer NO_VALUE = ByteBuffer.allocate(0);
+
+  private static final int OBJECT_BYTES = 224;
+  private static final int MAX_NOTED_TAG_CHARS = 4_000;
+
+  /** The record's meaning at the time of the scan. */
+  public enum Status {
+    VALID,
+    PURGE,
+
+    /** A superseded revision of a durable state, whose newest revision is beyond the scan's end. */
+    REPLACED
+  }
+
+  /** Returns the tombstone header that makes queries report a purged durable state as deleted. */
+  public static Header purgeNote(long revision, long timestamp, String tag) {
+    String noted = tag.length() > MAX_NOTED_TAG_CHARS ? "" : tag;
+    return new Header(
+        PURGE_NOTE,
+        new JournalRecord.State(0, revision, timestamp, noted, Optional.empty()).encode());
+  }
+
+  /** Returns null if the record belongs to no entity. */
+  public static ScannedRecord of(Record record, int epoch) {
+    StreamId id = StreamId.parse(record.key());
+    if (id == null) {
+      return null;
+    }
+    StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
+    if (link != null) {
+      return new ScannedRecord(id, record.offset(), epoch, link, Status.VALID, record.value());
+    }
+    ByteBuffer note = NO_VALUE;
+    for (Header header : record.headers()) {
+      note = header.key().equals(PURGE_NOTE) ? header.value() : note;
+    }
+    return purge(id, record.offset(), epoch, note);
+  }
+
+  public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer note) {
+    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, note);
+  }
+
+  public ScannedRecord with(Status newStatus, ByteBuffer newValue) {
+    return new ScannedRecord(id, offset, epoch, link, newStatus, newValue);
+  }
+
+  /** Returns whether a journal migration copied this record's events from another journal. */
+  public boolean isMigrated() {
+    JournalRecord fields = value.hasRemaining() ? JournalRecord.fieldsOf(value) : null;
+    return fields instanceof JournalRecord.Events write && write.migrated()
+        || fields instanceof JournalRecord.LargeValueCommit large && large.migrated();
+  }
+
+  public boolean isPurge() {
+    return status == Status.PURGE;
+  }
+
+  /** Decodes the value, or returns null if it is empty. */
+  public JournalRecord content() {
+    return value.hasRemaining() ? JournalRecord.decode(value) : null;
+  }
+
+  /** Estimates this record's heap usage. The estimate exceeds its encoded size. */
+  public int bytes() {
+    return OBJECT_BYTES + 3 * id.persistenceId().length() + value.remaining();
+  }
+
+  /**
+   * Returns the keys under which queries find this record, possibly with duplicates. Chunks of an
+   * incomplete snapshot or large value have none.
+   */
+  public List<IndexKey> terms() {
+    JournalRecord content;
+    try {
+      content = content();
+    } catch (IllegalArgumentException e) {
+      // The leader does not validate values, so a malformed one must not crash every replica. Only
+      // the readers of this entity fail.
+      content = null;
+    }
+    if (content instanceof JournalRecord.LargeValuePart
+        || (content instanceof JournalRecord.SnapshotPart part && !part.isLast())) {
+      return List.of();
+    }
+    List<IndexKey> terms = new ArrayList<>();
+    terms.add(IndexKey.all(id.kind()));
+    terms.add(IndexKey.type(id.kind(), id.entityType()));
+    terms.add(IndexKey.entity(id));
+    Consumer<String> addTag = tag -> terms.add(IndexKey.tag(id.kind(), tag));
+    if (content instanceof JournalRecord.Events write) {
+      write.events().forEach(it -> it.tags().forEach(addTag));
+    } else if (content instanceof JournalRecord.LargeValueCommit large) {
+      large.tags().forEach(addTag);
+    } else if (content instanceof JournalRecord.State state) {
+      addTag.accept(state.tag());
+    }
+    return terms;
+  }
+
+  static void write(FieldWriter out, ScannedRecord record) {
+    out.text(record.id.key()).number(record.offset).number(record.epoch);
+    out.number(record.link.previous()).number(record.link.number());
+    out.text(record.status.name()).bytes(record.value);
+  }
+
+  static ScannedRecord read(FieldReader in) {
+    return new ScannedRecord(
+        StreamId.parse(in.bytes()),
+        in.number(),
+        (int) in.number(),
+        new StreamLinkHeader(in.number(), in.number()),
+        Status.valueOf(in.text()),
+        copyOf(in.bytes()));
+  }
+
+  /** Copies a value, because a slice would keep the whole response buffer in memory. */
+  private static ByteBuffer copyOf(ByteBuffer view) {
+    return ByteBuffer.allocate(view.remaining()).put(view).flip();
+  }
+}

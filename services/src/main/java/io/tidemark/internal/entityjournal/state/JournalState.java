@@ -1,0 +1,445 @@
+package io.tidemark.internal.entityjournal.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.entityjournal.EntityHeads;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalCommand.Append;
+import io.tidemark.internal.entityjournal.JournalCommand.Entry;
+import io.tidemark.internal.entityjournal.JournalCommand.Purge;
+import io.tidemark.internal.entityjournal.JournalCommand.Result;
+import io.tidemark.internal.entityjournal.JournalCommand.SetCompactionLimit;
+import io.tidemark.internal.entityjournal.JournalReplicaStatus;
+import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.store.EntityStream;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.internal.format.KeepFromHeader;
+import io.tidemark.internal.memory.CapacityLimit;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReplicatedState;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.standby.ReplicatedStateLog;
+import io.tidemark.internal.stream.CheckpointReader;
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.stream.StreamIndex;
+import io.tidemark.internal.format.StreamLinkHeader;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The in-memory state of one replica of a replicated journal's partition. It indexes the highest
+ * sequence number and the last offset of each entity's events, snapshots and durable state.
+ *
+ * <p>On the leader, it runs the requests of entities, such as appends and deletions, and rejects an
+ * append that does not continue from the expected sequence number. Two instances of an entity
+ * therefore cannot interleave their events. Every replica answers queries.
+ *
+ * <p>Invariant: the index contains only committed records, so a failover never has to roll it back.
+ * The leader tracks its uncommitted writes separately, and consults them before the index.
+ */
+public final class JournalState implements ReplicatedState {
+  /**
+   * The key prefix of compaction limits. The limit is stored as the number in the record's link
+   * header.
+   */
+  public static final String HOLDS = "holds/";
+
+  /**
+   * The key prefix of durable states. No reader needs an old revision, so compaction may remove it
+   * without waiting for the minimum compaction lag (J18).
+   */
+  private static final String STATES = StreamId.Kind.STATE.prefix();
+
+  private static final int MAX_COMPACTION_LIMITS = 1_000;
+  private static final int REPLY_BYTES = 32;
+
+  /**
+   * A record that the leader has appended but not yet committed. The offset ensures that committing
+   * an earlier record of the same key does not remove this entry.
+   */
+  private record Pending(String key, long offset, StreamHead head) {}
+
+  private final ReplicatedStateContext host;
+  private final Map<String, Pending> inFlight = new HashMap<>();
+  private final Map<String, Long> compactionLimits = new TreeMap<>();
+  private final RecentPurges purges = new RecentPurges();
+  private final ObsoleteRevisionEstimator oldRevisions = new ObsoleteRevisionEstimator();
+  private final StreamIndex index;
+  private final ScanExecutor scans;
+  private final MemoryAccount indexMemory;
+  private ReplicatedStateLog log;
+
+  private long refusedWrites;
+
+  /**
+   * @param salt secret, so that nobody can choose IDs that collide in the index
+   */
+  public JournalState(ReplicatedStateContext host, UUID salt) {
+    this.host = host;
+    this.index = new StreamIndex(salt);
+    this.indexMemory = host.memory(MemoryCategory.INDEXES);
+    indexMemory.set(index.bytes());
+    this.scans = new ScanExecutor(host, index, purges);
+  }
+
+  @Override
+  public long checkpointBytes() {
+    return index.bytes();
+  }
+
+  @Override
+  public void writeCheckpoint(CheckpointWriter out) {
+    out.addIndex(index);
+    out.fields.list(
+        compactionLimits.entrySet(), (to, it) -> to.text(it.getKey()).number(it.getValue()));
+    purges.write(out.fields);
+    scans.write(out);
+  }
+
+  @Override
+  public void readCheckpoint(CheckpointReader in) {
+    in.readIndex(index);
+    indexMemory.set(index.bytes());
+    in.fields.list(it -> compactionLimits.put(it.text(), it.number()));
+    purges.read(in.fields);
+    scans.read(in);
+  }
+
+  @Override
+  public void apply(Record record, Object attachment) {
+    StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
+    if (startsWith(record.key(), HOLDS)) {
+      compactionLimits.compute(
+          UTF_8.decode(record.key().duplicate()).toString(),
+          (key, old) -> link == null ? null : link.number());
+    } else if (link == null) {
+      index.remove(record.key());
+      purges.applied(UTF_8.decode(record.key().duplicate()).toString(), record.offset());
+    } else {
+      index.put(record.key(), new StreamHead(link.number(), record.offset()));
+      if (link.previous() >= 0 && startsWith(record.key(), STATES)) {
+        oldRevisions.add(record.offset(), record.value().remaining() + JournalCommand.RECORD_BYTES);
+      }
+    }
+    scans.apply(record);
+    if (attachment instanceof Pending pending) {
+      inFlight.remove(pending.key(), pending);
+    }
+  }
+
+  @Override
+  public void epochAt(int leaderEpoch, long offset) {
+    scans.epochAt(leaderEpoch, offset);
+  }
+
+  @Override
+  public void afterApply() {
+    indexMemory.set(index.bytes());
+    scans.afterApply();
+  }
+
+  private static boolean startsWith(ByteBuffer key, String prefix) {
+    for (int i = 0; i < prefix.length(); i++) {
+      if (i == key.remaining() || key.get(key.position() + i) != prefix.charAt(i)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void lead(ReplicatedStateLog leaderLog) {
+    log = leaderLog;
+  }
+
+  @Override
+  public void stepDown() {
+    log = null;
+    inFlight.clear();
+    purges.stepDown();
+  }
+
+  @Override
+  public ByteBuffer command(ByteBuffer bytes) {
+    JournalCommand command;
+    try {
+      command = JournalCommand.decode(bytes);
+    } catch (IllegalArgumentException e) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, e.getMessage());
+    }
+    return run(command);
+  }
+
+  @Override
+  public ByteBuffer refusal(ErrorCode error, String reason) {
+    return Result.failure(error, reason);
+  }
+
+  private ByteBuffer run(JournalCommand command) {
+    if (command instanceof Append append) {
+      return append(append);
+    } else if (command instanceof Purge purge) {
+      return purge(purge.persistenceId(), purge.stateTag());
+    } else if (command instanceof JournalCommand.Recover recover) {
+      return isClosed()
+          ? closed()
+          : withPosition(true, headOf(recover.key(), keyOf(recover.key())));
+    } else if (command instanceof JournalCommand.WithDeadline timed) {
+      return log.timestamp() < timed.deadlineMs()
+          ? run(timed.command())
+          : withPosition(false, StreamHead.NONE);
+    } else if (command instanceof SetCompactionLimit limitCommand) {
+      return setCompactionLimit(limitCommand);
+    }
+    throw new IllegalArgumentException("unknown command " + command);
+  }
+
+  private ByteBuffer withPosition(boolean accepted, StreamHead head) {
+    return new Result(accepted, head, log.nextOffset(), log.timestamp()).encode();
+  }
+
+  private boolean isClosed() {
+    return compactionLimits.containsKey(HOLDS + MigrationJournalPartitions.HOLD)
+        || inFlight.containsKey(HOLDS + MigrationJournalPartitions.HOLD);
+  }
+
+  private static ByteBuffer closed() {
+    return Result.failure(
+        ErrorCode.JOURNAL_FENCED,
+        "a journal migration into this journal has not finished, or its entities have"
+            + " moved to another one. Nothing was written. To use this journal, stop the"
+            + " application, and run the migration into it until it prints Done");
+  }
+
+  private ByteBuffer append(Append append) {
+    ByteBuffer key = keyOf(append.key());
+    ByteBuffer failure = check(append.key(), key, append.entries());
+    if (failure != null) {
+      return failure;
+    }
+    if (append.since() != MigrationJournalPartitions.SINCE && isClosed()) {
+      return closed();
+    }
+    if (!purges.isEmpty() && isFromBeforePurge(append, StreamId.parse(key))) {
+      return Result.failure(
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          "it was purged while it ran. Nothing was written; the entity must recover again");
+    }
+    StreamHead head = headOf(append.key(), key);
+    if (!matches(append.number(), head.number()) || !matches(append.offset(), head.offset())) {
+      refusedWrites++;
+      return new Result(false, head).encode();
+    }
+    if (head.offset() < 0 && !indexMemory.hasRoom(index.growthFor(inFlight.size() + 1))) {
+      return Result.failure(
+          ErrorCode.MEMORY_FULL, "nothing was written, because " + indexMemory.refusal());
+    }
+    for (Entry entry : append.entries()) {
+      long offset = log.nextOffset();
+      long previous = entry.previous() == JournalCommand.ANY ? head.offset() : entry.previous();
+      StreamLinkHeader link =
+          new StreamLinkHeader(previous, Math.max(head.number(), entry.number()));
+      long keepFrom = Math.max(0, Math.min(entry.keepFrom(), offset));
+      head = new StreamHead(link.number(), offset);
+      List<Header> headers =
+          append.key().startsWith(STATES) && previous >= 0
+              ? link.headers(keepFrom, KeepFromHeader.NO_LAG)
+              : link.headers(keepFrom);
+      write(append.key(), key, entry.value(), headers, head);
+    }
+    return new Result(true, head).encode();
+  }
+
+  /**
+   * Returns whether the writer recovered before its entity was purged, and would write erased data
+   * back (J13). If the recovery offset is unknown, a snapshot counts as stale when its sequence
+   * number is above that of the entity's current events.
+   */
+  private boolean isFromBeforePurge(Append append, StreamId id) {
+    if (id == null) {
+      return false;
+    }
+    StreamId events = StreamId.Kind.EVENTS.of(id.persistenceId());
+    if (append.since() != JournalCommand.ANY) {
+      return purges.offsetOf(events) >= append.since()
+          || purges.offsetOf(StreamId.Kind.SNAPSHOTS.of(id.persistenceId())) >= append.since();
+    }
+    return id.kind() == StreamId.Kind.SNAPSHOTS
+        && purges.offsetOf(events) >= 0
+        && append.entries().stream()
+            .anyMatch(it -> it.number() > headOf(events.key(), keyOf(events.key())).number());
+  }
+
+  private static boolean matches(long expected, long actual) {
+    return expected == JournalCommand.ANY || expected == actual;
+  }
+
+  /**
+   * Returns an error reply if the key is reserved, the write is too large or the disk is full, and
+   * null if the write may proceed.
+   */
+  private ByteBuffer check(String name, ByteBuffer key, List<Entry> entries) {
+    if (name.isEmpty() || name.charAt(0) == 0 || name.startsWith(HOLDS)) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, "this key is reserved");
+    }
+    long bytes = (long) REPLY_BYTES + key.remaining() + JournalCommand.RECORD_BYTES;
+    for (int i = 0; i < entries.size(); i++) {
+      bytes += entries.get(i).value().remaining();
+      bytes += i == 0 ? 0 : key.remaining() + JournalCommand.RECORD_BYTES;
+    }
+    if (bytes > host.maxBytes()) {
+      return Result.failure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "the write has %s bytes, but the leader's limit is %s; make it smaller"
+              .formatted(bytes, host.maxBytes()));
+    }
+    // Accept deletions on a full disk, because they let compaction free space.
+    boolean freesSpace =
+        entries.stream().allMatch(it -> it.number() == 0 && it.keepFrom() != Entry.KEEP_ALL);
+    String full = freesSpace ? null : host.diskFull();
+    return full == null
+        ? null
+        : Result.failure(ErrorCode.DISK_FULL, "nothing was written. " + full);
+  }
+
+  private ByteBuffer purge(String persistenceId, String stateTag) {
+    if (persistenceId.length() > EntityStream.MAX_ID_CHARS) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, "this ID is too long");
+    }
+    for (StreamId.Kind kind : StreamId.Kind.values()) {
+      String name = kind.of(persistenceId).key();
+      StreamHead head = headOf(name, keyOf(name));
+      if (head.offset() >= 0) {
+        purges.appended(name, log.nextOffset());
+        List<Header> note =
+            kind == StreamId.Kind.STATE
+                ? List.of(ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), stateTag))
+                : List.of();
+        write(name, keyOf(name), null, note, StreamHead.NONE);
+      }
+    }
+    return new Result(true, StreamHead.NONE).encode();
+  }
+
+  private ByteBuffer setCompactionLimit(SetCompactionLimit limitCommand) {
+    String name = HOLDS + limitCommand.reader();
+    Pending pending = inFlight.get(name);
+    long currentLimit =
+        pending == null
+            ? compactionLimits.getOrDefault(name, SetCompactionLimit.RELEASE)
+            : pending.head().number();
+    boolean releases = limitCommand.offset() < 0;
+    if (name.length() > 255
+        || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
+      return Result.failure(
+          ErrorCode.INVALID_REQUEST,
+          "a journal can have at most %s outboxes, with names of up to 249 characters; remove one"
+              .formatted(MAX_COMPACTION_LIMITS));
+    }
+    if (releases && currentLimit >= 0) {
+      write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
+    } else if (limitCommand.offset() > currentLimit) {
+      List<Header> link = List.of(new StreamLinkHeader(-1, limitCommand.offset()).header());
+      write(
+          name,
+          keyOf(name),
+          ByteBuffer.allocate(0),
+          link,
+          new StreamHead(limitCommand.offset(), -1));
+    }
+    return new Result(true, new StreamHead(Math.max(currentLimit, limitCommand.offset()), -1))
+        .encode();
+  }
+
+  private static ByteBuffer keyOf(String name) {
+    return ByteBuffer.wrap(name.getBytes(UTF_8));
+  }
+
+  private StreamHead headOf(String name, ByteBuffer key) {
+    Pending pending = inFlight.get(name);
+    return pending == null ? index.get(key) : pending.head();
+  }
+
+  private void write(
+      String name, ByteBuffer key, ByteBuffer value, List<Header> headers, StreamHead head) {
+    Pending pending = new Pending(name, log.nextOffset(), head);
+    inFlight.put(name, pending);
+    log.append(key, value, headers, pending);
+  }
+
+  @Override
+  public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+    if (ScanRequest.isScan(query)) {
+      scans.query(query, answer);
+    } else if (startsWith(query, EntityHeads.QUERY_PREFIX)) {
+      String text = UTF_8.decode(query.duplicate()).toString();
+      answer.accept(settledHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));
+    } else {
+      answer.accept(new Result(true, index.get(query)).encode());
+    }
+  }
+
+  /**
+   * Returns the encoded heads of a recovering entity's streams. It refuses during a migration,
+   * while the entity has an uncommitted write, and on a follower, which cannot know of such writes
+   * (J8).
+   */
+  private ByteBuffer settledHeads(String persistenceId) {
+    String events = StreamId.Kind.EVENTS.of(persistenceId).key();
+    String snapshots = StreamId.Kind.SNAPSHOTS.of(persistenceId).key();
+    String state = StreamId.Kind.STATE.of(persistenceId).key();
+    if (log == null
+        || isClosed()
+        || inFlight.containsKey(events)
+        || inFlight.containsKey(snapshots)
+        || inFlight.containsKey(state)) {
+      return EntityHeads.unavailable();
+    }
+    return new EntityHeads(
+            index.get(keyOf(events)),
+            index.get(keyOf(snapshots)),
+            index.get(keyOf(state)),
+            host.applied(),
+            log.timestamp())
+        .encode();
+  }
+
+  @Override
+  public Runnable watch(ByteBuffer query, long offset, Runnable changed) {
+    return scans.watch(offset, changed);
+  }
+
+  @Override
+  public long compactionLimit(long applied) {
+    return compactionLimits.values().stream().reduce(applied, Math::min);
+  }
+
+  @Override
+  public long noLagBytes() {
+    return oldRevisions.releaseBelow(compactionLimit(host.applied()));
+  }
+
+  @Override
+  public void timePassed() {
+    scans.timePassed();
+    indexMemory.report(
+        CapacityLimit.OUTBOXES, (double) compactionLimits.size() / MAX_COMPACTION_LIMITS);
+  }
+
+  @Override
+  public JournalReplicaStatus status() {
+    return new JournalReplicaStatus(index.size(), index.bytes(), refusedWrites);
+  }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.internal.entityjournal.store;
+
+import io.tidemark.internal.entityjournal.EntityHeads;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalCommand.Result;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Attaches a deadline to each command, such as an append of events, that a node sends to one
+ * partition of the replicated journal. This class is thread-safe.
+ *
+ * <p>A write that has timed out may still be in the network, and must not be stored after its
+ * entity has recovered on another node. The leader therefore rejects the write after the deadline,
+ * which falls shortly before the caller's timeout (J3). Deadlines use the clock of the leader's
+ * record timestamps, which this class learns from the reply to each recovery, so the local wall
+ * clock does not matter.
+ *
+ * <p>A command that was reported as failed can still run if its deadline has not passed, or if it
+ * was sent without one because the leader's clock was not yet known. A recovering entity that
+ * merely read its highest sequence number could miss that write. After a failure, this class
+ * therefore makes recoveries ask for that sequence number with a command, which is ordered with the
+ * writes, until a later command has succeeded. That is enough because a node numbers its commands,
+ * and the leader never runs an earlier command after a later one (M5).
+ */
+public final class CommandDeadlines {
+  private static final long UNKNOWN = Long.MIN_VALUE;
+  private static final long MS = 1_000_000;
+
+  private final LongSupplier nanos;
+  private final Function<JournalCommand, CompletionStage<Result>> leader;
+
+  /**
+   * The leader's clock minus this node's monotonic clock. A slow reply makes it smaller, which is
+   * safe.
+   */
+  private volatile long aheadMs = UNKNOWN;
+
+  private final AtomicLong failedCommands = new AtomicLong();
+
+  /** How many of the failed commands can no longer run. */
+  private final AtomicLong supersededCommands = new AtomicLong();
+
+  public CommandDeadlines(
+      LongSupplier nanos, Function<JournalCommand, CompletionStage<Result>> leader) {
+    this.nanos = nanos;
+    this.leader = leader;
+  }
+
+  public CompletionStage<Result> run(JournalCommand command, long timeoutNanos) {
+    long failedBefore = failedCommands.get();
+    // The last sixth of the timeout is a margin for clock differences between leaders.
+    return run(command, timeoutNanos / MS * 5 / 6, true)
+        .whenComplete(
+            (result, failure) -> {
+              if (failure == null) {
+                supersededCommands.accumulateAndGet(failedBefore, Math::max);
+              } else {
+                failedCommands.incrementAndGet();
+              }
+            });
+  }
+
+  /**
+   * Reads an entity's heads for its recovery. Returns empty if a command that was reported as
+   * failed could still run after the read.
+   */
+  public CompletionStage<Optional<EntityHeads>> readHeads(
+      Supplier<CompletionStage<Optional<EntityHeads>>> read) {
+    long superseded = supersededCommands.get();
+    if (failedCommands.get() > superseded) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return read.get()
+        .thenApply(
+            heads -> {
+              heads.ifPresent(it -> learnLeaderTime(it.timeMs()));
+              // The read has waited for earlier commands, and one of them may have failed
+              // meanwhile.
+              return heads.filter(it -> failedCommands.get() == superseded);
+            });
+  }
+
+  private void learnLeaderTime(long timeMs) {
+    aheadMs = timeMs - nanos.getAsLong() / MS;
+  }
+
+  private CompletionStage<Result> run(JournalCommand command, long validMs, boolean isFirst) {
+    long ahead = aheadMs;
+    return leader
+        .apply(
+            ahead == UNKNOWN
+                ? command
+                : new JournalCommand.WithDeadline(
+                    nanos.getAsLong() / MS + ahead + validMs, command))
+        .thenCompose(
+            result -> {
+              if (result.position() >= 0) {
+                learnLeaderTime(result.timeMs());
+              }
+              if (result.accepted() || result.position() < 0) {
+                return CompletableFuture.completedFuture(result);
+              }
+              if (!isFirst) {
+                throw new JournalException(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    "the request reached the leader too late. Nothing was written. Check the cluster with bin/tidemark status");
+              }
+              // The deadline passed although the caller is still waiting, as after a jump of the
+              // leader's clock or an outage. Nothing was written, so retry once with a new
+              // deadline.
+              return run(command, validMs, false);
+            });
+  }
+}

@@ -1,0 +1,92 @@
+package io.tidemark.internal.entityjournal.store;
+
+import static io.tidemark.internal.entityjournal.JournalCommand.ANY;
+
+import io.tidemark.internal.entityjournal.JournalCommand.Append;
+import io.tidemark.internal.entityjournal.JournalCommand.Entry;
+import io.tidemark.internal.entityjournal.JournalCommand.Result;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.format.StreamWalk;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Prevents an outbox or a projection from being switched to another entity type under the same
+ * name.
+ *
+ * <p>The stored offset of such a reader of the replicated journal also advances past the events of
+ * other types, so after such a switch it would silently miss the new type's earlier events. This
+ * class stores the type in the journal partition on first use, and fails if a later start names a
+ * different one.
+ *
+ * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
+ */
+public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, int partition) {
+  /** Stores the entity type on first use, and fails if a different type is already stored. */
+  public CompletionStage<Void> require(String type) {
+    return streams
+        .head(partition, key())
+        .thenCompose(
+            head ->
+                read(head)
+                    .thenCompose(
+                        noted -> {
+                          if (noted.isEmpty()) {
+                            return write(head.offset(), List.of(type))
+                                .thenCompose(result -> require(type));
+                          }
+                          if (!noted.contains(type)) {
+                            throw new JournalException(
+                                ErrorCode.INVALID_CONFIG,
+                                "%s has read the entity type '%s', so it would skip the earlier events of '%s'. Give it a new name"
+                                    .formatted(reader, noted.get(0), type));
+                          }
+                          return CompletableFuture.completedFuture(null);
+                        }));
+  }
+
+  /** Removes the stored entity type, for a reader whose offset is being deleted. */
+  public CompletionStage<Result> forget() {
+    return write(ANY, List.of());
+  }
+
+  private CompletionStage<List<String>> read(StreamHead head) {
+    if (head.offset() < 0) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+    return streams
+        .read(partition, new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE))
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw new JournalException(
+                    response.error(),
+                    "%s cannot read its entity type (%s). Check the replicas of %s-%s"
+                        .formatted(reader, response.error(), streams.journal().topic(), partition));
+              }
+              return new FieldReader(response.page().records().get(0).value())
+                  .list(FieldReader::text);
+            });
+  }
+
+  private CompletionStage<Result> write(long behind, List<String> types) {
+    Entry entry =
+        new Entry(0, Entry.KEEP_NONE, new FieldWriter().list(types, FieldWriter::text).toBuffer());
+    // Mark the append as a migration's, so that it also succeeds while a migration has closed the
+    // journal. That is safe because it changes no entity.
+    return streams.run(
+        partition,
+        new Append(key(), ANY, behind, MigrationJournalPartitions.SINCE, List.of(entry)));
+  }
+
+  private String key() {
+    return "types/" + reader;
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.internal.entityjournal.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.format.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Lets an operator skip an event that an outbox or a projection keeps failing to process.
+ *
+ * <p>The event on which the outbox or projection last failed and the operator's decisions are
+ * stored in the event's journal partition, so they survive a failover. In each partition, only the
+ * event that failed most recently can be skipped. The records identify the event by hash and
+ * offset, so that no persistence ID remains here after its entity is erased.
+ *
+ * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
+ */
+public record SkippedEventStore(JournalPartitions streams, String reader) {
+  /** Records the event on which the reader has failed, replacing the partition's previous one. */
+  public CompletionStage<?> noteFailure(ScannedRecord write, long sequenceNr) {
+    FieldWriter value =
+        new FieldWriter().text(hashOf(write.id(), sequenceNr)).number(write.offset());
+    return put(partitionOf(write.id()), failureKey(), value.toBuffer());
+  }
+
+  public CompletionStage<Boolean> isSkipped(ScannedRecord write, long sequenceNr) {
+    return streams
+        .head(partitionOf(write.id()), skipKey(write.offset(), sequenceNr))
+        .thenApply(head -> head.offset() >= 0);
+  }
+
+  /**
+   * Marks an event as skipped. Fails with INVALID_REQUEST unless it is the event on which the
+   * reader last failed in that partition.
+   */
+  public CompletionStage<?> skip(String persistenceId, long sequenceNr) {
+    StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
+    return streams
+        .head(partitionOf(id), failureKey())
+        .thenCompose(
+            head ->
+                new EntityStream(streams, id)
+                    .page(new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE)))
+        .thenCompose(
+            page -> {
+              for (Record failure : page.records()) {
+                FieldReader in = new FieldReader(failure.value());
+                if (in.text().equals(hashOf(id, sequenceNr))) {
+                  return put(
+                      partitionOf(id), skipKey(in.number(), sequenceNr), ByteBuffer.allocate(0));
+                }
+              }
+              throw new JournalException(
+                  ErrorCode.INVALID_REQUEST,
+                  "%s does not fail at event %s of %s, so nothing was skipped. bin/tidemark status names the failing events"
+                      .formatted(reader, sequenceNr, persistenceId));
+            });
+  }
+
+  private CompletionStage<JournalCommand.Result> put(int partition, String key, ByteBuffer value) {
+    long any = JournalCommand.ANY;
+    var entry = new JournalCommand.Entry(0, JournalCommand.Entry.KEEP_NONE, value);
+    return streams.run(partition, new JournalCommand.Append(key, any, any, any, List.of(entry)));
+  }
+
+  private int partitionOf(StreamId id) {
+    return streams.journal().partitionOf(id);
+  }
+
+  private String failureKey() {
+    return "failures/" + reader;
+  }
+
+  private String skipKey(long offset, long sequenceNr) {
+    return "skips/" + reader + "/" + offset + "/" + sequenceNr;
+  }
+
+  private static String hashOf(StreamId id, long sequenceNr) {
+    return UUID.nameUUIDFromBytes((sequenceNr + id.key()).getBytes(UTF_8)).toString();
+  }
+}

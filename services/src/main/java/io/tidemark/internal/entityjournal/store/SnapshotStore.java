@@ -1,0 +1,290 @@
+package io.tidemark.internal.entityjournal.store;
+
+import io.tidemark.internal.entityjournal.EntityHeads;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalCommand.Entry;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotPart;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.format.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * Saves, loads and deletes entity snapshots in the replicated journal. This class is thread-safe.
+ *
+ * <p>Because a snapshot can exceed the maximum record size, it is split into parts of one record
+ * each. Loading reads the entity's snapshot records from newest to oldest. Each record carries the
+ * highest sequence number saved so far, so loading can stop as soon as no older record can have a
+ * higher one than the snapshot already found.
+ *
+ * <p>Invariant: the parts of a saved snapshot are never interleaved with a deletion. Deletions, and
+ * all parts after the first, are conditional appends that fail if another writer has changed the
+ * entity's snapshots in the meantime.
+ */
+public final class SnapshotStore {
+  private static final int SEARCH_BYTES = 16 << 10;
+
+  /**
+   * @param timestamp ms since the epoch
+   */
+  public record Snapshot(
+      long sequenceNr,
+      long timestamp,
+      SerializedPayload state,
+      Optional<SerializedPayload> metadata) {}
+
+  private final JournalPartitions streams;
+  private final PerEntitySequencer order = new PerEntitySequencer();
+
+  public SnapshotStore(JournalPartitions streams) {
+    this.streams = streams;
+  }
+
+  public CompletionStage<Void> save(String persistenceId, Snapshot snapshot) {
+    return save(persistenceId, snapshot, JournalCommand.ANY);
+  }
+
+  /**
+   * @param since the saving actor's {@link EntityIncarnation#since}, so that the save fails if the
+   *     entity was purged meanwhile
+   */
+  public CompletionStage<Void> save(String persistenceId, Snapshot snapshot, long since) {
+    FieldWriter out = new FieldWriter();
+    SerializedPayload.write(out, snapshot.state());
+    SerializedPayload.writeOptional(out, snapshot.metadata());
+    return order.run(
+        persistenceId,
+        () -> save(stream(persistenceId, since), snapshot, out.toBuffer(), 0, JournalCommand.ANY));
+  }
+
+  private static CompletionStage<Void> save(
+      EntityStream stream, Snapshot snapshot, ByteBuffer all, int index, long behind) {
+    int size = Math.min(EntityStream.PAGE_BYTES, stream.room() - JournalRecord.FIELDS_BYTES);
+    int count = (all.remaining() - 1) / size + 1;
+    ByteBuffer bytes = all.slice(index * size, Math.min(size, all.remaining() - index * size));
+    var part = new SnapshotPart(snapshot.sequenceNr(), snapshot.timestamp(), index, count, bytes);
+
+    return appendBehind(
+            stream, behind, new Entry(snapshot.sequenceNr(), Entry.KEEP_ALL, part.encode()))
+        .thenCompose(
+            offset ->
+                part.isLast()
+                    ? CompletableFuture.completedFuture(null)
+                    : save(stream, snapshot, all, index + 1, offset));
+  }
+
+  /**
+   * Loads the snapshot with the highest sequence number in the range. If several have that sequence
+   * number, the one that was saved last wins.
+   */
+  public CompletionStage<Optional<Snapshot>> load(String persistenceId, SnapshotRange range) {
+    EntityStream stream = stream(persistenceId, JournalCommand.ANY);
+    return order.run(
+        persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, 1))));
+  }
+
+  /**
+   * Like {@link #load}, as the first step of a recovery.
+   *
+   * @param ifNoSnapshots receives the entity's heads if it has no snapshots, which saves the replay
+   *     a second read. Loading a snapshot can take long, so a replay after one reads them again
+   * @param aroundLookup wraps the lookup of the heads, and so can delay the reading of records
+   */
+  public CompletionStage<Optional<Snapshot>> loadForRecovery(
+      String persistenceId,
+      SnapshotRange range,
+      Consumer<EntityHeads> ifNoSnapshots,
+      UnaryOperator<CompletionStage<StreamHead>> aroundLookup) {
+    EntityStream stream = stream(persistenceId, JournalCommand.ANY);
+    return order.run(
+        persistenceId,
+        () ->
+            stream.fromHead(
+                aroundLookup.apply(headForRecovery(stream, ifNoSnapshots)),
+                head -> load(stream, head, new Search(range, 1))));
+  }
+
+  private static CompletionStage<StreamHead> headForRecovery(
+      EntityStream stream, Consumer<EntityHeads> ifNoSnapshots) {
+    return stream
+        .settledHeads()
+        .thenCompose(
+            heads -> {
+              heads.filter(it -> it.snapshots().offset() < 0).ifPresent(ifNoSnapshots);
+              return heads.isPresent()
+                  ? CompletableFuture.completedFuture(heads.get().snapshots())
+                  : stream.head();
+            });
+  }
+
+  /**
+   * Runs a search. If it stops at a snapshot with too many parts, this reserves memory for that
+   * snapshot and searches again.
+   */
+  private static CompletionStage<Optional<Snapshot>> load(
+      EntityStream stream, StreamHead head, Search search) {
+    var walk = new StreamWalk(head.offset(), 0, 0, SEARCH_BYTES, Integer.MAX_VALUE);
+    return stream
+        .walk(walk, search::visit)
+        .thenCompose(
+            done ->
+                search.neededParts == 0
+                    ? CompletableFuture.completedFuture(search.result(stream))
+                    : stream.withMemory(
+                        (long) search.neededParts * EntityStream.PAGE_BYTES,
+                        () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))));
+  }
+
+  /**
+   * Deletes the snapshots in the range. Compaction can reclaim a snapshot's disk space only when
+   * all snapshots saved before it have been deleted too.
+   */
+  public CompletionStage<Void> delete(String persistenceId, SnapshotRange range) {
+    return delete(persistenceId, range, JournalCommand.ANY);
+  }
+
+  public CompletionStage<Void> delete(String persistenceId, SnapshotRange range, long since) {
+    EntityStream stream = stream(persistenceId, since);
+    return order.run(persistenceId, () -> stream.fromHead(head -> delete(stream, head, range)));
+  }
+
+  private static CompletionStage<Void> delete(
+      EntityStream stream, StreamHead head, SnapshotRange range) {
+    Undeleted undeleted = new Undeleted();
+    long[] keepFrom = {Entry.KEEP_NONE};
+    boolean[] isNeeded = {false};
+    return stream
+        .walk(
+            new StreamWalk(
+                head.offset(), 0, 0, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
+            record -> {
+              SnapshotPart part = undeleted.partIn(record);
+              if (part != null && range.contains(part)) {
+                isNeeded[0] = true;
+              } else if (part != null) {
+                keepFrom[0] = record.offset();
+              }
+              return true;
+            })
+        .thenCompose(
+            done ->
+                isNeeded[0]
+                    ? appendBehind(stream, head.offset(), new Entry(0, keepFrom[0], range.encode()))
+                        .thenApply(offset -> null)
+                    : CompletableFuture.completedFuture(null));
+  }
+
+  private static CompletionStage<Long> appendBehind(EntityStream stream, long offset, Entry entry) {
+    return stream
+        .appendBehind(JournalCommand.ANY, offset, List.of(entry))
+        .thenApply(StreamHead::offset);
+  }
+
+  private EntityStream stream(String persistenceId, long since) {
+    return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId), since);
+  }
+
+  /** Selects the parts of complete, undeleted snapshots from records that are read newest first. */
+  private static final class Undeleted {
+    private final List<SnapshotRange> deleted = new ArrayList<>();
+
+    /** The index of the part that must come next; −1 between snapshots. */
+    private int expected = -1;
+
+    SnapshotPart partIn(Record record) {
+      JournalRecord value = JournalRecord.decode(record.value());
+      if (value instanceof SnapshotRange range) {
+        deleted.add(range);
+      } else if (value instanceof SnapshotPart part
+          && (part.isLast() || part.index() == expected)) {
+        expected = part.index() - 1;
+        return deleted.stream().anyMatch(it -> it.contains(part)) ? null : part;
+      }
+      return null;
+    }
+  }
+
+  private static final class Search {
+    private final Undeleted undeleted = new Undeleted();
+    private final SnapshotRange range;
+
+    /** The parts read so far of the best matching snapshot, in ascending order. */
+    private final Deque<SnapshotPart> best = new ArrayDeque<>();
+
+    private final int maxParts;
+
+    /** The part count of the too large snapshot at which the search stopped, or 0 if it did not. */
+    private int neededParts;
+
+    Search(SnapshotRange range, int maxParts) {
+      this.maxParts = maxParts;
+      this.range = range;
+    }
+
+    boolean visit(Record record) {
+      SnapshotPart part = undeleted.partIn(record);
+      if (part != null && isIncomplete()) {
+        best.push(part);
+      } else if (part != null
+          && part.isLast()
+          && range.contains(part)
+          && (best.isEmpty() || part.sequenceNr() > best.peek().sequenceNr())) {
+        best.clear();
+        if (part.count() > maxParts) {
+          neededParts = part.count();
+          return false;
+        }
+        best.push(part);
+      }
+      long possible =
+          Math.min(range.maxSequenceNr(), StreamLinkHeader.in(record.headers()).number());
+      return best.isEmpty() || isIncomplete() || best.peek().sequenceNr() < possible;
+    }
+
+    private boolean isIncomplete() {
+      return !best.isEmpty() && best.peek().index() > 0;
+    }
+
+    Optional<Snapshot> result(EntityStream stream) {
+      if (best.isEmpty()) {
+        return Optional.empty();
+      }
+      SnapshotPart first = best.peek();
+      if (best.size() != first.count()) {
+        throw stream.failure(
+            ErrorCode.CORRUPT_MESSAGE,
+            "its snapshot %s has only %s of %s parts"
+                .formatted(first.sequenceNr(), best.size(), first.count()));
+      }
+      ByteBuffer all =
+          ByteBuffer.allocate(best.stream().mapToInt(it -> it.bytes().remaining()).sum());
+      best.forEach(it -> all.put(it.bytes()));
+      FieldReader in = new FieldReader(all.flip());
+      return Optional.of(
+          new Snapshot(
+              first.sequenceNr(),
+              first.timestamp(),
+              SerializedPayload.read(in),
+              SerializedPayload.readOptional(in)));
+    }
+  }
+}

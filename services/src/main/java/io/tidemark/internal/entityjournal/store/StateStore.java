@@ -1,0 +1,132 @@
+package io.tidemark.internal.entityjournal.store;
+
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalCommand.Entry;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.format.StreamWalk;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Reads, writes and deletes the state of Akka's {@code DurableStateBehavior} entities in the
+ * replicated journal. This class is thread-safe.
+ *
+ * <p>An update succeeds only if its revision is exactly one above the stored revision, which
+ * detects a second writer. A deletion is stored as a revision without a value, so revisions
+ * continue to increase after it.
+ */
+public final class StateStore {
+  private final JournalPartitions streams;
+
+  /**
+   * Orders each entity's operations, because Akka sends the next change without waiting for a
+   * deletion to complete.
+   */
+  private final PerEntitySequencer order = new PerEntitySequencer();
+
+  public StateStore(JournalPartitions streams) {
+    this.streams = streams;
+  }
+
+  /** Reads the latest revision, or empty if the entity has never had a state or was purged. */
+  public CompletionStage<Optional<State>> get(String persistenceId) {
+    return order.run(persistenceId, () -> read(stream(persistenceId)));
+  }
+
+  /**
+   * Like {@link #get}, but also guarantees that an update that failed earlier is either included in
+   * the result or never stored.
+   */
+  public CompletionStage<Optional<State>> recover(String persistenceId) {
+    EntityStream stream = stream(persistenceId);
+    return order.run(
+        persistenceId,
+        () ->
+            stream.fromHead(
+                stream.recover().thenApply(JournalCommand.Result::head),
+                head -> read(stream, head)));
+  }
+
+  public CompletionStage<Void> put(
+      String persistenceId, long revision, long timestamp, String tag, SerializedPayload value) {
+    State state = new State(streams.node(), revision, timestamp, tag, Optional.of(value));
+    return replace(persistenceId, revision - 1, state);
+  }
+
+  /**
+   * Stores a state if the stored revision is {@code current}, which is 0 for a new entity. The new
+   * revision must be higher, but need not be the next one.
+   */
+  public CompletionStage<Void> replace(String persistenceId, long current, State state) {
+    return order.run(persistenceId, () -> write(stream(persistenceId), current, state));
+  }
+
+  /**
+   * Stores a deletion with the tag of the deleted state, so that queries by that tag report it.
+   *
+   * @param revision the deletion's revision, or 0 to use the one after the stored revision
+   */
+  public CompletionStage<Void> delete(String persistenceId, long revision, long timestamp) {
+    EntityStream stream = stream(persistenceId);
+    return order.run(
+        persistenceId,
+        () ->
+            read(stream)
+                .thenCompose(
+                    old -> {
+                      if (revision == 0 && old.isEmpty()) {
+                        return CompletableFuture.completedFuture(null);
+                      }
+                      long next = revision > 0 ? revision : old.map(State::revision).orElse(0L) + 1;
+                      String tag = old.map(State::tag).orElse("");
+                      return write(
+                          stream,
+                          next - 1,
+                          new State(streams.node(), next, timestamp, tag, Optional.empty()));
+                    }));
+  }
+
+  private static CompletionStage<Optional<State>> read(EntityStream stream) {
+    return stream.fromHead(head -> read(stream, head));
+  }
+
+  private static CompletionStage<Optional<State>> read(EntityStream stream, StreamHead head) {
+    JournalRecord[] last = {null};
+    return stream
+        .walk(
+            new StreamWalk(head.offset(), 0, 1, 0, Integer.MAX_VALUE),
+            record -> {
+              last[0] = JournalRecord.decode(record.value());
+              return last[0] instanceof JournalRecord.LargeValuePart;
+            })
+        .thenCompose(
+            done ->
+                last[0] instanceof JournalRecord.LargeValueCommit large
+                    ? LargeValueStore.load(stream, large).thenApply(JournalRecord::decode)
+                    : CompletableFuture.completedFuture(last[0]))
+        .thenApply(it -> Optional.ofNullable((State) it));
+  }
+
+  private static CompletionStage<Void> write(EntityStream stream, long current, State state) {
+    if (state.revision() <= Math.max(0, current)) {
+      throw stream.failure(
+          ErrorCode.INVALID_REQUEST,
+          "revisions begin at 1 and rise, but this is " + state.revision());
+    }
+    Entry entry = LargeValueStore.entryOf(stream, state.revision(), Entry.KEEP_NONE, state);
+    return LargeValueStore.appendAfter(stream, current, List.of(entry)).thenApply(head -> null);
+  }
+
+  private EntityStream stream(String persistenceId) {
+    return new EntityStream(streams, StreamId.Kind.STATE.of(persistenceId));
+  }
+}

@@ -1,0 +1,250 @@
+package io.tidemark.internal.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect.Send;
+import io.tidemark.internal.coordinator.CounterKind.Add;
+import io.tidemark.internal.coordinator.CounterKind.Sum;
+import io.tidemark.internal.coordinator.group.GroupCoordinatorKind;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.coordinator.transaction.TransactionCoordinatorKind;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Request;
+import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.UnexpectedServerError;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The runtime with a third kind beside those of a broker. */
+class CoordinatorRuntimeTest {
+  private static final int SELF = MemoryReplica.SELF;
+  private static final int OTHER = SELF + 1;
+  private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
+
+  private final MemoryReplica replica = new MemoryReplica();
+  private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
+  private final List<Response> answers = new ArrayList<>();
+  private final CoordinatorRuntime runtime = new CoordinatorRuntime(SELF, kinds(), 0);
+  private MetadataImage image =
+      MetadataImage.EMPTY.apply(
+          0, new MetadataRecord.TopicCreated(CounterKind.TOPIC, PARTITION.topicId(), Map.of()));
+
+  private static List<CoordinatorKind<?, ?, ?>> kinds() {
+    return List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT), new TransactionCoordinatorKind(GroupSettings.DEFAULT.log()), new CounterKind());
+  }
+
+  private void elect(int leader, int epoch) {
+    List<Integer> all = List.of(SELF, OTHER);
+    PartitionState state = new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
+    image = image.apply(image.nextOffset(), new MetadataRecord.PartitionChanged(PARTITION, state));
+    replica.leadsIn(epoch);
+    effects.addAll(runtime.imageChanged(image));
+  }
+
+  private void ask(Request<?> request) {
+    effects.addAll(runtime.asked(request, answers::add));
+  }
+
+  private void runReplica() {
+    while (!effects.isEmpty()) {
+      if (effects.poll() instanceof Send send) {
+        effects.addAll(runtime.answered(send.requestId(), replica.answer(send.request())));
+      }
+    }
+  }
+
+  private void lead(int epoch) {
+    elect(SELF, epoch);
+    runReplica();
+  }
+
+  private void add(long amount) {
+    ask(new Add(amount));
+    runReplica();
+  }
+
+  private List<ErrorCode> errors() {
+    return answers.stream().map(Response::error).toList();
+  }
+
+  @Test
+  void an_answer_waits_until_its_record_is_committed() {
+    lead(1);
+
+    ask(new Add(5));
+    assertEquals(List.of(), answers);
+    runReplica();
+
+    assertEquals(List.of(new Sum(ErrorCode.NONE, 5)), answers);
+  }
+
+  @Test
+  void the_next_coordinator_loads_the_state() {
+    lead(1);
+    add(5);
+
+    lead(2);
+    add(2);
+
+    assertEquals(new Sum(ErrorCode.NONE, 7), answers.get(1));
+  }
+
+  @Test
+  void a_coordinator_refuses_requests_while_it_loads() {
+    elect(SELF, 1);
+
+    ask(new Add(5));
+
+    assertEquals(List.of(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), errors());
+  }
+
+  @Test
+  void a_deposed_coordinator_refuses_waiting_and_later_requests() {
+    lead(1);
+    ask(new Add(5));
+
+    elect(OTHER, 2);
+    add(1);
+
+    assertEquals(List.of(ErrorCode.NOT_COORDINATOR, ErrorCode.NOT_COORDINATOR), errors());
+    assertTrue(runtime.isIdle());
+  }
+
+  @Test
+  void a_write_with_an_unknown_result_is_found_after_the_restart() {
+    lead(1);
+    replica.fails(ErrorCode.REQUEST_TIMED_OUT);
+    add(5);
+
+    effects.addAll(runtime.timePassed());
+    runReplica();
+    add(2);
+
+    assertEquals(
+        List.of(new Sum(ErrorCode.NOT_COORDINATOR, -1), new Sum(ErrorCode.NONE, 7)), answers);
+  }
+
+  @Test
+  void stopping_the_runtime_refuses_waiting_requests() {
+    lead(1);
+    ask(new Add(5));
+
+    runtime.stop();
+
+    assertEquals(List.of(ErrorCode.NOT_COORDINATOR), errors());
+  }
+
+  @Test
+  void a_request_goes_only_to_its_own_kind() {
+    lead(1);
+
+    ask(new GroupRequest.DescribeGroup("readers"));
+
+    assertInstanceOf(GroupResponse.class, answers.get(0));
+    assertEquals(List.of(ErrorCode.NOT_COORDINATOR), errors());
+  }
+
+  @Test
+  void a_kind_can_address_its_coordinator_on_another_broker() {
+    elect(OTHER, 1);
+
+    ask(new CounterKind.Ping());
+
+    Send send = assertInstanceOf(Send.class, effects.poll());
+    assertEquals(OTHER, send.broker());
+    assertEquals(PARTITION, send.request().partition());
+  }
+
+  @Test
+  void a_request_for_a_missing_topic_times_out() {
+    ask(new CounterKind.Ping());
+
+    runtime.timePassed();
+
+    assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
+  }
+
+  @Test
+  void a_request_is_repeated_until_its_time_is_up() {
+    elect(OTHER, 1);
+    ask(new CounterKind.Ping());
+    CoordinatorRuntimeEffect first = effects.poll();
+
+    assertTrue(runtime.at(24_000_000_000L, AgreedTime.exactly(0)).timePassed().contains(first));
+    assertEquals(List.of(), errors());
+    runtime.at(25_000_000_000L, AgreedTime.exactly(0)).timePassed();
+    assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
+  }
+
+  @Test
+  void records_that_do_not_fit_into_one_batch_are_written_in_several() {
+    Map<String, String> small = Map.of(TopicConfig.MAX_MESSAGE_BYTES, "200");
+    image =
+        image.apply(
+            image.nextOffset(), new MetadataRecord.TopicConfigured(PARTITION.topicId(), small));
+    lead(1);
+
+    IntStream.range(0, 50).forEach(i -> ask(new Add(1)));
+    runReplica();
+    lead(2);
+    add(1);
+
+    assertEquals(new Sum(ErrorCode.NONE, 51), answers.get(50));
+    assertThat(replica.largestBatch())
+        .as(replica.largestBatch() + " bytes")
+        .isLessThanOrEqualTo(200);
+  }
+
+  @Test
+  void a_request_of_no_kind_fails_loudly() {
+    assertThrows(IllegalArgumentException.class, () -> ask(new ControllerRequest.DescribeQuorum()));
+  }
+
+  @Test
+  void two_kinds_cannot_share_a_topic() {
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> new CoordinatorRuntime(SELF, List.of(new CounterKind(), new CounterKind()), 0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {CounterKind.THROWS, CounterKind.UNLOADABLE})
+  void a_bad_request_fails_alone_and_leaves_nothing_in_the_log(long amount) {
+    List<ErrorCode> ofBad = new ArrayList<>();
+    lead(1);
+    ask(new Add(5));
+    ask(new Add(0));
+
+    effects.addAll(runtime.asked(new Add(amount), it -> ofBad.add(it.error())));
+    runReplica();
+    effects.addAll(runtime.timePassed());
+    runReplica();
+    add(2);
+
+    assertEquals(List.of(UnexpectedServerError.ERROR), ofBad);
+    assertEquals(
+        List.of(new Sum(ErrorCode.NOT_COORDINATOR, -1), new Sum(ErrorCode.NONE, 7)),
+        answers.subList(1, 3));
+  }
+}
