@@ -11,7 +11,6 @@ import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -110,24 +109,20 @@ class ConfigurationDocTest {
   void every_setting_of_the_command_line_s_nodes_and_clients_is_described_with_its_value()
       throws IOException {
     assertSame(
-        defined(resource("cluster-config", "tidemark-standalone.conf")),
-        documented(NODE, CLIENT));
+        defined(resource("cluster-config", "tidemark-standalone.conf")), documented(NODE, CLIENT));
     assertSame(
-        defined(resource("cluster-config", "tidemark-client.conf")),
-        documented(CLIENT, ENTITIES));
+        defined(resource("cluster-config", "tidemark-client.conf")), documented(CLIENT, ENTITIES));
   }
 
   @Test
   void every_setting_for_entities_is_described_with_its_value() throws IOException {
-    assertSame(
-        defined(resource("entities", "entity-failover.conf")), documented(ENTITIES, null));
+    assertSame(defined(resource("entities", "entity-failover.conf")), documented(ENTITIES, null));
   }
 
   @Test
   void the_configured_topic_defaults_equal_the_built_in_defaults() {
     Map<String, String> defaults = new TreeMap<>();
-    ConfigFactory.parseFile(
-            resource("cluster-config", "reference.conf").toFile())
+    ConfigFactory.parseFile(resource("cluster-config", "reference.conf").toFile())
         .getConfig("tidemark.topic-defaults")
         .entrySet()
         .forEach(entry -> defaults.put(entry.getKey(), entry.getValue().unwrapped().toString()));

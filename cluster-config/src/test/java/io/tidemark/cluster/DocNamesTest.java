@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -37,8 +36,7 @@ class DocNamesTest {
     Map<String, List<Path>> sources = files().stream().collect(groupingBy(DocNamesTest::nameOf));
     List<String> missing = new ArrayList<>();
 
-    List<MatchResult> names =
-        NAME.matcher(ProjectTree.read("docs/" + document)).results().toList();
+    List<MatchResult> names = NAME.matcher(ProjectTree.read("docs/" + document)).results().toList();
     for (MatchResult name : names) {
       if (!anyHas(sources.getOrDefault(name.group(1) + ".java", List.of()), name.group(2))) {
         missing.add(name.group());

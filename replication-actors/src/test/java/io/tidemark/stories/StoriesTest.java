@@ -1,18 +1,13 @@
 package io.tidemark.stories;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.internal.controller.ControllerStory;
 import io.tidemark.internal.quorum.QuorumStory;
 import io.tidemark.internal.replica.PartitionStory;
 import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;

@@ -374,7 +374,9 @@ class ArchitectureTest {
   }
 
   private static Stream<JavaClass> server() {
-    Pattern location = Pattern.compile("/(replication-actors|services)/target/|/tidemark-(replication-actors|services)-");
+    Pattern location =
+        Pattern.compile(
+            "/(replication-actors|services)/target/|/tidemark-(replication-actors|services)-");
     return classes.stream()
         .filter(it -> location.matcher(it.getSource().orElseThrow().getUri().toString()).find());
   }

@@ -3,8 +3,6 @@ package io.tidemark;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.jvm.ProjectTree;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;

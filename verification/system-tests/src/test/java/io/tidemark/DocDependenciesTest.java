@@ -38,7 +38,9 @@ class DocDependenciesTest {
 
     assertThat(blocks).as("only " + blocks + " blocks").isGreaterThan(5);
     assertEquals(
-        List.of(), unbuilt, "add these to one POM in examples or verification/system-tests/applications");
+        List.of(),
+        unbuilt,
+        "add these to one POM in examples or verification/system-tests/applications");
   }
 
   @Test
@@ -52,8 +54,7 @@ class DocDependenciesTest {
 
   @Test
   void pages_and_projects_name_the_version_of_the_build() throws IOException {
-    List<String> version =
-        find("(?<=-Drevision=)\\S+", ProjectTree.read(".mvn/maven.config"));
+    List<String> version = find("(?<=-Drevision=)\\S+", ProjectTree.read(".mvn/maven.config"));
 
     for (Path file : Stream.concat(pages().stream(), projects().stream()).toList()) {
       for (String named : find("\\d+\\.\\d+\\.\\d+-SNAPSHOT", Files.readString(file))) {

@@ -258,13 +258,13 @@ class SourcesTest {
   @Test
   void the_dashboard_does_not_depend_on_the_wording_of_a_message() throws IOException {
     assertThat(ProjectTree.module("management").files("src/main/resources", ".js"))
-          .isNotEmpty()
-          .allSatisfy(
-              it ->
-                  assertThat(Files.readAllLines(it))
-                      // In JavaScript, matches() tests an element against a CSS selector.
-                      .map(line -> line.replace(".matches(", "("))
-                      .noneMatch(TEST_OF_WORDING.asPredicate()));
+        .isNotEmpty()
+        .allSatisfy(
+            it ->
+                assertThat(Files.readAllLines(it))
+                    // In JavaScript, matches() tests an element against a CSS selector.
+                    .map(line -> line.replace(".matches(", "("))
+                    .noneMatch(TEST_OF_WORDING.asPredicate()));
   }
 
   @Test

@@ -1,10 +1,10 @@
 package io.tidemark.entities;
 
 import akka.persistence.query.Offset;
-import io.tidemark.internal.entityjournal.JournalTopic;
-import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
+import io.tidemark.internal.entityjournal.JournalTopic;
+import io.tidemark.internal.entityjournal.LogPosition;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;

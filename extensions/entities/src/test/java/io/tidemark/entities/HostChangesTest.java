@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -71,7 +70,8 @@ class HostChangesTest {
         matches("(?m)^\\| ([^|]*)", section).flatMap(cell -> matches("`([^`]+)`", cell)).toList();
 
     assertThat(listed)
-        .containsExactlyInAnyOrderElementsOf(foreignSettings(ProjectTree.publishedFiles(include).get(0)));
+        .containsExactlyInAnyOrderElementsOf(
+            foreignSettings(ProjectTree.publishedFiles(include).get(0)));
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalReplicaStatus;
 import io.tidemark.internal.entityjournal.JournalTopic;
@@ -14,7 +15,6 @@ import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
-import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.testkit.TidemarkTestKit;

@@ -26,8 +26,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -184,7 +182,10 @@ class ManagementTest {
   private static Set<String> unknownNames(Set<String> series) throws IOException {
     Set<String> unknown = new TreeSet<>();
     for (String file :
-        List.of("distribution/prometheus/alerts.yml", "distribution/grafana/tidemark.json", "docs/reference/metrics.md")) {
+        List.of(
+            "distribution/prometheus/alerts.yml",
+            "distribution/grafana/tidemark.json",
+            "docs/reference/metrics.md")) {
       Matcher names = NAME.matcher(ProjectTree.read(file));
       while (names.find()) {
         unknown.add(names.group());

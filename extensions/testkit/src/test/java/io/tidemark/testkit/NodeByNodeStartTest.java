@@ -4,8 +4,8 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;

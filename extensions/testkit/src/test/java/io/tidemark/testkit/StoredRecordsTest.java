@@ -6,10 +6,10 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.store.EventStore;
-import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.VoterException;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.ParsedBatches;

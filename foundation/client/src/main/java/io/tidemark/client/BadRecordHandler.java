@@ -1,10 +1,10 @@
 package io.tidemark.client;
 
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;

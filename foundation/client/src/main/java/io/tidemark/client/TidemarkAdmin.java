@@ -3,7 +3,6 @@ package io.tidemark.client;
 import static java.util.Objects.requireNonNull;
 
 import akka.Done;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
@@ -11,6 +10,7 @@ import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionDescription;
 import io.tidemark.common.QuorumInfo;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;

@@ -18,6 +18,6 @@ class ClientDependenciesTest {
         .anyMatch(entry -> entry.contains("akka-actor"))
         .noneMatch(entry -> entry.contains("akka-persistence"))
         .noneMatch(entry -> entry.contains("akka-cluster-sharding"));
-    assertThat(getClass().getResource("/io/tidemark/storage/package-info.class")).isNull();
+    assertThat(getClass().getResource("/io/tidemark/storage/TidemarkStorage.class")).isNull();
   }
 }

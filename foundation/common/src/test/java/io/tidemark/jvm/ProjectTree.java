@@ -87,7 +87,9 @@ public final class ProjectTree {
     return files;
   }
 
-  /** Returns all files whose names have a suffix, also outside of the modules, but no build output. */
+  /**
+   * Returns all files whose names have a suffix, also outside of the modules, but no build output.
+   */
   public static List<Path> allFiles(String suffix) {
     return filesBelow(ROOT).filter(it -> it.toString().endsWith(suffix)).toList();
   }
@@ -101,7 +103,9 @@ public final class ProjectTree {
     return found.get(0);
   }
 
-  /** Returns a file itself, or the files below a folder, except build output and Git's own files. */
+  /**
+   * Returns a file itself, or the files below a folder, except build output and Git's own files.
+   */
   public static Stream<Path> filesBelow(Path start) {
     if (!Files.isDirectory(start)) {
       return Stream.of(start);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.inspect;
 
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.journal.segment.StoredEntry;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
@@ -13,7 +14,6 @@ import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.index.LeaderEpochs;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.ParsedBatches;
 import java.nio.ByteBuffer;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.BatchesCleaned;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
@@ -13,7 +14,6 @@ import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
 import io.tidemark.internal.log.producer.LogTransactionsCodec;
 import io.tidemark.internal.record.ParsedBatches;

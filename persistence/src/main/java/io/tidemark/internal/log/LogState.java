@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
@@ -16,7 +17,6 @@ import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.index.LogLayout;
 import io.tidemark.internal.log.index.MaxTimestamp;
 import io.tidemark.internal.log.index.OffsetIndex;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.RecordBatch;

@@ -1,12 +1,12 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.index.LogLayout;
 import io.tidemark.internal.log.index.MaxTimestamp;
 import io.tidemark.internal.log.index.OffsetIndex;
 import io.tidemark.internal.log.index.TruncationHistory;
 import io.tidemark.internal.log.index.TruncationHistory.Truncation;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
 import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.LogTransactionsCodec;

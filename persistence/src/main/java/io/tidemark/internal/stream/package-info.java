@@ -5,7 +5,7 @@
  * <p>Scanning the partition for each entity would be too slow, and indexing every record would take
  * too much memory. Instead, each record carries the offset of its key's previous record ({@code
  * StreamLinkHeader}). {@code StreamIndex} keeps only the latest offset of each key, and {@code
- * StreamWalk} follows the links backwards from there. The header and the walk are in the
- * package {@code format}, because requests carry them. Start with {@code StreamLinkHeader}.
+ * StreamWalk} follows the links backwards from there. The header and the walk are in the package
+ * {@code format}, because requests carry them. Start with {@code StreamLinkHeader}.
  */
 package io.tidemark.internal.stream;

@@ -3,6 +3,8 @@ package io.tidemark.internal.inspect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.format.EarlierProducers;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.journal.segment.StoredEntry;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.ErasureProgress;
@@ -19,9 +21,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.index.LeaderEpochs;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.producer.ProducerStates;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogFixtures.Memory;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;

@@ -9,9 +9,9 @@ import static io.tidemark.internal.quorum.QuorumState.UNATTACHED;
 import static io.tidemark.internal.quorum.RoleTransitions.NO_NODE;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;

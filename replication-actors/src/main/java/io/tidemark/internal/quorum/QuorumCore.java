@@ -1,10 +1,10 @@
 package io.tidemark.internal.quorum;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;

@@ -9,10 +9,10 @@ import static io.tidemark.internal.quorum.QuorumState.RESIGNED;
 import static io.tidemark.internal.quorum.QuorumState.STOPPED;
 import static io.tidemark.internal.quorum.QuorumState.UNATTACHED;
 
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;

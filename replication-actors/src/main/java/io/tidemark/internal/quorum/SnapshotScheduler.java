@@ -1,9 +1,9 @@
 package io.tidemark.internal.quorum;
 
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumStep;

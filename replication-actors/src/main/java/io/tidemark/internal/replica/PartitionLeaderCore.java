@@ -9,7 +9,6 @@ import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
-import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;

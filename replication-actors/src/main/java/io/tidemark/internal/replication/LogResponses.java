@@ -76,7 +76,9 @@ public final class LogResponses {
     return new Archived(archived.offset(), archived.stableOffset(), localStart, lastRemoteEpoch);
   }
 
-  /** Adds records to a response, and lists the aborted transactions that they belong to (KIP-98). */
+  /**
+   * Adds records to a response, and lists the aborted transactions that they belong to (KIP-98).
+   */
   public static FetchResponse withAbortedTransactions(
       FetchResponse head, ByteBuffer records, AbortedTransactionIndex index) {
     if (index.entries().isEmpty() || !records.hasRemaining()) {

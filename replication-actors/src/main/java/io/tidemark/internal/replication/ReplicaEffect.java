@@ -2,6 +2,7 @@ package io.tidemark.internal.replication;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.LogCleaner;
@@ -9,14 +10,12 @@ import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.metadata.RestoreState;
-import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.record.RecordBatches;
-import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 
 /**

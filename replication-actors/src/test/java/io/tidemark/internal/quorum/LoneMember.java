@@ -2,12 +2,12 @@ package io.tidemark.internal.quorum;
 
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.replication.ReplicaEffect;

@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;

@@ -14,8 +14,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;

@@ -2,9 +2,9 @@ package io.tidemark.internal.entityjournal;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tidemark.internal.entityjournal;
 
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.format.StreamWalk;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.entityjournal;
 
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.entityjournal;
 
 import io.tidemark.common.Header;
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.record.Record;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -51,7 +51,10 @@ class CoordinatorRuntimeTest {
           0, new MetadataRecord.TopicCreated(CounterKind.TOPIC, PARTITION.topicId(), Map.of()));
 
   private static List<CoordinatorKind<?, ?, ?>> kinds() {
-    return List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT), new TransactionCoordinatorKind(GroupSettings.DEFAULT.log()), new CounterKind());
+    return List.of(
+        new GroupCoordinatorKind(GroupSettings.DEFAULT),
+        new TransactionCoordinatorKind(GroupSettings.DEFAULT.log()),
+        new CounterKind());
   }
 
   private void elect(int leader, int epoch) {

@@ -38,8 +38,8 @@ import java.util.function.Supplier;
 
 /**
  * Measures how fast entities persist events of 250 bytes and recover, on whichever journal the
- * configuration names. {@code verification/benchmarks/journals/run} starts it. After warming up, it measures one
- * round for each line of standard input, so that several journals can take turns.
+ * configuration names. {@code verification/benchmarks/journals/run} starts it. After warming up, it
+ * measures one round for each line of standard input, so that several journals can take turns.
  *
  * <p>The arguments are the journal's name, the seconds for each workload, and the IDs of further
  * processes whose CPU time counts. With 0 seconds, it only runs a node. With the name "queries", it

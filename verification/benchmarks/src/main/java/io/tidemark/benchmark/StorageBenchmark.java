@@ -21,10 +21,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code verification/benchmarks/run storage}, which measures the local file journal in which each
- * Tidemark node stores its logs, without replication. The baselines are a journal that stores
- * nothing, Akka's in-memory journal, and plain fsyncs. The candidates alternate, so that changes in
- * the host's speed affect all of them, and the report shows medians over several runs.
+ * Implements {@code verification/benchmarks/run storage}, which measures the local file journal in
+ * which each Tidemark node stores its logs, without replication. The baselines are a journal that
+ * stores nothing, Akka's in-memory journal, and plain fsyncs. The candidates alternate, so that
+ * changes in the host's speed affect all of them, and the report shows medians over several runs.
  */
 @Command(
     name = "storage",

@@ -2,10 +2,10 @@ package io.tidemark.simulation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;

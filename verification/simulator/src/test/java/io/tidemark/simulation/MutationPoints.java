@@ -1,6 +1,5 @@
 package io.tidemark.simulation;
 
-import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.entities.internal.lease.EndedSessions;
 import io.tidemark.entities.internal.lease.FailoverCore;
@@ -17,6 +16,7 @@ import io.tidemark.internal.broker.BrokerCore;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;

@@ -4,9 +4,9 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;

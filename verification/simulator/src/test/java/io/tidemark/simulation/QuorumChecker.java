@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.replication.ReplicaEffect;

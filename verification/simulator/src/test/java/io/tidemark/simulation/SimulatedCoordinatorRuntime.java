@@ -2,8 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.ErrorCode;
 import io.tidemark.cluster.internal.node.CoordinatorKinds;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorCore;
 import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;

@@ -3,6 +3,8 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
@@ -16,8 +18,6 @@ import io.tidemark.internal.entityjournal.store.EventReplay;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
 import io.tidemark.internal.entityjournal.store.StateStore;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.simulation.JournalHistory.Version;
 import io.tidemark.simulation.engine.InvariantViolation;

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
 import io.tidemark.machine.internal.core.messaging.SimMachines;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;

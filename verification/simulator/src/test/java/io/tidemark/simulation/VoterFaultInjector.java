@@ -3,8 +3,8 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;

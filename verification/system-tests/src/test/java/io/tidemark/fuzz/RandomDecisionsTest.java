@@ -3,8 +3,8 @@ package io.tidemark.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.common.ErrorCode;
 import io.tidemark.cluster.internal.node.CoordinatorKinds;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;

@@ -2,7 +2,6 @@ package io.tidemark.interop;
 
 import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.Brokers;
-import java.io.File;
 import java.util.stream.Collectors;
 
 /**
@@ -15,7 +14,8 @@ final class Reference {
   public static void main(String[] command) throws Exception {
     int status;
     try (Brokers kafka = new KafkaBrokers(Program.SMALL)) {
-      ProcessBuilder tests = new ProcessBuilder(command).directory(ProjectTree.ROOT.toFile()).inheritIO();
+      ProcessBuilder tests =
+          new ProcessBuilder(command).directory(ProjectTree.ROOT.toFile()).inheritIO();
       tests
           .environment()
           .put(

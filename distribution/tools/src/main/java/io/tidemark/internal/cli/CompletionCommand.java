@@ -1,9 +1,6 @@
 package io.tidemark.internal.cli;
 
 import io.tidemark.internal.cli.console.VersionProvider;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;

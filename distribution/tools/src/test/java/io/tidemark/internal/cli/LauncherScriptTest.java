@@ -55,10 +55,15 @@ class LauncherScriptTest {
     write("programs/mvn", MAVEN);
     write("programs/bin/java", "#!/usr/bin/env bash\necho Java runs\n");
     for (String source :
-        List.of(".mvn/maven.config", "distribution/tools/pom.xml", "distribution/tools/src/main/resources/a", NESTED_SOURCE)) {
+        List.of(
+            ".mvn/maven.config",
+            "distribution/tools/pom.xml",
+            "distribution/tools/src/main/resources/a",
+            NESTED_SOURCE)) {
       write(source, "");
     }
-    write("pom.xml", "<module>distribution/tools</module>\n<module>deeply/nested/module</module>\n");
+    write(
+        "pom.xml", "<module>distribution/tools</module>\n<module>deeply/nested/module</module>\n");
     try (Stream<Path> files = Files.walk(home)) {
       for (Path file : files.toList()) {
         Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));

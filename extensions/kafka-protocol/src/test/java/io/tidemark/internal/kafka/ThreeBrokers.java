@@ -54,7 +54,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Three brokers with the ids 1 to 3, for the tests of a class. They are Tidemark's nodes, or Apache
- * Kafka's brokers under {@code verification/system-tests/kafka/run reference}. So Kafka says what is right.
+ * Kafka's brokers under {@code verification/system-tests/kafka/run reference}. So Kafka says what
+ * is right.
  *
  * <p>All test classes share Kafka's brokers. Take the names of topics and groups from {@link
  * #name}. Settings are given as name and value in turn.

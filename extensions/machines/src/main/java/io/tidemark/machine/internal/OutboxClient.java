@@ -2,8 +2,8 @@ package io.tidemark.machine.internal;
 
 import akka.Done;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.machine.internal.core.OutboxRequest;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import java.util.concurrent.CompletionStage;

@@ -1,12 +1,12 @@
 package io.tidemark.migration.internal;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.internal.entityjournal.JournalRecord.State;
-import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.internal.dispatch.FailureCauses;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.RecoveryVerifier.Proven;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;

@@ -2,10 +2,10 @@ package io.tidemark.migration.internal;
 
 import akka.persistence.journal.Tagged;
 import akka.persistence.state.javadsl.GetObjectResult;
-import io.tidemark.internal.entityjournal.JournalRecord.State;
-import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.MigrationErrors;

@@ -1,10 +1,10 @@
 package io.tidemark.migration.internal;
 
+import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
-import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.StoredJournal.Characteristic;
 import java.util.List;

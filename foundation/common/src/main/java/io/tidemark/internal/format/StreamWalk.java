@@ -1,11 +1,11 @@
 package io.tidemark.internal.format;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

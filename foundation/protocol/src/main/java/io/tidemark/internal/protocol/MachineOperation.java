@@ -1,8 +1,8 @@
 package io.tidemark.internal.protocol;
 
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.util.List;
 
 /**

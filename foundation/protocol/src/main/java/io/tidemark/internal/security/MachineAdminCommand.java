@@ -1,11 +1,11 @@
 package io.tidemark.internal.security;
 
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

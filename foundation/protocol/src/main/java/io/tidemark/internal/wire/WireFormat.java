@@ -1,6 +1,8 @@
 package io.tidemark.internal.wire;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamPage;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
@@ -29,8 +31,6 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
-import io.tidemark.internal.format.StreamPage;
-import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

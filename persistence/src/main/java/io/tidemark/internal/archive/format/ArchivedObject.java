@@ -1,10 +1,10 @@
 package io.tidemark.internal.archive.format;
 
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
-import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;

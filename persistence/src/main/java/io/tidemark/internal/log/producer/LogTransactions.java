@@ -1,9 +1,9 @@
 package io.tidemark.internal.log.producer;
 
-import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.ProducerIds;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.record.encoding.BinarySearch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

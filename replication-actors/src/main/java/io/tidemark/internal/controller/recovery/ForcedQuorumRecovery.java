@@ -2,9 +2,9 @@ package io.tidemark.internal.controller.recovery;
 
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.metadata.RegisteredBroker;

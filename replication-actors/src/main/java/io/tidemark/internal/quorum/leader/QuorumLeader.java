@@ -2,12 +2,12 @@ package io.tidemark.internal.quorum.leader;
 
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;

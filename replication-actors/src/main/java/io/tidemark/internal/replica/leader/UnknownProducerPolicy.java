@@ -1,7 +1,7 @@
 package io.tidemark.internal.replica.leader;
 
-import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.format.EarlierProducers;
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;

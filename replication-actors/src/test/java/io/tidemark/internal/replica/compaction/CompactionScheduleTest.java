@@ -12,8 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.format.KeepFromHeader;
+import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.replica.CompactedPartition;

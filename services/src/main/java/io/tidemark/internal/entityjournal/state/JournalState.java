@@ -2,6 +2,8 @@ package io.tidemark.internal.entityjournal.state;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
@@ -15,9 +17,8 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EntityStream;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.Header;
 import io.tidemark.internal.format.KeepFromHeader;
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -29,7 +30,6 @@ import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
-import io.tidemark.internal.format.StreamLinkHeader;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.state;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.LogPosition;
@@ -8,7 +9,6 @@ import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;

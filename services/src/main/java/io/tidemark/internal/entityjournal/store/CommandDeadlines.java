@@ -1,10 +1,10 @@
 package io.tidemark.internal.entityjournal.store;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -2,6 +2,9 @@ package io.tidemark.internal.entityjournal.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.common.TidemarkException;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
@@ -11,13 +14,10 @@ import io.tidemark.internal.entityjournal.JournalCommand.Result;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
-import io.tidemark.common.TidemarkException;
-import io.tidemark.internal.record.Record;
-import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.format.StreamPage;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamHead;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,13 +1,13 @@
 package io.tidemark.internal.entityjournal.store;
 
-import io.tidemark.internal.entityjournal.JournalRecord;
-import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
-import io.tidemark.internal.record.Record;
-import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamHead;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

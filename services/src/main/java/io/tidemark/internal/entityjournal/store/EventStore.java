@@ -1,15 +1,15 @@
 package io.tidemark.internal.entityjournal.store;
 
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.JournalException;
-import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.stream.StreamHead;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

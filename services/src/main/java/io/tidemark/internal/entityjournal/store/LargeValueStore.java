@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.store;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalPartitions;
@@ -7,9 +8,8 @@ import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.LargeValueCommit;
 import io.tidemark.internal.entityjournal.JournalRecord.LargeValuePart;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;

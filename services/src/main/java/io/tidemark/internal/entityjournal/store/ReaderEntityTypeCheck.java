@@ -2,17 +2,17 @@ package io.tidemark.internal.entityjournal.store;
 
 import static io.tidemark.internal.entityjournal.JournalCommand.ANY;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.stream.StreamHead;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -2,16 +2,16 @@ package io.tidemark.internal.entityjournal.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.record.Record;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;

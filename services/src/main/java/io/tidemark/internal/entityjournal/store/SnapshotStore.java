@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.store;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
@@ -9,14 +11,12 @@ import io.tidemark.internal.entityjournal.JournalRecord.SnapshotPart;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.dispatch.PerEntitySequencer;
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

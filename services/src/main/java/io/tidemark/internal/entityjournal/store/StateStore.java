@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.store;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalPartitions;
@@ -7,10 +9,8 @@ import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.dispatch.PerEntitySequencer;
-import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.stream.StreamHead;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,7 @@
 package io.tidemark.internal.entityjournal.store;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -9,7 +10,6 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.retry.InFlightRequests;
 import io.tidemark.internal.retry.InFlightRequests.Entry;
 import io.tidemark.internal.retry.RequestIdGenerator;
-import io.tidemark.internal.format.StreamWalk;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;

@@ -10,8 +10,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Implements the option {@code --turns}, which keeps a benchmark's cluster running and measures
- * once for each line on standard input. This lets {@code verification/benchmarks/run cluster} alternate between
- * Tidemark and another system without repeating the JIT warmup.
+ * once for each line on standard input. This lets {@code verification/benchmarks/run cluster}
+ * alternate between Tidemark and another system without repeating the JIT warmup.
  */
 public final class RepeatedMeasurement {
   @Option(

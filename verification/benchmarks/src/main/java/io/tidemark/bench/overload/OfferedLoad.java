@@ -4,8 +4,8 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.workload.SendSchedule;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.entities.CallRefusedException;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.machine.MachineException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;

@@ -17,10 +17,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Maintains {@code verification/simulator/mutant-seeds.txt}, which records for each deliberate bug ({@link
- * Mutant}) a random seed with which the simulator detects it. Trying that seed first saves tests a
- * search through up to 1,000 seeds. A change to the protocol code can make an entry stale, in which
- * case the search runs again.
+ * Maintains {@code verification/simulator/mutant-seeds.txt}, which records for each deliberate bug
+ * ({@link Mutant}) a random seed with which the simulator detects it. Trying that seed first saves
+ * tests a search through up to 1,000 seeds. A change to the protocol code can make an entry stale,
+ * in which case the search runs again.
  */
 final class MutantSeeds {
   static final String USAGE =
@@ -29,7 +29,8 @@ final class MutantSeeds {
 
   /** Not below src, where each change would start a build. Tests run in the module's folder. */
   private final Path file =
-      Path.of(System.getProperty("tidemark.home", "../.."), "verification/simulator/mutant-seeds.txt");
+      Path.of(
+          System.getProperty("tidemark.home", "../.."), "verification/simulator/mutant-seeds.txt");
 
   private final Map<String, Long> seeds = new TreeMap<>();
 

@@ -2,6 +2,7 @@ package io.tidemark.simulation.mutant;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.common.Compression;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
@@ -13,7 +14,8 @@ import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.Compression;
+import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.record.Record;
@@ -21,8 +23,6 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.format.StreamLinkHeader;
-import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.simulation.JournalHistory;
 import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedJournalClient;

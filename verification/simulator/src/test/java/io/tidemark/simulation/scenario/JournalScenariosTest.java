@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;

@@ -14,8 +14,6 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.jvm.ProjectTree;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.ForkedJava;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -78,8 +78,7 @@ class CertificateRotationTest {
   }
 
   private List<String> options() throws IOException {
-    String lines =
-        ProjectTree.read("docs/how-to/security.md").split("```(hocon)?")[1].strip();
+    String lines = ProjectTree.read("docs/how-to/security.md").split("```(hocon)?")[1].strip();
     assertEquals(4, lines.lines().count());
     String all =
         lines

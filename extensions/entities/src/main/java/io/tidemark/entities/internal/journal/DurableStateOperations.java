@@ -2,9 +2,9 @@ package io.tidemark.entities.internal.journal;
 
 import akka.Done;
 import akka.persistence.state.javadsl.GetObjectResult;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.store.StateStore;
-import io.tidemark.internal.dispatch.PerEntitySequencer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

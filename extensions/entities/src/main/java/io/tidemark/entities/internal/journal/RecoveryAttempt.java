@@ -2,9 +2,9 @@ package io.tidemark.entities.internal.journal;
 
 import akka.actor.ActorRef;
 import akka.actor.NoSerializationVerificationNeeded;
-import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.internal.entityjournal.EntityHeads;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,11 +1,11 @@
 package io.tidemark.entities.internal.query;
 
-import io.tidemark.internal.entityjournal.JournalRecord;
-import io.tidemark.internal.entityjournal.ScannedRecord;
-import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
-import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.ScanFilter;
-import io.tidemark.internal.entityjournal.ScannedRecord;
-import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import java.nio.ByteBuffer;

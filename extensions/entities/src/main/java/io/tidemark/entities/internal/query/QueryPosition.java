@@ -1,9 +1,9 @@
 package io.tidemark.entities.internal.query;
 
+import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;

@@ -1,12 +1,12 @@
 package io.tidemark.entities.internal.reader;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import java.time.Duration;
 import java.util.LinkedHashSet;

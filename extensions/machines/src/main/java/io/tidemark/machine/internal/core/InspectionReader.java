@@ -1,6 +1,7 @@
 package io.tidemark.machine.internal.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
@@ -9,7 +10,6 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.BiConsumer;

@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core;
 
-import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;

@@ -1,6 +1,8 @@
 package io.tidemark.machine.internal.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -11,8 +13,6 @@ import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineRecords;

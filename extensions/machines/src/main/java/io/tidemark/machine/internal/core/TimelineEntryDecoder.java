@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core;
 
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.messaging.PendingMessages;

@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MachineView.Cursor;
 import io.tidemark.machine.internal.core.model.MachineView.Entry;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.format.FieldReader;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.OutboxRequest.Action;

@@ -1,6 +1,9 @@
 package io.tidemark.management.internal.http;
 
 import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
@@ -9,9 +12,6 @@ import io.tidemark.internal.entityjournal.store.EventReplay;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SkippedEventStore;
 import io.tidemark.internal.entityjournal.store.StateStore;
-import io.tidemark.common.Acl.Operation;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.common.JournalException;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.security.ReservedResources;

@@ -2,8 +2,8 @@ package io.tidemark.management.internal.http;
 
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.StatusCodes;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.machine.internal.core.MachineTypeDescription;
 import io.tidemark.machine.internal.core.lists.ListPage;

@@ -2,8 +2,8 @@ package io.tidemark.management.internal.metrics;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tidemark.internal.entityjournal.JournalReplicaStatus;
 import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.entityjournal.JournalReplicaStatus;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ReplicaStatus;
 import io.tidemark.internal.replica.compaction.CompactionStatus;

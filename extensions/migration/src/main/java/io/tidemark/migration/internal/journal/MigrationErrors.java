@@ -1,8 +1,8 @@
 package io.tidemark.migration.internal.journal;
 
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.internal.dispatch.FailureCauses;
 
 /**
  * Creates the exceptions of a journal migration, and tells apart two kinds: wrong settings, which

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.GroupDescription;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.state.JournalState;
-import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

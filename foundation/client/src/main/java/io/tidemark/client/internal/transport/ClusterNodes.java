@@ -2,8 +2,8 @@ package io.tidemark.client.internal.transport;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;

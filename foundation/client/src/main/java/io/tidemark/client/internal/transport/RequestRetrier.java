@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.transport;
 
 import akka.actor.typed.ActorRef;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.wire.BrokerMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

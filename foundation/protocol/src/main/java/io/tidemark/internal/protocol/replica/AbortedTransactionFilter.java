@@ -1,21 +1,14 @@
 package io.tidemark.internal.protocol.replica;
 
-import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.record.RecordBatches;
-import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Hides the records of aborted transactions from {@code read_committed} consumers (KIP-98). These
- * records stay in the log, so the replica lists the aborted transactions in its fetch response,
- * and the client skips their batches ({@link #drop}).
+ * records stay in the log, so the replica lists the aborted transactions in its fetch response, and
+ * the client skips their batches ({@link #drop}).
  */
 public final class AbortedTransactionFilter {
   private AbortedTransactionFilter() {}

@@ -3,9 +3,6 @@ package io.tidemark.internal.protocol.replica;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.producer.LogTransactions;
-import io.tidemark.internal.log.producer.ProducerStates;
-import java.util.ArrayList;
 import java.util.List;
 
 /**

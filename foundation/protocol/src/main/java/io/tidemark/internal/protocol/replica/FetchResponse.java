@@ -1,8 +1,6 @@
 package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.log.CompactionState;
-import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.FileRegion;
 import java.nio.ByteBuffer;
 import java.util.List;

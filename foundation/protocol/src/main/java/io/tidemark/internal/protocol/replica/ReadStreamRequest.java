@@ -2,10 +2,10 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
-import io.tidemark.internal.format.StreamWalk;
 
 /**
  * Requests one page of a stream, that is, of the records with one key, such as an entity's events.

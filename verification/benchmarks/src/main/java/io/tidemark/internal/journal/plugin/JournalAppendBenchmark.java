@@ -62,7 +62,8 @@ public class JournalAppendBenchmark extends MicroBenchmark {
 
   @Setup(Level.Iteration)
   public void open() throws IOException {
-    Path target = Path.of(System.getProperty("benchmark.home", "."), "verification/benchmarks/target");
+    Path target =
+        Path.of(System.getProperty("benchmark.home", "."), "verification/benchmarks/target");
     directory = Files.createTempDirectory(Files.createDirectories(target), "append-");
     logs = new SegmentLogRegistry(directory, SIZES, 64, StorageMetrics.NONE, Runnable::run);
     commit = new GroupCommit(logs, buffers, FlushPolicy.OS, null, log -> {}, StorageMetrics.NONE);

@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.call;
 
 import io.tidemark.common.Header;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.util.List;
 
 /**

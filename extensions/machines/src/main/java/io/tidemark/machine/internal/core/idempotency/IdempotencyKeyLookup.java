@@ -1,12 +1,12 @@
 package io.tidemark.machine.internal.core.idempotency;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.format.StreamWalk;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.tidemark.machine.internal.core.idempotency;
 
 import io.tidemark.common.Header;
-import io.tidemark.internal.format.KeepFromHeader;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.Payload;

@@ -1,7 +1,7 @@
 package io.tidemark.machine.internal.core.lists;
 
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import java.nio.ByteBuffer;
 

@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.lists;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.standby.TimeSlice;
-import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineState;
 import java.nio.ByteBuffer;

@@ -1,13 +1,13 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.machine.internal.core.model.MessageEnvelope;
 import java.nio.ByteBuffer;

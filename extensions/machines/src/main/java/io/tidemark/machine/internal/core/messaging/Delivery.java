@@ -1,11 +1,11 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.encoding.NewerFormatException;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;

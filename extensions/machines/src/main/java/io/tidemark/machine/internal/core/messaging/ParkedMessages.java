@@ -2,13 +2,13 @@ package io.tidemark.machine.internal.core.messaging;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import io.tidemark.machine.internal.core.model.MachineLogic;

@@ -2,15 +2,15 @@ package io.tidemark.machine.internal.core.messaging;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.format.KeepFromHeader;
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineRecords;

@@ -1,10 +1,10 @@
 package io.tidemark.machine.internal.core.model;
 
 import io.tidemark.common.Header;
-import io.tidemark.internal.format.KeepFromHeader;
-import io.tidemark.internal.record.encoding.Varint;
 import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tidemark.machine.internal.core.model;
 
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.model;
 
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.call.StoredFailure;

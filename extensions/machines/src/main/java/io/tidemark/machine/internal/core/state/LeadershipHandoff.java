@@ -1,9 +1,9 @@
 package io.tidemark.machine.internal.core.state;
 
-import io.tidemark.internal.retry.Backoff;
-import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.retry.Backoff;
+import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;

@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.state;
 
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
-import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineRecords;

@@ -2,6 +2,7 @@ package io.tidemark.machine.internal.core.state;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -10,7 +11,6 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.StreamHead;
-import io.tidemark.internal.format.StreamWalk;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 package io.tidemark.machine.internal.core.state;
 
 import io.tidemark.common.Header;
+import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.MachineRecords;

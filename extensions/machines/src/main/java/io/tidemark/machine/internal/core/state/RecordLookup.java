@@ -1,10 +1,10 @@
 package io.tidemark.machine.internal.core.state;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.standby.ReplicatedStateContext;
-import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

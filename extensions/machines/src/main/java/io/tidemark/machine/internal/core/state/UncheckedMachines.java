@@ -1,8 +1,8 @@
 package io.tidemark.machine.internal.core.state;
 
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.format.FieldWriter;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Predicate;

@@ -3,10 +3,10 @@ package io.tidemark.machine.internal.core.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.internal.core.HostedPartition;
