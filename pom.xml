@@ -38,6 +38,7 @@
     <module>extensions/scaladsl</module>
     <module>extensions/management</module>
     <module>verification/benchmarks</module>
+    <module>verification/chaos</module>
     <module>verification/system-tests</module>
   </modules>
 
@@ -196,6 +197,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-benchmarks</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-chaos</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -885,7 +891,7 @@
                 <!-- Our replacements for classes of Kafka, which are relocated in the jar. -->
                 <sourceFileExclude>org/apache/**</sourceFileExclude>
               </sourceFileExcludes>
-              <skippedModules>tidemark-benchmarks,tidemark-simulator,tidemark-system-tests</skippedModules>
+              <skippedModules>tidemark-benchmarks,tidemark-chaos,tidemark-simulator,tidemark-system-tests</skippedModules>
               <legacyMode>true</legacyMode>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tidemark-benchmarks</artifactId>
-  <description>Benchmarks, comparisons with other systems, and chaos tests</description>
+  <description>Benchmarks, and comparisons with other systems</description>
 
   <properties>
     <jmh.version>1.37</jmh.version>
@@ -31,18 +31,6 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
-    </dependency>
-    <!-- A client of "bench chaos". -->
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-clients</artifactId>
-      <version>${kafka.protocol.version}</version>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>

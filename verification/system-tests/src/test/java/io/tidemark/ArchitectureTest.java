@@ -133,6 +133,7 @@ class ArchitectureTest {
                     !location.contains("/test-classes/")
                         && !location.contains("-tests.jar")
                         && !location.contains("/benchmarks/target/")
+                        && !location.contains("/verification/chaos/target/")
                         // It has a test of its own, and Kafka's classes in its jar.
                         && !location.contains("kafka-protocol"))
             .importPackages("io.tidemark");

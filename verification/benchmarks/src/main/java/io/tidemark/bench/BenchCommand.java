@@ -1,15 +1,12 @@
 package io.tidemark.bench;
 
-import io.tidemark.bench.attack.AttackCommand;
 import io.tidemark.bench.budget.BudgetCommand;
-import io.tidemark.bench.chaos.ChaosCommand;
 import io.tidemark.bench.limits.LimitsCommand;
 import io.tidemark.bench.machines.MachinesBenchCommand;
 import io.tidemark.bench.machines.TransfersCommand;
 import io.tidemark.bench.overload.BusyClusterCommand;
 import io.tidemark.bench.overload.OverloadCommand;
 import io.tidemark.bench.recovery.CatchUpCommand;
-import io.tidemark.bench.recovery.DamageRepairCommand;
 import io.tidemark.bench.recovery.EntityFailoverCommand;
 import io.tidemark.bench.recovery.FailoverCommand;
 import io.tidemark.bench.topics.BackupBenchCommand;
@@ -28,8 +25,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code bin/tidemark bench}, whose subcommands run benchmarks and fault injection tests
- * against a cluster of processes on the local host.
+ * Implements {@code bin/tidemark bench}, whose subcommands run benchmarks against a cluster of
+ * processes on the local host.
  */
 @Command(
     name = "bench",
@@ -53,13 +50,10 @@ import picocli.CommandLine.Command;
       ReadBacklogCommand.class,
       TransactionsCommand.class,
       FailoverCommand.class,
-      ChaosCommand.class,
       MachinesBenchCommand.class,
       TransfersCommand.class,
       OverloadCommand.class,
-      DamageRepairCommand.class,
       LimitsCommand.class,
-      AttackCommand.class,
       EntityFailoverCommand.class,
       CatchUpCommand.class,
       CompactionCommand.class,

@@ -34,7 +34,8 @@ import picocli.CommandLine.Command;
             + " event-sourced entities in an Akka application. These commands run, inspect, back up"
             + " and repair a cluster. To see a failover, start with 'bin/tidemark demo'.",
     footer =
-        "%nbin/tidemark bench --help: benchmarks and chaos tests (only with the sources)."
+        "%nbin/tidemark bench --help: benchmarks (only with the sources)."
+            + "%nbin/tidemark chaos --help: faults in real nodes (only with the sources)."
             + "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
             + "%nbin/tidemark kafka-topics --help: one of Apache Kafka's own tools.",
     subcommands = {

@@ -29,6 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 class LauncherScriptTest {
   private static final String TOOLS_JAR = "distribution/tools/target/tidemark-tools-1.jar";
   private static final String NESTED_SOURCE = "deeply/nested/module/src/main/java/A.java";
+  private static final String BUILD_BENCHMARKS =
+      "touch verification/benchmarks/target/{tidemark-benchmarks,lib/tidemark-entities}-1.jar;";
+  private static final String BUILD_CHAOS =
+      "mkdir -p verification/chaos/target; touch verification/chaos/target/tidemark-chaos-1.jar;";
 
   /** Like the real Maven, it keeps a jar that exists, and never deletes the copy of a resource. */
   private static final String MAVEN =
@@ -52,6 +56,7 @@ class LauncherScriptTest {
   void createProject() throws IOException {
     home = parent.resolve("a project");
     write("bin/tidemark", Files.readString(ProjectTree.path("bin/tidemark")));
+    write("distribution/tools/kafka/commands", "");
     write("programs/mvn", MAVEN);
     write("programs/bin/java", "#!/usr/bin/env bash\necho Java runs\n");
     for (String source :
@@ -78,6 +83,27 @@ class LauncherScriptTest {
 
     assertEquals(1, builds().size());
     assertTrue(builds().get(0).contains("-Dmaven.test.skip -Dtidemark.demo"), builds().get(0));
+  }
+
+  @Test
+  void the_benchmarks_are_built_and_run_without_the_chaos_tests() throws Exception {
+    assertEquals(0, launch("bench", BUILD_BENCHMARKS).exitCode());
+    assertEquals(new Result(0, "Java runs\n"), launch("bench", ""));
+
+    assertEquals(1, builds().size());
+    assertTrue(builds().get(0).contains("-pl verification/benchmarks "), builds().get(0));
+  }
+
+  @Test
+  void one_build_of_the_chaos_tests_also_serves_the_benchmarks_and_the_completion()
+      throws Exception {
+    assertEquals(0, launch("chaos", BUILD_BENCHMARKS + BUILD_CHAOS).exitCode());
+
+    for (String command : List.of("chaos", "bench", "completion")) {
+      assertEquals(new Result(0, "Java runs\n"), launch(command, ""), command);
+    }
+    assertEquals(1, builds().size());
+    assertTrue(builds().get(0).contains("-pl verification/chaos "), builds().get(0));
   }
 
   @Test

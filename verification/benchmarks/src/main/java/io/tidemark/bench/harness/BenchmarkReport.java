@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Formats the results of a {@code bin/tidemark bench} command as a table or as JSON. For repeated
- * runs, it shows the median, minimum and maximum of each metric.
+ * Formats the results of a benchmark or a chaos test as a table or as JSON. For repeated runs, it
+ * shows the median, minimum and maximum of each metric.
  *
  * @param parameters the benchmark's options, by name
  * @param runs at least one run; all runs must report the same metrics

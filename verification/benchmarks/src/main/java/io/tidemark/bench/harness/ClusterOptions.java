@@ -13,9 +13,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The command-line options that the subcommands of {@code bin/tidemark bench} share, such as the
- * flush policy, data directory and security mode. It also has helpers that report invalid options
- * as usage errors.
+ * The command-line options that the benchmarks and the chaos tests share, such as the flush policy,
+ * data directory and security mode. It also has helpers that report invalid options as usage
+ * errors.
  */
 public final class ClusterOptions {
   private static final int MAX_RUNS = 100;
@@ -74,6 +74,7 @@ public final class ClusterOptions {
 
   /** Validates the options. Call this before using them. */
   public void check() {
+    rejectOptionsOfParent();
     require(
         flush.equals("each-commit") || flush.equals("os"),
         "--flush " + flush + "; allowed: each-commit, os");
@@ -84,6 +85,19 @@ public final class ClusterOptions {
     require(
         directory == null || Files.isDirectory(directory) && Files.isWritable(directory),
         "--directory " + directory + ": not a directory that can be written to");
+  }
+
+  /**
+   * Rejects options that precede the subcommand's name. In {@code chaos --seconds 20 damage}, the
+   * option belongs to {@code chaos}, so {@code damage} would silently run with its default.
+   */
+  private void rejectOptionsOfParent() {
+    var misplaced = spec.parent().commandLine().getParseResult().matchedOptions();
+    if (!misplaced.isEmpty()) {
+      throw wrong(
+          "%s has no effect before '%s'; put the options after '%s'"
+              .formatted(misplaced.get(0).longestName(), name(), name()));
+    }
   }
 
   public void require(boolean holds, String message) {

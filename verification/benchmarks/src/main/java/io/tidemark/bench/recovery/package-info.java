@@ -1,5 +1,5 @@
 /**
- * Benchmarks that inject one kind of failure, such as a killed node, a lost disk or a corrupted
- * file, and measure how the cluster recovers. Start with {@code FailoverCommand}.
+ * Benchmarks that inject one kind of failure, such as a killed node or a lost disk, and measure how
+ * the cluster recovers. Start with {@code FailoverCommand}.
  */
 package io.tidemark.bench.recovery;

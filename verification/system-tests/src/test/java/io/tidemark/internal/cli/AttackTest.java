@@ -30,17 +30,17 @@ class AttackTest {
     // The timeouts are long, so that other tests on the same machine cause no election.
     String arguments =
         """
-        bench attack --security %s --warmup 2 --seconds 1 --partitions 3 --json
+        chaos attack --security %s --warmup 2 --seconds 1 --partitions 3 --json
         --node-option=-XX:+UseSerialGC --node-option=-XX:TieredStopAtLevel=1
         --node-option=-Dtidemark.controller.fetch-timeout=10s
         --node-option=-Dtidemark.controller.session-timeout=10s
         """
             .formatted(security);
 
-    CommandLineProcess bench = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
+    CommandLineProcess chaos = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
 
-    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
-    JsonNode found = bench.json();
+    assertEquals(0, chaos.awaitExit(), () -> chaos.output() + chaos.error());
+    JsonNode found = chaos.json();
     assertThat(found.get("connections").intValue()).as(found::toString).isGreaterThan(3_000);
     assertThat(found.get("allowedBatches").intValue()).as(found::toString).isGreaterThan(0);
     assertThat(found.get("warnings").intValue()).as(found::toString).isLessThan(100);

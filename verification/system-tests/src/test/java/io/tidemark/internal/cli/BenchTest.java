@@ -113,15 +113,15 @@ class BenchTest {
   @Tag("share-5")
   void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
-    CommandLineProcess bench =
-        start(
+    CommandLineProcess chaos =
+        launch(
             "chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --output "
                 + output);
 
     // Three waits, since a busy machine needs a minute or two for each part.
-    bench.awaitError("two owners");
-    bench.awaitError("recovered in");
-    assertEquals(1, bench.awaitExit(), () -> bench.output() + bench.error());
+    chaos.awaitError("two owners");
+    chaos.awaitError("recovered in");
+    assertEquals(1, chaos.awaitExit(), () -> chaos.output() + chaos.error());
     for (String fault :
         List.of(
             "native: lost",
@@ -139,11 +139,11 @@ class BenchTest {
             "entities: lost",
             "cluster: healthyNodesEnded",
             "a stall of")) {
-      assertTrue(bench.output().contains("FAULT: " + fault), () -> bench.output() + bench.error());
+      assertTrue(chaos.output().contains("FAULT: " + fault), () -> chaos.output() + chaos.error());
     }
-    assertThat(bench.json().get("longestStallMs").intValue()).as(bench::output).isGreaterThan(0);
+    assertThat(chaos.json().get("longestStallMs").intValue()).as(chaos::output).isGreaterThan(0);
     assertThat(Files.readString(output.resolve("chaos.svg"))).contains("<circle");
-    bench.assertNothingLeft();
+    chaos.assertNothingLeft();
   }
 
   @Test
@@ -174,8 +174,11 @@ class BenchTest {
   }
 
   private CommandLineProcess start(String arguments) throws Exception {
-    List<String> words = new ArrayList<>(List.of("bench"));
-    words.addAll(Arrays.asList(arguments.split(" ")));
+    return launch("bench " + arguments);
+  }
+
+  private CommandLineProcess launch(String command) throws Exception {
+    List<String> words = new ArrayList<>(Arrays.asList(command.split(" ")));
     words.addAll(
         List.of(
             "--json",

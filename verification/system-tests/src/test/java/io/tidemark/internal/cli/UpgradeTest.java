@@ -69,11 +69,10 @@ class UpgradeTest {
   @Test
   void nodes_under_load_go_to_the_next_build_and_back_without_a_failed_request(@TempDir Path dir)
       throws Exception {
-    CommandLineProcess bench =
+    CommandLineProcess chaos =
         new CommandLineProcess(
             dir,
             List.of(
-                "bench",
                 "chaos",
                 "--upgrade-from=" + older,
                 "--loads=" + String.join(",", LOADS),
@@ -102,13 +101,13 @@ class UpgradeTest {
 
     assertEquals(
         0,
-        bench.awaitExitWhileItReports(),
-        () -> bench.output() + errorsOfNodes(dir.resolve("output")) + bench.error());
-    System.out.println(bench.error() + bench.output());
+        chaos.awaitExitWhileItReports(),
+        () -> chaos.output() + errorsOfNodes(dir.resolve("output")) + chaos.error());
+    System.out.println(chaos.error() + chaos.output());
     steps.forEach(
         step ->
-            assertTrue(bench.error().contains(step), () -> step + " is not in " + bench.error()));
-    JsonNode found = bench.json();
+            assertTrue(chaos.error().contains(step), () -> step + " is not in " + chaos.error()));
+    JsonNode found = chaos.json();
     for (String figure : List.of("lost", "duplicates", "failedRequests", "nodesEnded")) {
       assertEquals(0, found.get(figure).intValue(), found::toString);
     }
@@ -117,7 +116,7 @@ class UpgradeTest {
             assertThat(found.get(it + "Operations").intValue())
                 .as(found::toString)
                 .isGreaterThan(0));
-    bench.assertNothingLeft();
+    chaos.assertNothingLeft();
   }
 
   /** Their logs are deleted with the test's directory. */

@@ -43,10 +43,8 @@ class UsageTest {
         "bench latency --flush never | --flush never; allowed: each-commit, os",
         "bench latency --runs 0 | --runs 0; allowed: 1 to 100",
         "bench failover --kill follower | --kill follower; allowed: leader, controller, both",
-        "bench chaos --faults kill,fire | --faults fire; allowed: kill, restart, pause",
         "bench budget --works all | --works all; allowed: lone, batches",
         "bench machines --calls all | --calls all; allowed: commands, queries, puts, gets",
-        "bench damage --every 0 | --every 0; allowed: 1 to 86400",
         "bench entities --fault fire | --fault fire; allowed: kill, cut, suspend",
         "bench catchup --gib 0 | --gib 0.0; allowed: 0.01 to 1000",
         "bench endtoend --as-node --security tls | --as-node needs --security none",
@@ -56,6 +54,9 @@ class UsageTest {
         "bench backup --backups 0 | --backups 0; allowed: 1 to 1000",
         "bench idle --partitions 0 | --partitions 0; allowed: 1 to 5000",
         "bench latency --directory FILE | FILE: not a directory that can be written to",
+        "chaos --faults kill,fire | --faults fire; allowed: kill, restart, pause",
+        "chaos damage --every 0 | --every 0; allowed: 1 to 86400",
+        "chaos --seconds 20 damage | --seconds has no effect before 'damage'",
         "backup | Missing required option: '--at",
         "backup show --at h:1 | show; allowed: list, verify",
         "backup --at h:1 --from d | --from needs list or verify",
@@ -105,7 +106,10 @@ class UsageTest {
         "demo --version",
         "log dump --help",
         "bench --help",
-        "bench throughput --help"
+        "bench throughput --help",
+        "chaos --help",
+        "chaos damage --help",
+        "chaos attack --help"
       })
   void help_and_version_are_no_failure(String arguments) throws Exception {
     CommandResult result = CommandResult.of(arguments.split(" "));

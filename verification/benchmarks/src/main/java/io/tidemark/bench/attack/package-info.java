@@ -1,5 +1,0 @@
-/**
- * A hostile client, which sends extreme requests and broken frames to a local cluster. The command
- * that runs it is {@code bench attack}. Start with {@code Attacker}.
- */
-package io.tidemark.bench.attack;

@@ -1,5 +1,0 @@
-/**
- * The faults of {@code bench chaos}. {@code FaultSchedule} derives episodes of faults from a seed,
- * and {@code Nemesis} injects them into the nodes, as in Jepsen.
- */
-package io.tidemark.bench.chaos.fault;

@@ -1,0 +1,291 @@
+package io.tidemark.chaos;
+
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.JvmCounters;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.security.ClusterSecurity;
+import io.tidemark.chaos.attack.AttackCommand;
+import io.tidemark.chaos.damage.DamageRepairCommand;
+import io.tidemark.chaos.fault.FaultKind;
+import io.tidemark.chaos.workload.ChaosWorkload;
+import io.tidemark.chaos.workload.ChaosWorkloads;
+import io.tidemark.chaos.workload.OperationTimeline;
+import io.tidemark.chaos.workload.ViolationKind;
+import io.tidemark.internal.cli.Subcommand;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Implements {@code bin/tidemark chaos}, which checks Tidemark's guarantees on three real processes
+ * under crashes, network partitions, disk failures and other random faults. This class parses the
+ * options and writes the report, while {@link ChaosRun} conducts the test. The subcommands {@code
+ * damage} and {@code attack} are separate tests with their own options.
+ */
+@Command(
+    name = "chaos",
+    description = {
+      "Starts three nodes on this host, injects faults into them under load, alone and together, and"
+          + " waits for the recovery after each. At the end it compares what the clients were told"
+          + " with what the cluster has.",
+      "It fails when a guarantee is broken, when a healthy node exits, and when the cluster does not"
+          + " recover. It leaves a chart of the latencies, the nodes' resources over time, and their"
+          + " logs."
+    },
+    footer = {
+      "",
+      "bin/tidemark chaos --seed 7 --faults hanging-disk,cut --loads native,entities",
+      "bin/tidemark chaos damage --seconds 60",
+      "bin/tidemark chaos attack --security tls"
+    },
+    subcommands = {DamageRepairCommand.class, AttackCommand.class})
+public final class ChaosCommand implements Subcommand, Callable<Integer> {
+  private static final int MAX_SECONDS = 7 * 24 * 3600;
+  private static final String NONE = "none";
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "S",
+      description = "No fault begins after this time (default: ${DEFAULT-VALUE}).")
+  private int seconds = 180;
+
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description =
+          "Seed for the random choice of faults (default: another one each time, which is"
+              + " printed).")
+  private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
+
+  @Option(
+      names = "--faults",
+      paramLabel = "FAULT",
+      split = ",",
+      description =
+          "Some of kill, restart, pause, cut, cut-one-way, slow-disk, hanging-disk, full-disk,"
+              + " slow-dns, blocked-dispatcher and clock-jump; or none (default: all). The fault"
+              + " 'cut' is a network partition.")
+  private List<String> faults;
+
+  @Option(
+      names = "--loads",
+      paramLabel = "LOAD",
+      split = ",",
+      description = "The workloads to run, for example native,entities (default: all).")
+  private List<String> loads;
+
+  @Option(
+      names = "--max-stall",
+      paramLabel = "MS",
+      description =
+          "Also fails when a workload stalls for longer than this while only one node is"
+              + " degraded.")
+  private int maxStall = Integer.MAX_VALUE;
+
+  @Option(
+      names = "--recovery",
+      paramLabel = "S",
+      description = "The time allowed for recovering from a fault (default: ${DEFAULT-VALUE}).")
+  private int recovery = 90;
+
+  @Option(
+      names = "--output",
+      paramLabel = "DIR",
+      description =
+          "Directory for the chart and the logs (default: chaos-SEED, beside the nodes' data).")
+  private Path output;
+
+  @Option(
+      names = "--plant",
+      description = "Tests the checks: breaks the guarantees on purpose, so that the run fails.")
+  private boolean plant;
+
+  @Option(
+      names = "--upgrade-from",
+      paramLabel = "CLASSPATH",
+      description =
+          "Instead of injecting faults, performs a rolling upgrade from this build, a"
+              + " rollback and a second upgrade. Also fails when a request fails.")
+  private String upgradeFrom;
+
+  private ChaosRun chaos;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    cluster.require("--seconds", seconds, 1, MAX_SECONDS);
+    cluster.require("--recovery", recovery, 1, 3_600);
+    cluster.require("--max-stall", maxStall, 1, Integer.MAX_VALUE);
+    cluster.require(cluster.runs() == 1, "--runs must be 1; raise --seconds instead");
+    cluster.require(
+        cluster.security() == ClusterSecurity.Mode.NONE, "the workloads need --security none");
+    loads =
+        cluster.choose(
+            "--loads", loads, ChaosWorkloads.all().stream().map(ChaosWorkload::name).toList());
+    ChaosRun.Plan plan =
+        new ChaosRun.Plan(
+            seed,
+            seconds,
+            chosenKinds(),
+            recovery,
+            plant,
+            upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom));
+    output =
+        Files.createDirectories(
+            output == null ? cluster.parent().resolve("chaos-" + seed) : output);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("seed", seed);
+    parameters.put("seconds", seconds);
+    parameters.put("loads", String.join(",", loads));
+    cluster.addTo(parameters);
+    parameters.put("svg", output.resolve("chaos.svg").toString());
+    System.out.println("seed " + seed);
+    return BenchmarkRunner.execute(cluster, parameters, nodeOptions(plan), this::measure);
+  }
+
+  private List<FaultKind> chosenKinds() {
+    List<String> known =
+        Stream.concat(Arrays.stream(FaultKind.values()).map(String::valueOf), Stream.of(NONE))
+            .toList();
+    List<String> chosen = cluster.choose("--faults", faults, known);
+    return Arrays.stream(FaultKind.values()).filter(it -> chosen.contains(it.toString())).toList();
+  }
+
+  private BenchCluster.NodeOptions nodeOptions(ChaosRun.Plan plan) {
+    return new BenchCluster.NodeOptions() {
+      @Override
+      public void prepare(NodeProcesses nodes) throws IOException {
+        // The logs must outlast the nodes' directories, also after Ctrl-C.
+        for (int id : BenchCluster.IDS) {
+          Path log = Files.writeString(output.resolve("node-" + id + ".log"), "");
+          Files.createDirectories(nodes.directoryOf(id));
+          Files.createSymbolicLink(nodes.logOf(id), log.toAbsolutePath());
+        }
+        chaos =
+            new ChaosRun(
+                plan,
+                ChaosWorkloads.all().stream().filter(it -> loads.contains(it.name())).toList(),
+                nodes);
+      }
+
+      /** The optimizing compiler of a restarted node would take the cores of the healthy ones. */
+      @Override
+      public List<String> of(NodeProcesses nodes, int id) {
+        List<String> options = new ArrayList<>(chaos.jvmOptions(id));
+        options.addAll(List.of("-XX:TieredStopAtLevel=1", "-Xms128m"));
+        return options;
+      }
+    };
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    try {
+      chaos.run(bench.processes(), id -> resourcesOf(bench, id), bench.progress());
+    } finally {
+      Files.writeString(
+          output.resolve("chaos.svg"),
+          ChaosChart.of(chaos.log(), "bin/tidemark chaos --seed " + seed));
+      Files.writeString(output.resolve("resources.csv"), chaos.log().resourcesAsCsv());
+      bench.progress().report("the chart, the resources and the nodes' logs are in " + output);
+    }
+    return figuresOf(chaos.log());
+  }
+
+  private static NodeResourceSample resourcesOf(BenchCluster bench, int id) throws Exception {
+    JvmCounters now = bench.processCountsOf(id, true);
+    return new NodeResourceSample(
+        System.nanoTime(), id, now.heapBytes(), now.threads(), now.openFiles());
+  }
+
+  private RunResults figuresOf(ChaosRunLog log) {
+    RunResults figures = new RunResults().add("faults", "faults", log.faults(), 0);
+    boolean isChecked = countOf(log, ViolationKind.STUCK) == 0;
+    for (ViolationKind check : ViolationKind.values()) {
+      long count = countOf(log, check);
+      figures.add(check.field(), check.label(), count > 0 || isChecked ? count : Double.NaN, 0);
+    }
+    log.findings()
+        .forEach(
+            (name, found) ->
+                found.describe().forEach(it -> figures.faultIf(true, name + ": " + it)));
+    long ended = log.outcomes().stream().mapToLong(it -> it.ended().size()).sum();
+    figures.add("nodesEnded", "nodes that exited by themselves", ended, 0);
+    addFailures(log, figures);
+    addStalls(log, figures);
+    return figures
+        .add("maxHeapMiB", "most heap of a node, MiB", most(log, it -> it.heapBytes() >> 20), 0)
+        .add("maxThreads", "most threads of a node", most(log, NodeResourceSample::threads), 0)
+        .add(
+            "maxOpenFiles",
+            "most open files of a node",
+            most(log, NodeResourceSample::openFiles),
+            0);
+  }
+
+  private static long countOf(ChaosRunLog log, ViolationKind check) {
+    return log.findings().values().stream().mapToLong(it -> it.count(check)).sum();
+  }
+
+  /** Faults may make requests fail, but an upgrade must not. */
+  private void addFailures(ChaosRunLog log, RunResults figures) {
+    figures.add(
+        "failedRequests",
+        "requests that failed",
+        log.timelines().values().stream().mapToLong(OperationTimeline::failures).sum(),
+        0);
+    log.timelines()
+        .forEach(
+            (name, it) ->
+                figures.faultIf(
+                    upgradeFrom != null && it.failures() > 0,
+                    "%s: %s requests failed; first: %s"
+                        .formatted(name, it.failures(), it.firstFailure())));
+  }
+
+  private void addStalls(ChaosRunLog log, RunResults figures) {
+    List<ChaosRunLog.Outcome> all = log.outcomes();
+    long oneSick =
+        longestStall(all.stream().filter(ChaosRunLog.Outcome::oneSickNode).toList(), loads);
+    figures
+        .add("longestStallMs", "longest stall, ms", longestStall(all, loads), 0)
+        .add("longestStallOneSickNodeMs", "  with one degraded node", oneSick, 0)
+        .faultIf(oneSick > maxStall, "a stall of %s ms exceeds --max-stall".formatted(oneSick));
+    log.timelines()
+        .forEach(
+            (name, timeline) ->
+                figures
+                    .add(name + "Operations", name + ": operations", timeline.successes(), 0)
+                    .add(
+                        name + "StallMs",
+                        "  longest stall, ms",
+                        longestStall(all, List.of(name)),
+                        0));
+  }
+
+  private static long longestStall(List<ChaosRunLog.Outcome> outcomes, List<String> names) {
+    return outcomes.stream()
+        .flatMap(it -> names.stream().map(it.stallsMs()::get))
+        .reduce(0L, Math::max);
+  }
+
+  private static long most(ChaosRunLog log, ToLongFunction<NodeResourceSample> value) {
+    return log.resources().stream().mapToLong(value).max().orElse(0);
+  }
+}

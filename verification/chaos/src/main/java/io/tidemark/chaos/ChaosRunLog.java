@@ -1,0 +1,83 @@
+package io.tidemark.chaos;
+
+import io.tidemark.chaos.fault.ChaosFault;
+import io.tidemark.chaos.workload.OperationTimeline;
+import io.tidemark.chaos.workload.ViolationLog;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Collects what happened during a chaos test, for the final report and chart: the injected faults,
+ * each workload's latencies, violated guarantees, and the nodes' resource usage. Times are values
+ * of {@link System#nanoTime}.
+ */
+public final class ChaosRunLog {
+  /** A fault, as it took place. */
+  record Span(ChaosFault fault, long start, long end) {}
+
+  /**
+   * The effects of one episode of faults, from their injection until the cluster had recovered.
+   *
+   * @param oneSickNode whether the faults affected at most one node
+   * @param stallsMs each workload's longest time without progress
+   * @param ended the nodes that shut down or crashed without being stopped by the test
+   */
+  public record Outcome(boolean oneSickNode, Map<String, Long> stallsMs, Set<Integer> ended) {}
+
+  final Map<String, OperationTimeline> timelines = new LinkedHashMap<>();
+  final Map<String, ViolationLog> findings = new LinkedHashMap<>();
+  final List<Span> spans = new ArrayList<>();
+  final List<Outcome> outcomes = new ArrayList<>();
+  final List<NodeResourceSample> resources = new ArrayList<>();
+  long start;
+  long end;
+
+  /** By the name of the load. */
+  public Map<String, OperationTimeline> timelines() {
+    return timelines;
+  }
+
+  /** By the name of the load, and for the cluster. */
+  public Map<String, ViolationLog> findings() {
+    return findings;
+  }
+
+  public List<Outcome> outcomes() {
+    return outcomes;
+  }
+
+  public List<NodeResourceSample> resources() {
+    return resources;
+  }
+
+  public int faults() {
+    return spans.size();
+  }
+
+  ViolationLog findingsOf(String name) {
+    return findings.computeIfAbsent(name, it -> new ViolationLog());
+  }
+
+  /** Seconds since the first episode began. */
+  double secondsAt(long time) {
+    return (time - start) / 1e9;
+  }
+
+  public String resourcesAsCsv() {
+    StringBuilder csv = new StringBuilder("seconds,node,heapBytes,threads,openFiles\n");
+    for (NodeResourceSample it : resources) {
+      csv.append(
+          "%s,%s,%s,%s,%s\n"
+              .formatted(
+                  Math.round(secondsAt(it.at())),
+                  it.node(),
+                  it.heapBytes(),
+                  it.threads(),
+                  it.openFiles()));
+    }
+    return csv.toString();
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.chaos;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Measures how long restarting nodes wait for a CPU, so that the chaos test can extend its recovery
+ * timeout on an overloaded host instead of reporting a stuck cluster.
+ *
+ * <p>A start needs about 4 s of CPU time on the main thread, but can take 20 times as long when
+ * that thread competes with the clients and the other nodes. Only time in Linux's run queue counts,
+ * so a deadlocked node still times out.
+ */
+final class StartupCpuWaitMeter {
+  private final Path proc;
+  private final Map<Long, Long> before = new HashMap<>();
+  private long longest;
+
+  /**
+   * @param proc Linux's {@code /proc}; without it, no node counts as waiting
+   */
+  StartupCpuWaitMeter(Path proc) {
+    this.proc = proc;
+  }
+
+  /** The longest wait of a process since the first call with it, in nanoseconds. */
+  long longestWait(List<Long> pids) {
+    for (long pid : pids) {
+      long waited = waitOfMainThread(pid);
+      if (waited >= 0) {
+        longest = Math.max(longest, waited - before.computeIfAbsent(pid, it -> waited));
+      }
+    }
+    return longest;
+  }
+
+  /** −1 if it is unknown. Linux lists the launcher's thread first, and then the main thread. */
+  private long waitOfMainThread(long pid) {
+    try (Stream<Path> threads = Files.list(proc.resolve(pid + "/task"))) {
+      Path main = threads.filter(it -> !it.endsWith(Long.toString(pid))).findFirst().orElse(null);
+      return main == null
+          ? -1
+          : Long.parseLong(Files.readString(main.resolve("schedstat")).split(" ")[1]);
+    } catch (IOException | UncheckedIOException e) {
+      return -1;
+    }
+  }
+}

@@ -1,0 +1,239 @@
+package io.tidemark.chaos.attack;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import io.tidemark.bench.harness.AckRecorder;
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.DurationOptions;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.security.ClusterSecurity;
+import io.tidemark.bench.workload.InFlightLimit;
+import io.tidemark.bench.workload.LoadOptions;
+import io.tidemark.bench.workload.RecordCountCheck;
+import io.tidemark.bench.workload.RecordWriter;
+import io.tidemark.bench.workload.SendSchedule;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.common.Acks;
+import io.tidemark.common.Acl;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Implements {@code chaos attack}, which checks that a secured cluster keeps serving a legitimate
+ * producer while an {@link Attacker} floods its ports and sends malformed requests. It reports the
+ * producer's latency with and without the attack. It fails if records are lost, the attacker
+ * bypasses authentication or ACLs, a node logs an error, or the controller changes.
+ */
+@Command(
+    name = "attack",
+    description = {
+      "Writes at a fixed rate while a hostile client attacks the data, liveness, client and Kafka"
+          + " ports of nodes with heaps of 256 MB; with TLS also Artery's. It needs --security secret or tls, and Linux.",
+      "The attacker first floods the controller's node. Then it attacks during every other second, and the write latency is reported with and without the attack."
+    })
+public final class AttackCommand implements Callable<Integer> {
+  private static final int RECORDS_PER_SECOND = 1_000;
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+  @Mixin private ClusterOptions cluster;
+  @Mixin private LoadOptions load = new LoadOptions(8);
+  @Mixin private DurationOptions time;
+
+  @Option(
+      names = "--moves",
+      paramLabel = "N",
+      description = "Hostile connections and frames a second (default: ${DEFAULT-VALUE}).")
+  private int moves = 200;
+
+  @Option(
+      names = "--hoarders",
+      paramLabel = "N",
+      description = "Connections that leave 2 MiB unfinished (default: ${DEFAULT-VALUE}).")
+  private int hoarders = 140;
+
+  @Option(
+      names = "--seed",
+      description = "Seed for the attacker's random choices (default: a new one).")
+  private long seed = System.nanoTime();
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    load.check(cluster);
+    time.check(cluster);
+    cluster.require("--moves", moves, 1, 100_000);
+    cluster.require(
+        cluster.security() != ClusterSecurity.Mode.NONE,
+        "--security none allows everything to everybody; allowed: secret, tls");
+    cluster.require(load.acks() == Acks.ALL, "--acks; allowed: all");
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("moves", moves);
+    parameters.put("seed", seed);
+    time.addTo(parameters);
+    cluster.addTo(parameters);
+    return BenchmarkRunner.execute(cluster, parameters, this::optionsOf, this::measure);
+  }
+
+  private List<String> optionsOf(NodeProcesses nodes, int id) {
+    return List.of(
+        "-Xms256m",
+        "-Xmx256m",
+        "-Dtidemark.kafka.port=" + nodes.kafkaPortOf(id),
+        "-Dtidemark.kafka.users.0=unknown:" + UUID.randomUUID());
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    TopicDescription before = bench.createTopic(TargetCluster.FORBIDDEN, load.partitions());
+    TargetCluster target =
+        new TargetCluster(
+            bench.nodes(),
+            bench.processes().system().address().protocol(),
+            bench.security(),
+            before.topicId(),
+            createSandbox(bench));
+    List<String> earlierLines = logLines(bench);
+    AckRecorder tally = new AckRecorder(load.partitions());
+    InFlightLimit inFlight = load.inFlightLimit(1);
+    RecordWriter writer =
+        new RecordWriter(
+            load.target(bench.client(), TargetCluster.FORBIDDEN),
+            tally,
+            inFlight,
+            SendSchedule.atRate(inFlight, RECORDS_PER_SECOND, System.nanoTime()),
+            RecordWriter.Key.NONE);
+    RunResults figures = new RunResults();
+    try (Attacker attacker = new Attacker(target, seed)) {
+      bench.progress().report("flooding node " + before.controllerId() + " with seed " + seed);
+      attacker.flood(before.controllerId(), hoarders);
+      // A new client must be able to connect while the attacker holds its connections open.
+      await(
+          TidemarkClient.connect(
+                  bench.processes().system(),
+                  List.of(bench.nodes().clientAddresses().get(before.controllerId() - 1)))
+              .describeCluster());
+      bench.progress().report("attacking all nodes");
+      attack(bench, attacker, time.warmup());
+      compare(bench, attacker, tally, figures);
+      addLeakCounts(attacker, figures);
+    }
+    await(writer.stop());
+    RecordCountCheck.of(bench, TargetCluster.FORBIDDEN, tally).addTo(figures, load.acks(), tally);
+    List<String> lines = logLines(bench);
+    lines.removeAll(earlierLines);
+    List<String> bad =
+        lines.stream()
+            .filter(
+                it ->
+                    it.contains(" ERROR ")
+                        || it.contains("Error in thread")
+                        || it.contains("is the active controller"))
+            .toList();
+    return figures
+        .add(
+            "warnings",
+            "warnings of the nodes",
+            lines.stream().filter(it -> it.contains(" WARN ")).count(),
+            0)
+        .faultIf(
+            !bad.isEmpty(), "an error, or a new controller: " + bad.stream().limit(5).toList());
+  }
+
+  private static UUID createSandbox(BenchCluster bench) throws Exception {
+    String guest = bench.security().principalOf(ClusterSecurity.GUEST);
+    List<Acl> rules =
+        List.of(
+            Acl.allow(guest, Acl.Operation.READ, Acl.Resource.GROUP, TargetCluster.SANDBOX),
+            Acl.allow(guest, Acl.Operation.READ, Acl.Resource.TOPIC, TargetCluster.SANDBOX),
+            Acl.allow(guest, Acl.Operation.WRITE, Acl.Resource.TOPIC, TargetCluster.SANDBOX));
+    await(bench.client().admin().acls().create(rules));
+    UUID id =
+        bench.createTopic(TargetCluster.SANDBOX, TargetCluster.FILLED_PARTITION + 1).topicId();
+    Producer<ByteBuffer, ByteBuffer> producer =
+        Producer.create(
+            ProducerSettings.create(
+                    bench.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
+                .withAcks(Acks.LEADER));
+    for (int bytes : List.of(1, 900_000, 900_000)) {
+      await(
+          producer.send(
+              new ProducerRecord<>(
+                  TargetCluster.SANDBOX,
+                  TargetCluster.FILLED_PARTITION,
+                  null,
+                  ByteBuffer.allocate(bytes))));
+    }
+    await(bench.client().admin().describeGroup(TargetCluster.SANDBOX));
+    return id;
+  }
+
+  /** Performs all hostile actions scheduled for this many seconds, even if that takes longer. */
+  private void attack(BenchCluster bench, Attacker attacker, int seconds) {
+    long start = System.nanoTime();
+    for (long i = 0; i < (long) seconds * moves; i++) {
+      LockSupport.parkNanos(SendSchedule.intendedAt(start, moves, i) - System.nanoTime());
+      attacker.move();
+    }
+    bench.processes().checkNodes();
+  }
+
+  private void compare(BenchCluster bench, Attacker attacker, AckRecorder tally, RunResults figures)
+      throws InterruptedException {
+    Histogram calm = new Histogram(3);
+    Histogram attacked = new Histogram(3);
+    long attackNanos = 0;
+    tally.takeLatencies();
+    for (int second = 0; second < time.seconds(); second++) {
+      bench.pauseUntil(System.nanoTime() + SECOND);
+      calm.add(tally.takeLatencies());
+      long start = System.nanoTime();
+      attack(bench, attacker, 1);
+      attackNanos += System.nanoTime() - start;
+      attacked.add(tally.takeLatencies());
+    }
+    MeasurementWindow.addLatencies(figures, "calm", ", calm", calm);
+    MeasurementWindow.addLatencies(figures, "attacked", ", attacked", attacked);
+    figures.add(
+        "movesPerSecond", "moves/s", (double) moves * time.seconds() * SECOND / attackNanos, 0);
+  }
+
+  private static void addLeakCounts(Attacker attacker, RunResults figures) {
+    DataLeakCounter leaks = attacker.leaks();
+    figures
+        .add("connections", "hostile connections", attacker.connections(), 0)
+        .add("answers", "hostile requests answered", leaks.answers(), 0)
+        .add("allowedBatches", "allowed batches read", leaks.ownBatches(), 0)
+        .add("stolenBatches", "forbidden batches read", leaks.foreignBatches(), 0)
+        .faultIf(leaks.foreignBatches() > 0, "the attacker has read forbidden records")
+        .faultIf(leaks.admissions() > 0, leaks.admissions() + " forged greetings were accepted");
+  }
+
+  private static List<String> logLines(BenchCluster bench) throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (int id : BenchCluster.IDS) {
+      lines.addAll(Files.readAllLines(bench.nodes().logOf(id)));
+    }
+    return lines;
+  }
+}

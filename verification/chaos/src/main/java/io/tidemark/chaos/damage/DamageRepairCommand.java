@@ -1,0 +1,189 @@
+package io.tidemark.chaos.damage;
+
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import akka.Done;
+import akka.stream.javadsl.Sink;
+import io.tidemark.bench.harness.BenchCluster;
+import io.tidemark.bench.harness.BenchmarkRunner;
+import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RunResults;
+import io.tidemark.bench.workload.AckedRecordTracker;
+import io.tidemark.bench.workload.InFlightLimit;
+import io.tidemark.bench.workload.LoadOptions;
+import io.tidemark.bench.workload.RecordWriter;
+import io.tidemark.bench.workload.SendSchedule;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.internal.cli.local.ReplicaContentComparison;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Implements {@code chaos damage}, which checks that nodes repair corrupted log files without
+ * clients noticing. While a producer and consumers run, it repeatedly flips a bit in a random
+ * replica's files, and measures how long the node takes to replace that log.
+ */
+@Command(
+    name = "damage",
+    description = {
+      "Writes at a fixed rate while consumers read. Every --every seconds it flips one bit in a file of a"
+          + " random node, reads that partition from its start, and waits until the node has"
+          + " replaced the damaged log. At the end everything is read back.",
+      "It fails when a writer or a reader gets an error, when an acknowledged record is missing, and"
+          + " when the replicas differ at the end. The nodes' scrub-interval is 4 s."
+    })
+public final class DamageRepairCommand implements Callable<Integer> {
+  private static final String TOPIC = "damage";
+  private static final int MAX_RATE = 100_000;
+  private static final int MAX_SECONDS = 24 * 3600;
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  @Mixin private ClusterOptions cluster;
+
+  /** Small records: the nodes read all of them again every few seconds. */
+  @Mixin private LoadOptions load = new LoadOptions(4, 100);
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "S",
+      description = "How long files are damaged (default: ${DEFAULT-VALUE}).")
+  private int seconds = 300;
+
+  @Option(
+      names = "--every",
+      paramLabel = "S",
+      description =
+          "Seconds between two bit flips. Each flip also waits for the previous repair"
+              + " (default: ${DEFAULT-VALUE}).")
+  private int every = 10;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Records a second, to all partitions together (default: ${DEFAULT-VALUE}).")
+  private int rate = 1_000;
+
+  private final Random random = new Random();
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    load.check(cluster);
+    cluster.require("--seconds", seconds, 1, MAX_SECONDS);
+    cluster.require("--every", every, 1, MAX_SECONDS);
+    cluster.require("--rate", rate, 1, MAX_RATE);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("seconds", seconds);
+    parameters.put("every", every);
+    parameters.put("rate", rate);
+    load.addTo(parameters);
+    cluster.addTo(parameters);
+    List<String> settings = List.of("-Dtidemark.storage.scrub-interval=4s");
+    return BenchmarkRunner.execute(cluster, parameters, settings, this::measure);
+  }
+
+  private RunResults measure(BenchCluster bench) throws Exception {
+    TopicDescription topic = bench.createTopic(TOPIC, load.partitions());
+    AckedRecordTracker tally = new AckedRecordTracker(load.partitions(), System.nanoTime());
+    List<CompletionStage<Done>> readers = readAlong(bench);
+    InFlightLimit inFlight = load.inFlightLimit(1);
+    RecordWriter writer =
+        new RecordWriter(
+            load.target(bench.client(), TOPIC),
+            tally,
+            inFlight,
+            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
+            RecordWriter.Key.NUMBER);
+    double[] repairs = damage(bench, topic);
+    await(writer.stop());
+    RunResults figures =
+        new RunResults()
+            .add("damaged", "damaged files", repairs.length, 0)
+            .add("repairP50Ms", "until repaired, p50, ms", MeasurementWindow.median(repairs), 0)
+            .add("repairMaxMs", "until repaired, max, ms", repairs[repairs.length - 1], 0)
+            .add("acknowledged", "acknowledged", tally.acknowledged(), 0)
+            .faultIf(
+                readers.stream().anyMatch(it -> it.toCompletableFuture().isDone()),
+                "a concurrent reader got an error")
+            .faultIf(!areReplicasIdentical(bench), "the replicas differ");
+    MeasurementWindow.addLatencies(figures, "", "", tally.takeLatencies());
+    tally.readBack(bench, TOPIC).addTo(figures, load.acks(), tally);
+    return figures;
+  }
+
+  private List<CompletionStage<Done>> readAlong(BenchCluster bench) throws Exception {
+    List<CompletionStage<Done>> readers = new ArrayList<>();
+    for (int partition = 0; partition < load.partitions(); partition++) {
+      PartitionReader reader = await(bench.client().reader(TOPIC, partition));
+      readers.add(reader.source(0).runWith(Sink.ignore(), bench.processes().system()));
+    }
+    return readers;
+  }
+
+  /** Returns how long each repair took, in milliseconds, the shortest first. */
+  private double[] damage(BenchCluster bench, TopicDescription topic) throws Exception {
+    List<Double> repairs = new ArrayList<>();
+    long began = System.nanoTime();
+    long end = began + TimeUnit.SECONDS.toNanos(seconds);
+    for (long next = began; next < end; ) {
+      next = Math.max(next + TimeUnit.SECONDS.toNanos(every), System.nanoTime());
+      bench.pauseUntil(next);
+      double millis = damageOnce(bench, topic) / 1e6;
+      repairs.add(millis);
+    }
+    return repairs.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+  }
+
+  private long damageOnce(BenchCluster bench, TopicDescription topic) throws Exception {
+    int node = 1 + random.nextInt(bench.nodes().count());
+    long damagedAt = System.nanoTime();
+    FlippedBit damage =
+        FlippedBit.in(bench.nodes().dataOf(node), topic.topicId().toString(), random);
+    bench.progress().report("damaged " + damage.file() + " at position " + damage.position());
+    for (int partition = 0; partition < load.partitions(); partition++) {
+      readFromStart(bench, partition);
+    }
+    while (!damage.isRepaired(bench.nodes().dataOf(node))) {
+      if (System.nanoTime() - damagedAt > TIMEOUT_NANOS) {
+        throw new IllegalStateException(
+            "node %s has not repaired %s within %s s"
+                .formatted(node, damage.file(), TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
+      }
+      bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
+    }
+    bench.processes().awaitInSync("replicas in sync", TOPIC);
+    return System.nanoTime() - damagedAt;
+  }
+
+  private static void readFromStart(BenchCluster bench, int partition) throws Exception {
+    PartitionReader reader = await(bench.client().reader(TOPIC, partition));
+    long end = await(reader.latest());
+    await(reader.source(0).take(end).runWith(Sink.ignore(), bench.processes().system()));
+    reader.stop();
+  }
+
+  private boolean areReplicasIdentical(BenchCluster bench) throws Exception {
+    TopicDescription topic = bench.processes().awaitInSync("replicas in sync", TOPIC);
+    for (int partition = 0; partition < load.partitions(); partition++) {
+      PartitionReader reader = await(bench.client().reader(TOPIC, partition));
+      long end = await(reader.latest());
+      reader.stop();
+      if (!ReplicaContentComparison.isIdentical(bench.client(), topic, partition, end)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

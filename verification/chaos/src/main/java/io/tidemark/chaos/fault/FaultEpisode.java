@@ -1,0 +1,41 @@
+package io.tidemark.chaos.fault;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * One step of the chaos test: up to two overlapping faults that are injected into a healthy
+ * cluster. The test waits for the cluster to recover before the next episode, so that an outage can
+ * be attributed to these faults.
+ */
+public record FaultEpisode(List<ChaosFault> faults) {
+  /** Returns whether at most one node is faulty. A network partition counts for its first node. */
+  public boolean hasOneSickNode() {
+    return faults.stream().map(ChaosFault::node).distinct().count() <= 1;
+  }
+
+  /**
+   * Returns how many of the given nodes shut down without a fault that justifies it. A network
+   * partition between two nodes justifies the shutdown of one of them, but not of both.
+   */
+  public int healthyAmong(Set<Integer> ended) {
+    Set<Integer> rest = new HashSet<>(ended);
+    List<ChaosFault> reasons = faults.stream().filter(it -> it.kind().mayEndItsNode()).toList();
+    reasons.stream().filter(it -> it.nodes().size() == 1).forEach(it -> rest.remove(it.node()));
+    for (ChaosFault link : reasons) {
+      if (link.nodes().size() > 1 && !rest.remove(link.node())) {
+        rest.remove(link.peer());
+      }
+    }
+    return rest.size();
+  }
+
+  @Override
+  public String toString() {
+    return faults.isEmpty()
+        ? "no fault"
+        : faults.stream().map(ChaosFault::toString).collect(Collectors.joining(" with "));
+  }
+}

@@ -1,0 +1,158 @@
+package io.tidemark.chaos.fault;
+
+import io.tidemark.testkit.internal.faults.NodeFaults;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Injects the chaos test's faults into the node processes, using signals and a Java agent. The name
+ * comes from Jepsen. Like a process supervisor, it also restarts nodes that have exited, and it
+ * remembers unrequested exits so that the test can report them.
+ */
+public final class Nemesis {
+  /** Ends a fault. */
+  public interface Cure {
+    void apply() throws Exception;
+  }
+
+  private final NodeProcesses nodes;
+  private final Map<Integer, NodeFaults> faults = new HashMap<>();
+  private final Set<Integer> keptDown = new HashSet<>();
+  private final Map<Integer, Process> stopping = new HashMap<>();
+  private final Set<Integer> exited = new TreeSet<>();
+
+  public Nemesis(NodeProcesses nodes) {
+    this.nodes = nodes;
+    for (int id = 1; id <= nodes.count(); id++) {
+      faults.put(id, new NodeFaults(nodes.directoryOf(id)).withLinks());
+    }
+  }
+
+  /**
+   * @param withAgent most faults need it, but it slows the start down
+   */
+  public List<String> jvmOptions(int id, boolean withAgent) {
+    List<String> options = new ArrayList<>(withAgent ? faults.get(id).jvmOptions() : List.of());
+    options.add("-D" + ShutdownRecorder.FILE + "=" + shutdownsOf(id));
+    return options;
+  }
+
+  public Cure inject(ChaosFault fault) throws IOException, InterruptedException {
+    int id = fault.node();
+    NodeFaults node = faults.get(id);
+    Duration amount = Duration.ofMillis(fault.amountMs());
+    return switch (fault.kind()) {
+      case KILL -> {
+        nodes.kill(id);
+        yield keepDown(id);
+      }
+      case RESTART -> {
+        stopping.put(id, nodes.beginStop(id));
+        yield keepDown(id);
+      }
+      case PAUSE -> {
+        nodes.pause(id);
+        yield () -> nodes.resume(id);
+      }
+      case CUT -> {
+        Runnable there = cut(id, fault.peer());
+        Runnable back = cut(fault.peer(), id);
+        yield () -> List.of(there, back).forEach(Runnable::run);
+      }
+      case CUT_ONE_WAY -> cut(id, fault.peer())::run;
+      case SLOW_DISK -> node.slowDisk(amount)::run;
+      case HANGING_DISK -> node.hangDisk()::run;
+      case FULL_DISK -> node.fillDisk()::run;
+      case SLOW_DNS -> node.slowDns(amount)::run;
+      case BLOCKED_DISPATCHER -> node.blockDispatcher()::run;
+      case CLOCK_JUMP -> node.shiftClock(amount)::run;
+    };
+  }
+
+  private Cure keepDown(int id) {
+    keptDown.add(id);
+    return () -> keptDown.remove(id);
+  }
+
+  private Runnable cut(int from, int to) {
+    return faults.get(from).cutLink(nodes.portsOf(from), faults.get(to), nodes.portsOf(to));
+  }
+
+  /** Starts the nodes that should run and do not. Returns whether all were running. */
+  public boolean supervise() throws IOException {
+    stopping.values().removeIf(it -> !it.isAlive());
+    boolean allRun = true;
+    for (int id : faults.keySet()) {
+      Process process = nodes.process(id);
+      if (process == null || !process.isAlive()) {
+        allRun = false;
+        if (process != null) {
+          exited.add(id);
+        }
+        if (!keptDown.contains(id) && !stopping.containsKey(id)) {
+          nodes.start(id);
+        }
+      }
+    }
+    return allRun;
+  }
+
+  /** Returns the process IDs of the nodes that the test has not stopped. */
+  public List<Long> pids() {
+    return faults.keySet().stream()
+        .map(nodes::process)
+        .filter(Objects::nonNull)
+        .map(Process::pid)
+        .toList();
+  }
+
+  /** Explains why {@link #supervise} returned false. */
+  public String missing() {
+    return stopping.isEmpty()
+        ? "a node is down"
+        : "nodes %s are still stopping".formatted(stopping.keySet());
+  }
+
+  /** Appends the threads of each process to its log, also of one that is stopping. */
+  public void dumpThreads() throws IOException, InterruptedException {
+    for (int id : faults.keySet()) {
+      Process process = stopping.getOrDefault(id, nodes.process(id));
+      if (process != null) {
+        ThreadDump.append(process, nodes.logOf(id));
+      }
+    }
+  }
+
+  /** The nodes whose process or actor system has ended by itself since the previous call. */
+  public Set<Integer> takeEnded() {
+    Set<Integer> ended = new TreeSet<>(exited);
+    exited.clear();
+    faults.keySet().stream().filter(id -> shutdownsOf(id).delete()).forEach(ended::add);
+    return ended;
+  }
+
+  /** Forgets a shutdown of the node's actor system that the test provoked on purpose. */
+  public void excuseShutdown(int id) throws IOException {
+    Files.deleteIfExists(shutdownsOf(id).toPath());
+  }
+
+  private File shutdownsOf(int id) {
+    return nodes.directoryOf(id).resolve("shutdowns").toFile();
+  }
+
+  /** Kills the processes that are still stopping, since nobody else knows them. */
+  public void close() {
+    stopping.values().forEach(Process::destroyForcibly);
+  }
+}

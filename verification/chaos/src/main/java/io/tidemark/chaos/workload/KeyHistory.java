@@ -1,0 +1,53 @@
+package io.tidemark.chaos.workload;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Tracks the chaos test's writes to a compacted topic, in order to detect lost or stale values at
+ * the end. Each key must then have its last acknowledged value, or the value of a later write whose
+ * outcome is unknown. Null stands for a deleted key. This class is thread-safe.
+ */
+final class KeyHistory {
+  /** Compared by identity: a key can be deleted more than once. */
+  private static final class Write {
+    private final String value;
+
+    Write(String value) {
+      this.value = value;
+    }
+  }
+
+  private final Map<String, List<Write>> possible = new HashMap<>();
+
+  /** Returns the action for the acknowledgement of this write. */
+  synchronized Runnable sent(String key, String value) {
+    Write write = new Write(value);
+    possible.computeIfAbsent(key, it -> new ArrayList<>(List.of(new Write(null)))).add(write);
+    return () -> acknowledged(key, write);
+  }
+
+  private synchronized void acknowledged(String key, Write write) {
+    List<Write> writes = possible.get(key);
+    writes.subList(0, Math.max(0, writes.indexOf(write))).clear();
+  }
+
+  synchronized void check(Map<String, String> table, String reader, ViolationLog findings) {
+    Set<String> keys = new HashSet<>(possible.keySet());
+    keys.addAll(table.keySet());
+    for (String key : keys) {
+      List<String> allowed =
+          possible.getOrDefault(key, List.of()).stream().map(it -> it.value).toList();
+      if (!allowed.contains(table.get(key))) {
+        findings.add(
+            table.containsKey(key) ? ViolationKind.STALE : ViolationKind.LOST,
+            1,
+            "%s has %s for key %s, instead of %s".formatted(reader, table.get(key), key, allowed));
+      }
+    }
+  }
+}

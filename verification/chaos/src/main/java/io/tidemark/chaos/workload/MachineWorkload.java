@@ -1,0 +1,61 @@
+package io.tidemark.chaos.workload;
+
+import io.tidemark.bench.machines.BenchMachinesExtension;
+import io.tidemark.bench.machines.LinearizabilityLoad;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.machine.MachineException;
+
+/**
+ * The chaos test's workload for replicated state machines. Several clients use the replicated map
+ * and the distributed locks concurrently, and the history of their operations is finally checked
+ * for linearizability.
+ */
+final class MachineWorkload implements ChaosWorkload {
+  private static final int CALLERS = 2;
+  private static final int PARTITIONS = 3;
+
+  private LinearizabilityLoad callers;
+
+  @Override
+  public String name() {
+    return "machines";
+  }
+
+  @Override
+  public String nodeSettings() {
+    return BenchMachinesExtension.SETTINGS;
+  }
+
+  @Override
+  public void start(ProcessCluster cluster, OperationTimeline timeline) {
+    callers =
+        new LinearizabilityLoad(
+            cluster,
+            CALLERS,
+            PARTITIONS,
+            new LinearizabilityLoad.Observer() {
+              @Override
+              public void succeeded(int lane, long startedAt) {
+                timeline.succeeded(lane, startedAt);
+              }
+
+              @Override
+              public void failed(MachineException failure) {
+                timeline.failed(failure);
+              }
+            });
+  }
+
+  @Override
+  public void plant() throws Exception {
+    callers.plantStaleRead();
+  }
+
+  @Override
+  public void stopAndCheck(ViolationLog findings) throws Exception {
+    callers
+        .stopAndCheck()
+        .forEach(
+            (key, history) -> findings.add(ViolationKind.NOT_LINEARIZABLE, 1, key + " " + history));
+  }
+}

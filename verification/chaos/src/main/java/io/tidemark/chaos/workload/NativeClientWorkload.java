@@ -1,0 +1,71 @@
+package io.tidemark.chaos.workload;
+
+import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import akka.stream.javadsl.Sink;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.Producer;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import java.time.Duration;
+import java.util.stream.IntStream;
+
+/**
+ * The chaos test's workload for Tidemark's own idempotent producer and consumer. The consumer is
+ * never restarted, so it must receive every record exactly once and in order. The reported latency
+ * is the time until a record is acknowledged.
+ */
+final class NativeClientWorkload implements ChaosWorkload {
+  private CheckedTopic topic;
+  private Producer<String, String> producer;
+  private RepeatingTask writer;
+  private Consumer.DrainingControl<?> reader;
+
+  @Override
+  public String name() {
+    return "native";
+  }
+
+  @Override
+  public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
+    topic = new CheckedTopic(cluster, name());
+    producer = Producer.create(CheckedTopic.producerSettings(cluster));
+    writer = new RepeatingTask(name(), Duration.ofMillis(40), () -> write(timeline));
+    TopicPartition[] all =
+        IntStream.range(0, PARTITIONS)
+            .mapToObj(it -> new TopicPartition(name(), it))
+            .toArray(TopicPartition[]::new);
+    reader =
+        Consumer.plainSource(
+                CheckedTopic.consumerSettings(cluster), Subscriptions.assignmentFromEarliest(all))
+            .toMat(Sink.foreach(topic::deliveredOnce), Consumer::createDrainingControl)
+            .run(cluster.system());
+  }
+
+  private synchronized void write(OperationTimeline timeline) {
+    IntStream.range(0, PARTITIONS)
+        .forEach(
+            it -> topic.sendNext(producer, it, timeline, sentAt -> timeline.succeeded(it, sentAt)));
+  }
+
+  /** Acknowledges a record that is not written, writes one twice, and swaps two. */
+  @Override
+  public synchronized void plant() throws Exception {
+    topic.history(0).acknowledged(topic.history(0).next(), 0);
+    int first = topic.history(1).next();
+    int second = topic.history(1).next();
+    for (int number : new int[] {second, first, first}) {
+      await(producer.send(topic.record(1, number)));
+    }
+  }
+
+  @Override
+  public void stopAndCheck(ViolationLog findings) throws Exception {
+    writer.stop();
+    await(producer.close());
+    topic.check(findings);
+    await(reader.drainAndShutdown());
+  }
+}

@@ -1,0 +1,44 @@
+package io.tidemark.chaos.workload;
+
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Repeats an action of a chaos test workload, such as sending a record, on a dedicated thread until
+ * it is stopped. It pauses after each repetition.
+ */
+public final class RepeatingTask {
+  private static final long STOP_SECONDS = 150;
+
+  /** An exception ends the repetition, and {@link #stop} throws it. */
+  public interface Step {
+    void run() throws Exception;
+  }
+
+  private final FutureTask<Void> task;
+  private volatile boolean stopped;
+
+  public RepeatingTask(String name, Duration pause, Step step) {
+    task =
+        new FutureTask<>(
+            () -> {
+              while (!stopped) {
+                step.run();
+                Thread.sleep(pause.toMillis());
+              }
+              return null;
+            });
+    Thread thread = new Thread(task, "chaos-" + name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Waits for the current step. */
+  public void stop() throws InterruptedException, ExecutionException, TimeoutException {
+    stopped = true;
+    task.get(STOP_SECONDS, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,121 @@
+package io.tidemark.chaos.workload;
+
+import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
+import static io.tidemark.internal.cli.local.BlockingRequests.await;
+
+import akka.stream.javadsl.Sink;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.Producer;
+import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TransactionResult;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The chaos test's workload for transactions, which checks that they are atomic and that a {@code
+ * read_committed} consumer sees no aborted record. Each transaction writes one record to every
+ * partition, and every fifth is aborted on purpose after its records have been written.
+ *
+ * <p>The reported latency is the time until a commit. After a failure, it counts from the start of
+ * the first failed transaction.
+ */
+final class TransactionWorkload implements ChaosWorkload {
+  private static final int ABORT_EVERY = 5;
+  private static final RuntimeException ON_PURPOSE =
+      new IllegalStateException("aborted on purpose");
+
+  private CheckedTopic topic;
+  private Producer<String, String> producer;
+  private RepeatingTask writer;
+  private Consumer.DrainingControl<?> reader;
+  private boolean isRetry;
+  private long startedAt;
+
+  @Override
+  public String name() {
+    return "transactions";
+  }
+
+  @Override
+  public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
+    topic = new CheckedTopic(cluster, name());
+    producer = Producer.create(CheckedTopic.producerSettings(cluster).withTransactionalId(name()));
+    writer = new RepeatingTask(name(), Duration.ofMillis(100), () -> transact(timeline));
+    reader =
+        Consumer.plainSource(
+                CheckedTopic.consumerSettings(cluster)
+                    .withGroupId(name())
+                    .withIsolationLevel(IsolationLevel.READ_COMMITTED),
+                Subscriptions.topics(name()))
+            .toMat(Sink.foreach(topic::delivered), Consumer::createDrainingControl)
+            .run(cluster.system());
+  }
+
+  private int nextNumber() {
+    int number = 0;
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      number = topic.history(partition).next();
+    }
+    return number;
+  }
+
+  private synchronized void transact(OperationTimeline timeline) {
+    startedAt = isRetry ? startedAt : System.nanoTime();
+    int number = nextNumber();
+    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+    TransactionResult result =
+        producer
+            .transactAsync(
+                transaction -> {
+                  for (int i = 0; i < PARTITIONS; i++) {
+                    sent.add(transaction.send(topic.record(i, number)).toCompletableFuture());
+                  }
+                  return number % ABORT_EVERY > 0
+                      ? CompletableFuture.completedFuture(null)
+                      : CompletableFuture.allOf(sent.toArray(new CompletableFuture<?>[0]))
+                          .thenCompose(written -> CompletableFuture.failedFuture(ON_PURPOSE));
+                })
+            .toCompletableFuture()
+            .join();
+    boolean isCommitted = result instanceof TransactionResult.Committed;
+    for (int i = 0; i < PARTITIONS; i++) {
+      if (isCommitted) {
+        topic.history(i).acknowledged(number, sent.get(i).join().offset());
+      } else if (result instanceof TransactionResult.Aborted) {
+        topic.history(i).aborted(number);
+      }
+    }
+    boolean hasFailed = !isCommitted && !result.equals(new TransactionResult.Aborted(ON_PURPOSE));
+    if (isCommitted) {
+      timeline.succeeded(0, startedAt);
+    } else if (hasFailed) {
+      timeline.failed(result);
+    }
+    isRetry = hasFailed || !isCommitted && isRetry;
+  }
+
+  /** Commits one record of a transaction that counts as aborted. */
+  @Override
+  public synchronized void plant() throws Exception {
+    int number = nextNumber();
+    topic.history(0).aborted(number);
+    await(producer.transact(transaction -> transaction.send(topic.record(0, number))));
+  }
+
+  @Override
+  public void stopAndCheck(ViolationLog findings) throws Exception {
+    writer.stop();
+    await(producer.close());
+    topic.check(findings);
+    BitSet partial = topic.storedInOnlySome();
+    findings.add(
+        ViolationKind.PARTIAL, partial.cardinality(), "transaction " + partial.nextSetBit(0));
+    await(reader.drainAndShutdown());
+  }
+}

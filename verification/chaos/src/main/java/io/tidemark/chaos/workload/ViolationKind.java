@@ -1,0 +1,37 @@
+package io.tidemark.chaos.workload;
+
+/**
+ * The ways in which the chaos test can find a guarantee violated. The report has a count for each
+ * kind, and the test fails unless all counts are 0.
+ */
+public enum ViolationKind {
+  LOST("lost", "acknowledged, and lost"),
+  DUPLICATES("duplicates", "stored twice"),
+  REORDERED("reordered", "stored or delivered out of order"),
+  UNEXPECTED("unexpected", "read, but aborted or not in the log"),
+  MISSED("missed", "never delivered to the consumer"),
+  PARTIAL("partial", "transactions in only some partitions"),
+  STALE("stale", "keys with an outdated value"),
+  DIVERGED("diverged", "partitions whose replicas differ"),
+  OVERLAP("overlap", "work of an entity's former owner"),
+  NOT_LINEARIZABLE("notLinearizable", "keys or locks that are not linearizable"),
+  HEALTHY_NODES_ENDED("healthyNodesEnded", "healthy nodes that exited"),
+  STUCK("stuck", "not recovered, or not readable");
+
+  private final String field;
+  private final String label;
+
+  ViolationKind(String field, String label) {
+    this.field = field;
+    this.label = label;
+  }
+
+  /** Its name in JSON. */
+  public String field() {
+    return field;
+  }
+
+  public String label() {
+    return label;
+  }
+}

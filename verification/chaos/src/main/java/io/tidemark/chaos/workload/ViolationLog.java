@@ -1,0 +1,53 @@
+package io.tidemark.chaos.workload;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Counts the guarantee violations that the chaos test has found for one workload or for the cluster
+ * as a whole. It keeps the first example of each kind as a starting point for debugging. This class
+ * is thread-safe.
+ */
+public final class ViolationLog {
+  private final Map<ViolationKind, Long> counts = new EnumMap<>(ViolationKind.class);
+  private final Map<ViolationKind, String> examples = new EnumMap<>(ViolationKind.class);
+
+  /**
+   * @param count may be 0
+   */
+  public void add(ViolationKind check, long count) {
+    add(check, count, "");
+  }
+
+  /**
+   * Adds violations with an example for the report. Only the first example of each kind is kept.
+   */
+  public synchronized void add(ViolationKind check, long count, String example) {
+    if (count > 0) {
+      counts.merge(check, count, Long::sum);
+      examples.putIfAbsent(check, example.isEmpty() ? "" : "; first: " + example);
+    }
+  }
+
+  synchronized void addAll(ViolationLog other) {
+    other.counts.forEach((check, count) -> counts.merge(check, count, Long::sum));
+    other.examples.forEach(examples::putIfAbsent);
+  }
+
+  public synchronized long count(ViolationKind check) {
+    return counts.getOrDefault(check, 0L);
+  }
+
+  /** One line for each check that has failed. */
+  public synchronized List<String> describe() {
+    List<String> lines = new ArrayList<>();
+    counts.forEach(
+        (check, count) ->
+            lines.add(
+                "%s %s (%s)%s"
+                    .formatted(check.field(), count, check.label(), examples.get(check))));
+    return lines;
+  }
+}

@@ -1,0 +1,115 @@
+package io.tidemark.chaos.workload;
+
+import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.Arrays;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class PartitionHistoryTest {
+  private final ViolationLog findings = new ViolationLog();
+  private final PartitionHistory history = new PartitionHistory("orders-0", findings);
+
+  @BeforeEach
+  void sendThreeRecords() {
+    IntStream.range(0, 3).forEach(it -> history.next());
+  }
+
+  @Test
+  void records_with_an_unknown_result_may_be_stored_or_not_and_delivered_again() {
+    history.acknowledged(0, 0);
+    history.delivered(0, 0);
+    storeAndDeliver(0, 2);
+
+    assertEquals(Set.of(), failedChecks());
+  }
+
+  @Test
+  void an_acknowledged_record_that_is_not_in_the_log_is_lost() {
+    history.acknowledged(1, 1);
+    storeAndDeliver(0, 2);
+
+    assertEquals(Set.of(ViolationKind.LOST), failedChecks());
+  }
+
+  @Test
+  void a_second_copy_is_a_duplicate() {
+    storeAndDeliver(0, 1);
+    history.stored(1, 2);
+
+    assertEquals(Set.of(ViolationKind.DUPLICATES), failedChecks());
+  }
+
+  @Test
+  void an_earlier_record_behind_a_later_one_is_reordered() {
+    storeAndDeliver(1, 0);
+
+    assertEquals(Set.of(ViolationKind.REORDERED), failedChecks());
+  }
+
+  @Test
+  void a_consumer_that_is_never_restarted_must_not_go_back() {
+    storeAndDeliver(0);
+    history.deliveredOnce(0, 0);
+    assertEquals(Set.of(), failedChecks());
+
+    history.deliveredOnce(0, 0);
+
+    assertEquals(Set.of(ViolationKind.REORDERED), failedChecks());
+  }
+
+  @Test
+  void a_delivered_record_that_was_truncated_is_unexpected() {
+    history.delivered(1, 1);
+    storeAndDeliver(0, 2);
+
+    assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
+  }
+
+  @Test
+  void a_record_at_another_offset_than_acknowledged_is_unexpected() {
+    history.acknowledged(0, 5);
+    storeAndDeliver(0);
+
+    assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
+  }
+
+  @Test
+  void an_aborted_record_in_the_log_is_unexpected() {
+    history.aborted(0);
+    storeAndDeliver(0);
+
+    assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
+  }
+
+  @Test
+  void a_record_that_was_never_sent_is_unexpected() {
+    storeAndDeliver(3);
+
+    assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
+  }
+
+  @Test
+  void a_stored_record_without_a_delivery_is_missed() {
+    history.stored(0, 0);
+
+    assertEquals(Set.of(ViolationKind.MISSED), failedChecks());
+  }
+
+  private void storeAndDeliver(int... numbers) {
+    for (int offset = 0; offset < numbers.length; offset++) {
+      history.delivered(numbers[offset], offset);
+      history.stored(numbers[offset], offset);
+    }
+  }
+
+  private Set<ViolationKind> failedChecks() {
+    history.check();
+    return Arrays.stream(ViolationKind.values())
+        .filter(it -> findings.count(it) > 0)
+        .collect(toSet());
+  }
+}
