@@ -32,6 +32,18 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
     </dependency>
+    <!-- For the chaos tests' workload "kafka". They share this module's folder of libraries. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>${kafka.protocol.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
