@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-cluster_${scala.binary}</artifactId>
+      <artifactId>akka-cluster-typed_${scala.binary}</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

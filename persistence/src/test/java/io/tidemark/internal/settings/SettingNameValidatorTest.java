@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** The class is in the module common, but these tests need the settings of the storage plugins. */
 class SettingNameValidatorTest {
   private static Config config(String changes) {
     return ConfigFactory.parseString(changes).withFallback(ConfigFactory.load()).resolve();
