@@ -8,8 +8,7 @@
  *
  * <p>To read their events, use {@link JournalQueries} for Akka's persistence queries, {@link
  * JournalProjection} to maintain a read model, or {@link Outbox} to publish to topics exactly once.
- * {@link ReplicatedJournal} erases entities and reads their past states, and {@link EntityCalls}
- * protects them from overload.
+ * {@link ReplicatedJournal} erases entities and reads their past states.
  */
 @NullMarked
 package io.tidemark.entities;

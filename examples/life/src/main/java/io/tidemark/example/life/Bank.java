@@ -6,6 +6,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.persistence.query.typed.EventEnvelope;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -15,8 +16,6 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.CallRefusedException;
-import io.tidemark.entities.EntityCalls;
 import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.Outbox;
 import io.tidemark.machine.MachineException;
@@ -35,6 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -49,16 +50,16 @@ public final class Bank {
   static final String PUBLISHED = "published";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_NOTES_IN_FLIGHT = 100;
 
   private final MachineSet<?, Account> accounts;
   private final Locks locks;
   private final ClusterSharding sharding;
-  private final EntityCalls calls;
+  private final Semaphore notePermits = new Semaphore(MAX_NOTES_IN_FLIGHT);
 
   private Bank(ActorSystem<?> system) {
     accounts = Machines.get(system).init(Account.TYPE);
     locks = Locks.get(system);
-    calls = EntityCalls.create(system);
     sharding = ClusterSharding.get(system);
     sharding.init(Entity.of(Customer.TYPE, entity -> new Customer(entity.getEntityId())));
 
@@ -114,16 +115,26 @@ public final class Bank {
     return switch (request) {
       case "TRANSFER" ->
           accounts.refFor(name).ask(new Account.Transfer(id, "c" + id / CUSTOMERS % CUSTOMERS, id));
-      case "NOTE" ->
-          calls.<String>ask(
-              name,
-              TIMEOUT,
-              remaining -> customer.ask(replyTo -> new Customer.Note(id, replyTo), remaining));
+      case "NOTE" -> note(customer, id);
       case "LOCK" -> nextToken();
       case "statement" -> accounts.refFor(name).ask(new Account.Statement());
       case "notes" -> customer.ask(Customer.Read::new, TIMEOUT);
       default -> CompletableFuture.failedFuture(new IllegalArgumentException(request));
     };
+  }
+
+  /**
+   * Sends a note to a customer, unless too many notes are in flight. Without this limit, an
+   * overloaded entity would spend its time on commands whose callers have already given up.
+   */
+  private CompletionStage<String> note(EntityRef<Customer.Request> customer, long id) {
+    if (!notePermits.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          new RejectedExecutionException("Too many notes are in flight. Try again later"));
+    }
+    return customer
+        .<String>ask(replyTo -> new Customer.Note(id, replyTo), TIMEOUT)
+        .whenComplete((reply, failure) -> notePermits.release());
   }
 
   private CompletionStage<Long> nextToken() {
@@ -137,7 +148,7 @@ public final class Bank {
   private static void respond(HttpExchange request, Object reply, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     boolean isRefused =
-        cause instanceof CallRefusedException
+        cause instanceof RejectedExecutionException
             || cause instanceof MachineException error && !error.isOutcomeUnknown();
     try (request) {
       byte[] body = String.valueOf(cause == null ? reply : cause).getBytes(UTF_8);

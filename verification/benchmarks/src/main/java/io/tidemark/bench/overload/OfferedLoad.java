@@ -4,10 +4,10 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.workload.SendSchedule;
-import io.tidemark.entities.CallRefusedException;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.machine.MachineException;
 import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +21,6 @@ import java.util.stream.IntStream;
  * that are rejected.
  */
 final class OfferedLoad {
-  private static final int IN_FLIGHT = 256;
   private static final long SECOND = 1_000_000_000;
 
   /** The results of the calls of one phase, so far. */
@@ -32,26 +31,31 @@ final class OfferedLoad {
   }
 
   private final SlowCountersExtension.Target target;
+  private final int inFlight;
   private final Duration timeout;
   private final LongAdder answered = new LongAdder();
   private final LongAdder refused = new LongAdder();
   private long made;
 
-  OfferedLoad(SlowCountersExtension.Target target, Duration timeout) {
+  /**
+   * @param inFlight the number of concurrent requests with which the capacity is measured
+   */
+  OfferedLoad(SlowCountersExtension.Target target, int inFlight, Duration timeout) {
     this.target = target;
+    this.inFlight = inFlight;
     this.timeout = timeout;
   }
 
   /** Returns the answers a second in a closed loop. */
   double capacity(int seconds) throws InterruptedException {
     Phase phase = new Phase();
-    Semaphore room = new Semaphore(IN_FLIGHT);
+    Semaphore room = new Semaphore(inFlight);
     long begin = System.nanoTime();
     while (System.nanoTime() - begin < seconds * SECOND) {
       room.acquire();
       call(phase, System.nanoTime(), room::release);
     }
-    room.acquire(IN_FLIGHT);
+    room.acquire(inFlight);
     return phase.inTime.acknowledged() * 1e9 / (System.nanoTime() - begin);
   }
 
@@ -92,7 +96,7 @@ final class OfferedLoad {
   }
 
   private static boolean isRefusal(Throwable cause) {
-    return cause instanceof CallRefusedException
+    return cause instanceof RejectedExecutionException
         || cause instanceof MachineException it && !it.isOutcomeUnknown();
   }
 

@@ -30,13 +30,16 @@ import picocli.CommandLine.Option;
     name = "overload",
     description = {
       "Measures the capacity of state machines and of entities, and then offers 2 and 10 times as much."
-          + " The entities are called through EntityCalls.",
+          + " The caller limits the requests in flight to entities to "
+          + SlowCountersExtension.MAX_ENTITY_REQUESTS
+          + ".",
       "It fails if less than 80 %% of the capacity is answered in time, if latency is not normal"
           + " 2 s after the load, or if a refused command has run."
     })
 public final class OverloadCommand implements Callable<Integer> {
   private static final List<Integer> FACTORS = List.of(2, 10);
   private static final int LEAST_PERCENT = 80;
+  private static final int MACHINE_REQUESTS_IN_FLIGHT = 256;
   private static final int MAX_TRIALS = 8;
   private static final int TRIAL_SECONDS = 3;
   private static final int RECOVERY_SECONDS = 2;
@@ -93,11 +96,15 @@ public final class OverloadCommand implements Callable<Integer> {
     for (String name : targets) {
       bench.progress().report("calling the " + name);
       OfferedLoad load =
-          new OfferedLoad(
-              name.equals("machines")
-                  ? SlowCountersExtension.machines(bench.processes())
-                  : SlowCountersExtension.entities(bench.processes()),
-              Duration.ofSeconds(timeout));
+          name.equals("machines")
+              ? new OfferedLoad(
+                  SlowCountersExtension.machines(bench.processes()),
+                  MACHINE_REQUESTS_IN_FLIGHT,
+                  Duration.ofSeconds(timeout))
+              : new OfferedLoad(
+                  SlowCountersExtension.entities(bench.processes()),
+                  SlowCountersExtension.MAX_ENTITY_REQUESTS,
+                  Duration.ofSeconds(timeout));
       figures.faultIf(!load.sumsAreRight(), name + ": the counters do not begin at 0");
       ResourceUsage before = ResourceUsage.of(bench);
       measure(name, load, figures);

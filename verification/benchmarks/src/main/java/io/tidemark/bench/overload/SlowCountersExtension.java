@@ -13,14 +13,16 @@ import akka.persistence.AbstractPersistentActor;
 import io.tidemark.bench.accounts.NodeAddressLookup;
 import io.tidemark.bench.machines.BenchMachinesExtension.Add;
 import io.tidemark.bench.machines.BenchMachinesExtension.Added;
-import io.tidemark.entities.EntityCalls;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -35,6 +37,13 @@ public final class SlowCountersExtension extends AbstractExtensionId<Extension> 
   public static final String WORK = "bench.overload.work";
 
   public static final int COUNT = 120;
+
+  /**
+   * Tidemark does not shed the load of entities, so the caller rejects requests beyond this limit.
+   * It allows one request to each counter at once. With the default options, even a single node can
+   * work off this many requests in about half of the timeout.
+   */
+  static final int MAX_ENTITY_REQUESTS = 128;
 
   private static final String NAME = "slow";
   private static final long WORK_NANOS = 1_000L * Integer.getInteger(WORK, 0);
@@ -130,13 +139,15 @@ public final class SlowCountersExtension extends AbstractExtensionId<Extension> 
                     system.actorSelection(
                         NodeAddressLookup.of(system, it) + "/system/sharding/" + NAME))
             .toList();
-    EntityCalls calls = EntityCalls.create(system);
-    return (counter, timeout) ->
-        calls.ask(
-            "c" + counter,
-            timeout,
-            left ->
-                Patterns.ask(regions.get(counter % regions.size()), counter, left)
-                    .thenApply(Long.class::cast));
+    Semaphore permits = new Semaphore(MAX_ENTITY_REQUESTS);
+    return (counter, timeout) -> {
+      if (!permits.tryAcquire()) {
+        return CompletableFuture.failedFuture(
+            new RejectedExecutionException("Too many requests to entities are in flight"));
+      }
+      return Patterns.ask(regions.get(counter % regions.size()), counter, timeout)
+          .whenComplete((sum, failure) -> permits.release())
+          .thenApply(Long.class::cast);
+    };
   }
 }

@@ -13,8 +13,8 @@ package io.tidemark.client.internal.core.session;
  * <p>Invariant: an interval ends only when a reply arrives, and not on a timer. A GC pause or a
  * failover therefore counts as at most one interval, and is not mistaken for overload.
  */
-public final class AdmissionControl {
-  public static final String REASON =
+final class AdmissionControl {
+  static final String REASON =
       "requests arrive faster than they are answered. Send fewer at a time, or try again later";
 
   private static final long MS = 1_000_000;
@@ -63,7 +63,7 @@ public final class AdmissionControl {
   /**
    * @param mayRefuse false disables load shedding, so that each request waits until its timeout
    */
-  public AdmissionControl(boolean mayRefuse) {
+  AdmissionControl(boolean mayRefuse) {
     this.mayRefuse = mayRefuse;
   }
 
@@ -73,7 +73,7 @@ public final class AdmissionControl {
    * @param inAllQueues the number of requests in all queues of this client. A client that limits
    *     its requests in flight causes no overload, although they collect in its slowest queue
    */
-  public void arrived(int queued, int inAllQueues) {
+  void arrived(int queued, int inAllQueues) {
     current.mostInAll = Math.max(current.mostInAll, inAllQueues);
     current.arrivals++;
     current.longestQueue = Math.max(current.longestQueue, queued);
@@ -84,7 +84,7 @@ public final class AdmissionControl {
    *
    * @param ahead the number of requests before it in the queue
    */
-  public boolean refuses(long ahead, long deadline, long timeout, long now) {
+  boolean refuses(long ahead, long deadline, long timeout, long now) {
     if (!hasBacklog(now)) {
       return false;
     }
@@ -121,7 +121,7 @@ public final class AdmissionControl {
    * Counts a command that the leader skipped because it could not start in time. Returns whether a
    * backlog is the cause.
    */
-  public boolean skipped(long now) {
+  boolean skipped(long now) {
     current.refusals++;
     return hasBacklog(now);
   }
@@ -130,7 +130,7 @@ public final class AdmissionControl {
    * Returns whether requests keep queueing although replies arrive. Always false if load shedding
    * is disabled.
    */
-  public boolean hasBacklog(long now) {
+  boolean hasBacklog(long now) {
     return mayRefuse && backloggedIntervals > 1 && !isSilent(now);
   }
 
@@ -144,7 +144,7 @@ public final class AdmissionControl {
    * @param waited the time since the request was submitted
    * @param sinceSent the time since the batch with the request was sent
    */
-  public void answered(long waited, long sinceSent, long now) {
+  void answered(long waited, long sinceSent, long now) {
     if (isSilent(now)) {
       reset();
     }
