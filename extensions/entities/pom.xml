@@ -28,6 +28,10 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-machines</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -32,7 +32,11 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
     </dependency>
-    <!-- For the chaos tests' workload "kafka". They share this module's folder of libraries. -->
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
+    </dependency>
+    <!-- A client of "bench chaos". -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>

@@ -3,7 +3,6 @@ package io.tidemark.internal.journal;
 import com.typesafe.config.Config;
 import io.tidemark.internal.journal.commit.FlushPolicy;
 import io.tidemark.internal.settings.SettingsReader;
-import java.time.Duration;
 import java.util.List;
 
 /**
@@ -21,9 +20,6 @@ public final class PluginSettings {
 
   /** The snapshot store plugin for the logs of replicas. */
   public static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
-
-  /** The configuration path of the read journal. */
-  public static final String READ_JOURNAL = "tidemark.read-journal";
 
   public static final String QUORUM = "tidemark.journal.quorum";
   private static final List<String> JOURNALS =
@@ -58,7 +54,6 @@ public final class PluginSettings {
     OTHERS.forEach(plugin -> checkDispatcher(config, plugin));
     snapshotsToKeep(config, "tidemark.snapshot-store");
     snapshotsToKeep(config, LOG_SNAPSHOTS);
-    refreshInterval(config, READ_JOURNAL);
   }
 
   private static void checkDispatcher(Config config, String plugin) {
@@ -69,15 +64,6 @@ public final class PluginSettings {
           "%s is %s, but the configuration has no dispatcher of that name"
               .formatted(path, dispatcher));
     }
-  }
-
-  /**
-   * @param config the configuration that contains the plugin's settings at this path
-   */
-  public static Duration refreshInterval(Config config, String path) {
-    return Duration.ofMillis(
-        new SettingsReader(config)
-            .millis(path + ".refresh-interval", Duration.ofMillis(1), Duration.ofDays(1)));
   }
 
   /**

@@ -246,10 +246,6 @@ class LocalStorageTest {
           {"tidemark.snapshot-store.keep = -1", "tidemark.snapshot-store.keep is -1; allowed: 0"},
           {"tidemark.log-snapshot-store.keep = 1", "log-snapshot-store.keep is 1; allowed: 2"},
           {
-            "tidemark.read-journal.refresh-interval = 0",
-            "tidemark.read-journal.refresh-interval is 0 ms; allowed: 1 ms"
-          },
-          {
             "tidemark.storage.segmnt.max-size = 1MiB",
             "tidemark.storage.segmnt.max-size is not a setting; did you mean"
                 + " tidemark.storage.segment.max-size?"

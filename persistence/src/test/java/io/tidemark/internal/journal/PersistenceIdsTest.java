@@ -8,10 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
-import akka.persistence.query.PersistenceQuery;
-import akka.stream.javadsl.Sink;
 import io.tidemark.jvm.JavaCommand;
-import io.tidemark.storage.SegmentReadJournal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -87,13 +84,7 @@ class PersistenceIdsTest {
     ActorTestKit again = ActorTestKit.create(TestConfig.withJournal("each-commit", directory()));
     NASTY.forEach(id -> add(again, id, 2));
 
-    List<String> listed =
-        PersistenceQuery.get(again.system())
-            .getReadJournalFor(SegmentReadJournal.Java.class, SegmentReadJournal.IDENTIFIER)
-            .currentPersistenceIds()
-            .runWith(Sink.seq(), again.system())
-            .toCompletableFuture()
-            .get(30, TimeUnit.SECONDS);
+    List<String> listed = LocalStorage.get(again.system()).persistenceIds();
     assertEquals(NASTY.size(), listed.size());
     assertEquals(Set.copyOf(NASTY), Set.copyOf(listed));
     for (String part : List.of("journal", "snapshots")) {

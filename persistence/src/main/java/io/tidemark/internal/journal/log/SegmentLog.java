@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Stores the serialized events (entries) of one persistence ID in a folder of append-only segment
@@ -46,8 +45,6 @@ public final class SegmentLog {
    * another thread is still flushing those entries.
    */
   private final Object flushLock = new Object();
-
-  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   SegmentLog(String persistenceId, Path folder, LogContext context) {
     this.persistenceId = persistenceId;
@@ -256,12 +253,9 @@ public final class SegmentLog {
    * @throws WriteRejectedException when the log has failed meanwhile; recovery then finds out which
    *     entries it has
    */
-  public void acknowledge(long sequenceNr) throws WriteRejectedException {
-    synchronized (this) {
-      failure.refuse();
-      end.acknowledge(sequenceNr);
-    }
-    listeners.forEach(Runnable::run);
+  public synchronized void acknowledge(long sequenceNr) throws WriteRejectedException {
+    failure.refuse();
+    end.acknowledge(sequenceNr);
   }
 
   /** Returns whether the log is open, has not failed, and contains this sequence number. */
@@ -422,11 +416,6 @@ public final class SegmentLog {
         }
       }
     }
-  }
-
-  /** Listeners that the writer's thread calls whenever more entries are acknowledged. */
-  public List<Runnable> listeners() {
-    return listeners;
   }
 
   /**

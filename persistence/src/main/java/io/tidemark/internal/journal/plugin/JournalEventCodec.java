@@ -28,10 +28,9 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Converts the events of persistent actors to the local journal's binary entries and back, using
- * Akka serialization. The journal has no queries by tag, so a tagged event is stored without its
- * tags.
+ * Akka serialization. The journal has no queries, so a tagged event is stored without its tags.
  */
-public final class JournalEventCodec {
+final class JournalEventCodec {
   private final ExtendedActorSystem system;
   private final Serialization serialization;
   private final WriteBufferPool buffers;
@@ -42,7 +41,7 @@ public final class JournalEventCodec {
    */
   private volatile int expectedBytes;
 
-  public JournalEventCodec(ExtendedActorSystem system, WriteBufferPool buffers) {
+  JournalEventCodec(ExtendedActorSystem system, WriteBufferPool buffers) {
     this.system = system;
     this.serialization = SerializationExtension.get(system);
     this.buffers = buffers;
@@ -154,7 +153,7 @@ public final class JournalEventCodec {
         Option.empty());
   }
 
-  Object event(StoredEntry entry) throws NotSerializableException {
+  private Object event(StoredEntry entry) throws NotSerializableException {
     return serialization.deserializeByteBuffer(
         entry.payload(), entry.serializerId(), entry.manifest());
   }

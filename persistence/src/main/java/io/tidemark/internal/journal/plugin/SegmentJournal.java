@@ -48,7 +48,7 @@ import scala.runtime.BoxedUnit;
  * which events are on disk.
  */
 public final class SegmentJournal extends AsyncWriteJournal {
-  public static final String BLOCKING = "tidemark.blocking-dispatcher";
+  private static final String BLOCKING = "tidemark.blocking-dispatcher";
 
   /**
    * When more requests than this are waiting for serialization, writes are queued for the writer
