@@ -7,9 +7,9 @@ import akka.persistence.AtomicWrite;
 import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.benchmark.JournalWriteLoad;
 import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.internal.journal.commit.FlushPolicy;
 import io.tidemark.internal.journal.commit.GroupCommit;
 import io.tidemark.internal.journal.log.SegmentLogRegistry;
@@ -92,7 +92,7 @@ public class JournalAppendBenchmark extends MicroBenchmark {
   public void remove() throws IOException {
     long appended = logs.log(ID).acknowledged();
     logs.files().close();
-    JournalWriteLoad.delete(directory);
+    TemporaryDirectories.delete(directory);
     if (appended != sequenceNr) {
       throw new IllegalStateException(appended + " of " + sequenceNr + " events are there");
     }
