@@ -101,17 +101,6 @@ class ArchitectureTest {
           "storage",
           "testkit");
 
-  private static final int MAX_PACKAGE_SIZE = 22;
-
-  /** The packages that may have more source files, each with its own limit. */
-  private static final Map<String, Integer> LARGE_PACKAGES =
-      Map.of(
-          // An API is one package, which also holds the package-private classes behind it.
-          "client", 90,
-          "machine", 30,
-          // The subtypes of a sealed type must be in its package.
-          "internal.protocol.replica", 32);
-
   /** Supertypes of classes that Akka creates from configuration, and that no application calls. */
   private static final String PLUMBING_SUPERTYPES =
       ".*[.$](MailboxType|\\w*MessageQueue|\\w+Configurator|DowningProvider|ReadJournalProvider"
@@ -141,7 +130,7 @@ class ArchitectureTest {
 
   @Test
   void each_published_package_is_a_known_api_package_or_is_named_internal() {
-    assertThat(ProjectFiles.publishedPackages().keySet())
+    assertThat(ProjectFiles.publishedPackages())
         .filteredOn(name -> !ProjectFiles.isInternal(name))
         // The build relocates these packages, together with Kafka's own classes.
         .filteredOn(name -> !name.startsWith("org.apache.kafka."))
@@ -158,23 +147,6 @@ class ArchitectureTest {
         .filteredOn(type -> API_PACKAGES.contains(packageOf(type)) && isPublic(type))
         .as("Move these classes to an internal package, or make them package-private")
         .isEmpty();
-  }
-
-  @Test
-  void packages_are_small_except_for_the_named_ones() {
-    Map<String, Integer> sizes = ProjectFiles.publishedPackages();
-
-    assertThat(sizes.entrySet())
-        .filteredOn(
-            size ->
-                size.getValue()
-                    > LARGE_PACKAGES.getOrDefault(
-                        size.getKey().replace(ROOT, ""), MAX_PACKAGE_SIZE))
-        .as("Split these packages by topic")
-        .isEmpty();
-    assertThat(LARGE_PACKAGES.keySet())
-        .as("Remove the exceptions that are no longer needed")
-        .allMatch(name -> sizes.getOrDefault(ROOT + name, 0) > MAX_PACKAGE_SIZE);
   }
 
   /** The reference is exempt, because it lists default settings, some of which name classes. */

@@ -4,25 +4,23 @@ import io.tidemark.jvm.ProjectTree;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the project's source files and packages, for the tests of the API boundary. */
 final class ProjectFiles {
   private ProjectFiles() {}
 
-  /** Returns the number of Java and Scala source files in each package of the published modules. */
-  static Map<String, Integer> publishedPackages() {
-    Map<String, Integer> sizes = new TreeMap<>();
-    Stream.of(".java", ".scala")
+  /** Returns the Java and Scala packages of the published modules. */
+  static Set<String> publishedPackages() {
+    return Stream.of(".java", ".scala")
         .flatMap(suffix -> ProjectTree.publishedFiles(suffix).stream())
         .filter(file -> !file.endsWith("package-info.java"))
         .map(file -> file.getParent().toString().replace(File.separatorChar, '.'))
-        .forEach(
-            path ->
-                sizes.merge(path.replaceFirst(".*\\.src\\.main\\.\\w+\\.", ""), 1, Integer::sum));
-    return sizes;
+        .map(path -> path.replaceFirst(".*\\.src\\.main\\.\\w+\\.", ""))
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   static boolean isInternal(String packageName) {
@@ -30,7 +28,7 @@ final class ProjectFiles {
   }
 
   static List<String> javaApiPackages() {
-    return publishedPackages().keySet().stream()
+    return publishedPackages().stream()
         .filter(name -> name.startsWith("io.tidemark.") && !isInternal(name))
         .filter(name -> !name.endsWith(".scaladsl"))
         .toList();
