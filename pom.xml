@@ -753,7 +753,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dexample=seats adds one example to the build, so that it needs no installed modules. -->
+      <!-- -Dexample=tutorial adds one example to the build, so that it needs no installed modules. -->
       <id>example</id>
       <activation>
         <property>

@@ -30,19 +30,23 @@ final class BoxOffice {
   }
 
   /** Buys the seat and gives the ticket to the customer. It is safe to repeat after a failure. */
-  CompletionStage<Show.BuyResult> buy(String customer, String show, int seat) {
+  CompletionStage<Show.Result> buy(String customer, String show, int seat) {
     String ticket = show + "/" + seat;
     return shows
         .refFor(show)
         .ask(new Show.Buy(seat, customer))
         .thenCompose(
             result -> {
-              if (result == Show.BuyResult.SEAT_TAKEN) {
+              if (result == Show.Result.SEAT_TAKEN) {
                 return CompletableFuture.completedFuture(result);
               }
               return ask(customer, replyTo -> new Customer.Add(ticket, replyTo))
                   .thenApply(tickets -> result);
             });
+  }
+
+  CompletionStage<Show.Result> reserve(String customer, String show, int seat) {
+    return shows.refFor(show).ask(new Show.Reserve(seat, customer));
   }
 
   CompletionStage<List<String>> tickets(String customer) {

@@ -14,7 +14,10 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 
-/** One node: PUT /CUSTOMER/SHOW/SEAT buys a seat, and GET /CUSTOMER lists the tickets. */
+/**
+ * One node: PUT /CUSTOMER/SHOW/SEAT buys a seat, POST with the same path reserves it, and GET
+ * /CUSTOMER lists the tickets.
+ */
 public final class TicketService {
   public static void main(String[] args) throws IOException {
     Config config = ConfigFactory.load();
@@ -40,15 +43,22 @@ public final class TicketService {
     try {
       if (call.matches("PUT /\\w+/\\w+/\\d{1,4}")) {
         int seat = Integer.parseInt(parts[3]);
-        Show.BuyResult result = office.buy(parts[1], parts[2], seat).toCompletableFuture().join();
+        Show.Result result = office.buy(parts[1], parts[2], seat).toCompletableFuture().join();
         switch (result) {
           case CONFIRMED -> respond(request, 200, "yours");
+          case SEAT_TAKEN -> respond(request, 409, "taken");
+        }
+      } else if (call.matches("POST /\\w+/\\w+/\\d{1,4}")) {
+        int seat = Integer.parseInt(parts[3]);
+        Show.Result result = office.reserve(parts[1], parts[2], seat).toCompletableFuture().join();
+        switch (result) {
+          case CONFIRMED -> respond(request, 200, "reserved");
           case SEAT_TAKEN -> respond(request, 409, "taken");
         }
       } else if (call.matches("GET /\\w+")) {
         respond(request, 200, office.tickets(parts[1]).toCompletableFuture().join().toString());
       } else {
-        respond(request, 404, "use PUT /CUSTOMER/SHOW/SEAT or GET /CUSTOMER");
+        respond(request, 404, "use PUT or POST /CUSTOMER/SHOW/SEAT, or GET /CUSTOMER");
       }
     } catch (CompletionException e) {
       respond(request, 503, "repeat the request: " + e.getCause().getMessage());

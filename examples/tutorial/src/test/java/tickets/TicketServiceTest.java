@@ -19,12 +19,14 @@ class TicketServiceTest {
   @Test
   void a_seat_and_its_ticket_survive_a_killed_node() throws Exception {
     assertEquals("yours", call(1, "PUT", "/ada/hamlet/7"));
+    assertEquals("reserved", call(1, "POST", "/ada/hamlet/8"));
 
     int leader = NODES.leader(Show.TYPE, "hamlet");
     NODES.kill(leader);
 
     int other = leader % 3 + 1;
     assertEquals("taken", call(other, "PUT", "/ben/hamlet/7"));
+    assertEquals("taken", call(other, "PUT", "/ben/hamlet/8"));
     assertEquals("yours", call(other, "PUT", "/ada/hamlet/8"));
     assertEquals("[hamlet/7, hamlet/8]", call(other, "GET", "/ada"));
   }
