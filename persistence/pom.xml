@@ -28,14 +28,6 @@
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-persistence-typed_${scala.binary}</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-annotations</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-    </dependency>
     <!-- The journal counts the members, if the application has a cluster. -->
     <dependency>
       <groupId>com.typesafe.akka</groupId>

@@ -36,7 +36,7 @@
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-persistence-query_${scala.binary}</artifactId>
     </dependency>
-    <!-- A client of "bench chaos". -->
+    <!-- For the chaos tests' workload "kafka". They share this module's folder of libraries. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
