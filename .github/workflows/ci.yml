@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       - id: list
         run: |
-          arguments=$(.ci/run list | jq -Rcn '["no-share", "only " + inputs]')
+          arguments=$(.ci/run shares | jq -Rcn '["no-share", "only " + inputs]')
           echo "arguments=$arguments" >>"$GITHUB_OUTPUT"
 
   # One job for each share of the longest tests, and one for everything else.
