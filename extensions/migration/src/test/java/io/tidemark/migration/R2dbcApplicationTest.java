@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Follows docs/how-to/journal-migration.md with an application that has retention and a projection.
  */
 @Tag("long")
-@Tag("share-9")
+@Tag("share-journal-migration")
 class R2dbcApplicationTest {
   private static final Duration WAIT = Duration.ofMinutes(3);
   private static final int ACCOUNTS = 5;

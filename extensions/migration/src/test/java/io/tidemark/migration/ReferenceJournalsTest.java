@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares with the real JDBC and R2DBC plugins on PostgreSQL, and migrates from and to them. */
 @Tag("long")
-@Tag("share-9")
+@Tag("share-journal-migration")
 class ReferenceJournalsTest {
   private static final long SEED = Long.getLong("tidemark.reference.seed", new Random().nextLong());
   private static final int CHANGES = Integer.getInteger("tidemark.reference.changes", 150);

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * systems, each node has one of that size. Everywhere it also measures the nodes' directories.
  */
 @Tag("long")
-@Tag("share-2")
+@Tag("share-backups-and-tiering")
 class TieredTopicTest {
   private static final long DISK = (long) Integer.getInteger("tidemark.tiered.disk-mib", 32) << 20;
   private static final String TOPIC = "clicks";

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * application get SIGKILL.
  */
 @Tag("long")
-@Tag("share-2")
+@Tag("share-groups-and-transactions")
 class TransactionKillTest {
   private static final int KILLS = Integer.getInteger("tidemark.transaction-kill.kills", 4);
   private static final long SEED =

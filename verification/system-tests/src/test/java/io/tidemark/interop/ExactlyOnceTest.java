@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  * killed.
  */
 @Tag("long")
-@Tag("share-11")
+@Tag("share-kafka-streams")
 class ExactlyOnceTest {
   private static final int KILLS = Integer.getInteger("tidemark.exactly-once.kills", 2);
   private static final long SEED = Long.getLong("tidemark.exactly-once.seed", System.nanoTime());

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("long")
-@Tag("share-3")
+@Tag("share-kafka-tools")
 class LeaderKillTest {
   private static final int PARTITIONS = 3;
 

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 
 /** Staging begins with copies of production's directories, on the same network and store. */
 @Tag("long")
-@Tag("share-8")
+@Tag("share-disaster-recovery")
 class SecondClusterTest {
   private static final String PORT = "akka.remote.artery.canonical.port";
 

@@ -21,7 +21,7 @@ class AttackTest {
 
   /** Fewer moves, because the ciphers are slow without the second compiler. */
   @Test
-  @Tag("share-3")
+  @Tag("share-chaos")
   void the_same_holds_with_tls() throws Exception {
     attack("tls --moves 400 --hoarders 20");
   }

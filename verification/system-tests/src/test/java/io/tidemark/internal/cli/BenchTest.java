@@ -58,7 +58,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-4")
+  @Tag("share-demo-and-benchmarks")
   void transfers_arrive_once_through_a_kill() throws Exception {
     CommandLineProcess bench = start("transfers --kills 1 --in-flight 8 --seconds 1 --warmup 0");
 
@@ -69,7 +69,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-4")
+  @Tag("share-demo-and-benchmarks")
   void restarted_nodes_serve_the_whole_backlog() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
@@ -85,7 +85,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-4")
+  @Tag("share-demo-and-benchmarks")
   void a_client_that_connects_as_a_node_reads_all_its_records() throws Exception {
     CommandLineProcess bench =
         start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
@@ -97,7 +97,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-4")
+  @Tag("share-demo-and-benchmarks")
   void replicas_have_the_same_values_after_overwrites_and_passes() throws Exception {
     CommandLineProcess bench =
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
@@ -110,7 +110,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-5")
+  @Tag("share-chaos")
   void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     CommandLineProcess chaos =
@@ -147,7 +147,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-5")
+  @Tag("share-chaos")
   void every_partition_takes_writes_through_a_kill_and_a_restart() throws Exception {
     // A long session, because a busy machine may stop a healthy node for seconds.
     CommandLineProcess bench =

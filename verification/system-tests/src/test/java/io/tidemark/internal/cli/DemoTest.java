@@ -24,7 +24,7 @@ class DemoTest {
   @TempDir private Path dir;
 
   @Test
-  @Tag("share-6")
+  @Tag("share-demo-and-benchmarks")
   void nasty_lines_are_replicated_as_they_are_and_a_line_that_is_too_long_is_rejected()
       throws Exception {
     Path input = Files.write(dir.resolve("input"), nastyLines());
@@ -68,7 +68,7 @@ class DemoTest {
   }
 
   @Test
-  @Tag("share-7")
+  @Tag("share-demo-and-benchmarks")
   void diverged_replicas_truncate_to_the_new_leaders_log_as_the_readme_shows() throws Exception {
     CommandLineProcess demo = new CommandLineProcess(dir, List.of("demo", "--diverge", "--json"));
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * file is the DNS, and each new pod gets a new loopback address.
  */
 @Tag("long")
-@Tag("share-8")
+@Tag("share-operations")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "Other systems have only one loopback address")
 class KubernetesExampleTest {
   private static final Path EXAMPLE = ProjectTree.path("distribution/kubernetes");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Three nodes of the command line, with a split-brain resolver that decides sooner than usual. */
 @Tag("long")
-@Tag("share-12")
+@Tag("share-disaster-recovery")
 class LostMajorityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final List<String> OPTIONS =

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * node processes.
  */
 @Tag("long")
-@Tag("share-12")
+@Tag("share-operations")
 class OperatingCommandsTest {
   private static final Pattern BLOCK = Pattern.compile("```sh\\R(.*?)```", Pattern.DOTALL);
   private static final String STATUS = "/tidemark/api/status";

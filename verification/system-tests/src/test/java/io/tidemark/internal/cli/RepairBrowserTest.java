@@ -45,7 +45,7 @@ import org.openqa.selenium.Keys;
  * orders, using only the dashboard. The test leaves its screenshots in {@code target}.
  */
 @Tag("long")
-@Tag("share-15")
+@Tag("share-dashboard")
 class RepairBrowserTest {
   private static final List<String> ALL = orders(1_000, 1);
   private static final List<String> HIT_BY_OUTAGE = orders(1_000, 3);

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the tutorial's unchanged sources, with a management port for the status. */
 @Tag("long")
-@Tag("share-8")
+@Tag("share-operations")
 class TutorialGrowsTest {
   private static final Path SOURCES = ProjectTree.path("examples/tutorial/src/main");
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code .ci/upgrade} does the same from the last release. */
 @Tag("long")
-@Tag("share-10")
+@Tag("share-upgrade")
 class UpgradeTest {
   /** When you add a level, put one of its records here. */
   private static final MetadataRecord OF_LATEST_LEVEL =

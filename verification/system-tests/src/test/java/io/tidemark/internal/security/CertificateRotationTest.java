@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes with the four lines of docs/how-to/security.md. */
 @Tag("long")
-@Tag("share-11")
+@Tag("share-operations")
 class CertificateRotationTest {
   @TempDir private Path dir;
 

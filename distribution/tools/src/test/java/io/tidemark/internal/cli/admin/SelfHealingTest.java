@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The sequences of an operator's years, with real nodes in this JVM. */
 @Tag("long")
-@Tag("share-1")
+@Tag("share-operations")
 public class SelfHealingTest {
   private static final String TOPIC = "orders";
 
