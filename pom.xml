@@ -72,7 +72,7 @@
     <akka.tck.version>2.6.21</akka.tck.version>
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <opentelemetry.version>1.66.0</opentelemetry.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <akka.jdbc.version>5.2.1</akka.jdbc.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
@@ -82,7 +82,7 @@
     <h2.version>2.5.252</h2.version>
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
-    <slf4j.version>2.0.18</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jackson.version>2.23.1</jackson.version>
@@ -480,18 +480,19 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
-        <version>3.3.2</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <!-- From this version on, it sorts the sources. Their order changes the class files of sealed types. -->
-        <version>3.13.0</version>
+        <!-- Since 3.13.0, it sorts the sources. Their order changes the class files of sealed types.
+             Version 3.16.0 warns of an I/O error in each module that has only test sources. -->
+        <version>3.15.0</version>
         <configuration>
           <parameters>true</parameters>
         </configuration>
@@ -513,7 +514,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.1</version>
+        <version>3.5.1</version>
         <executions>
           <execution>
             <id>default-jar</id>
@@ -531,7 +532,8 @@
         <!-- The POM that applications get: with all versions, and without the parent and the tests' libraries. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <!-- Later versions do not run on Maven 3.6.3. -->
+        <version>1.8.0</version>
         <executions>
           <execution>
             <phase>verify</phase>
@@ -550,12 +552,13 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.2</version>
+        <version>3.2.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <!-- Later versions do not run on the old versions of Maven that this one must report. -->
+        <!-- Later versions do not run on the old versions of Maven that this one must report.
+             The BOM, the scripts and the test applications use the same version. -->
         <version>3.4.1</version>
         <executions>
           <execution>
@@ -594,7 +597,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>2.43.0</version>
+        <version>3.11.0</version>
         <configuration>
           <java>
             <includes>
@@ -857,7 +860,7 @@
                     <path>
                       <groupId>com.uber.nullaway</groupId>
                       <artifactId>nullaway</artifactId>
-                      <version>0.12.10</version>
+                      <version>0.14.4</version>
                     </path>
                   </annotationProcessorPaths>
                 </configuration>
@@ -875,7 +878,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.11.2</version>
+            <version>3.12.0</version>
             <inherited>false</inherited>
             <executions>
               <execution>

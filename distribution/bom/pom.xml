@@ -159,12 +159,12 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>2.43.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.4.1</version>
           <configuration>
             <failIfNoRules>false</failIfNoRules>
           </configuration>
@@ -173,11 +173,32 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <!-- Maven builds the BOM before the main POM, so on an old Maven the next plugin would fail before the main POM
+             could say which Maven is needed. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tool-versions</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.6.3</version>
+                  <message>Tidemark needs Maven 3.6.3 or later, but this is Maven ${maven.version}. Install a newer Maven, and put it first on your PATH.</message>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Writes the version into the POM that applications get. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <!-- Later versions fail on an old Maven before the main POM can say which Maven is needed. -->
-        <version>1.5.0</version>
+        <version>1.8.0</version>
         <executions>
           <execution>
             <phase>verify</phase>

@@ -57,7 +57,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.15.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -25,11 +25,12 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-machines</artifactId>
     </dependency>
-    <!-- For the agent that injects faults. Distributed Data brings this version along. -->
+    <!-- For the agent that injects faults. Akka's Distributed Data brings version 9.2 of asm-commons, asm-tree,
+         asm-analysis and asm-util along for LMDB, and this version must work with them. -->
     <dependency>
       <groupId>org.ow2.asm</groupId>
       <artifactId>asm</artifactId>
-      <version>9.2</version>
+      <version>9.11.1</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

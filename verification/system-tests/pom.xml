@@ -17,7 +17,8 @@
     <!-- It is never published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- As Spring Boot 3.5 brings it. -->
-    <other.jackson.version>2.19.2</other.jackson.version>
+    <other.jackson.version>2.21.4</other.jackson.version>
+    <other.jackson.annotations.version>2.21</other.jackson.annotations.version>
     <forks.plain>2</forks.plain>
     <forks.long>2</forks.long>
   </properties>
@@ -161,7 +162,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <!-- For "kafka/run performance", which runs without Maven. -->
@@ -187,7 +188,7 @@
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.core</groupId>
                   <artifactId>jackson-annotations</artifactId>
-                  <version>${other.jackson.version}</version>
+                  <version>${other.jackson.annotations.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.core</groupId>

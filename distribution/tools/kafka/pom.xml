@@ -56,7 +56,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.5.0</version>
+            <version>3.4.1</version>
             <configuration>
               <rules>
                 <externalRules>

@@ -32,7 +32,7 @@ class KotlinValuesTest {
         "mvn",
         "-B",
         "-q",
-        "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath",
         "-Dmdep.outputFile=libraries.txt");
     String libraries = Files.readString(directory.resolve("libraries.txt")).strip();
     String all =

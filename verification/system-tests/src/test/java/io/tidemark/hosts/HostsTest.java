@@ -31,7 +31,7 @@ class HostsTest {
     "buildpack, 2.13",
     "unusual-defaults, 2.13",
     "play, 2.14",
-    "spring-boot, 2.19"
+    "spring-boot, 2.21"
   })
   void a_node_writes_restarts_and_reads(String host, String jackson) throws Exception {
     assertThat(run(host)).contains("with Jackson " + jackson);
