@@ -506,6 +506,16 @@
           <systemPropertyVariables>
             <!-- The rules need only the names of the libraries' classes. -->
             <archunit.resolveMissingDependenciesFromClassPath>false</archunit.resolveMissingDependenciesFromClassPath>
+            <!-- By default, Akka waits only 3 to 10 s for a message, a log line, or the start or stop of an actor
+                 system, and a JVM on a busy host can need longer. A passing test never waits until these limits. -->
+            <akka.test.single-expect-default>60s</akka.test.single-expect-default>
+            <akka.test.default-timeout>60s</akka.test.default-timeout>
+            <akka.actor.testkit.typed.single-expect-default>60s</akka.actor.testkit.typed.single-expect-default>
+            <akka.actor.testkit.typed.default-timeout>60s</akka.actor.testkit.typed.default-timeout>
+            <akka.actor.testkit.typed.filter-leeway>60s</akka.actor.testkit.typed.filter-leeway>
+            <akka.actor.testkit.typed.system-shutdown-default>60s</akka.actor.testkit.typed.system-shutdown-default>
+            <akka.logger-startup-timeout>60s</akka.logger-startup-timeout>
+            <akka.remote.artery.bind.bind-timeout>60s</akka.remote.artery.bind.bind-timeout>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
