@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -217,11 +218,27 @@ class KafkaSecurityTest {
     assertEquals(Map.of(Errors.NONE, 1), wire.receive().errorCounts());
   }
 
-  private static TlsWire loggedIn(int validSeconds) throws Exception {
+  /**
+   * Connects and logs in. The node closes a connection that has not authenticated within 3 s, and
+   * on a busy host the first TLS handshake and token check can take longer. This method then
+   * connects again, as Kafka's clients do. A login that the node rejects fails the test at once.
+   */
+  private static TlsWire loggedIn(int validSeconds) {
+    return poll()
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> logInOnce(validSeconds), Objects::nonNull);
+  }
+
+  private static TlsWire logInOnce(int validSeconds) throws Exception {
     TlsWire wire = new TlsWire(PORT, KEYS);
-    handshake(wire);
-    authenticate(wire, validSeconds);
-    return wire;
+    try {
+      handshake(wire);
+      authenticate(wire, validSeconds);
+      return wire;
+    } catch (IOException closedByNode) {
+      wire.close();
+      throw closedByNode;
+    }
   }
 
   private static boolean isServed(TlsWire wire) {
