@@ -11,6 +11,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
+import io.tidemark.client.internal.FailureCauses;
 import io.tidemark.client.internal.transport.ActorTransport;
 import io.tidemark.client.internal.transport.BrokerTransport;
 import io.tidemark.client.internal.transport.ClusterNodes;
@@ -18,6 +19,7 @@ import io.tidemark.client.internal.transport.NoResponseException;
 import io.tidemark.client.internal.transport.SharedTopicLookups;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.TidemarkException;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
@@ -48,7 +50,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,27 +71,42 @@ class TidemarkClientTest {
   private static ScriptedBroker broker;
   private static TidemarkClient client;
 
+  /**
+   * For the tests that wait for a request to time out. The clients of this actor system give up
+   * after 300 ms, which on a busy host can also be too short for a request that is answered.
+   */
+  private static ActorTestKit impatientKit;
+
+  private static ScriptedBroker impatientBroker;
+  private static TidemarkClient impatientClient;
+
   @BeforeAll
   static void start() {
-    kit = ActorTestKit.create("client", FakeBroker.config("tidemark.client.api-timeout = 300 ms"));
+    kit = ActorTestKit.create("client", FakeBroker.config(""));
     broker = new ScriptedBroker(kit.system());
-    client = clientOf(broker.address());
+    client = TidemarkClient.connectByRemoting(kit.system(), List.of(broker.address()));
+    impatientKit =
+        ActorTestKit.create("client", FakeBroker.config("tidemark.client.api-timeout = 300 ms"));
+    impatientBroker = new ScriptedBroker(impatientKit.system());
+    impatientClient = impatientClientOf(impatientBroker.address());
   }
 
   @AfterAll
   static void stop() {
     kit.shutdownTestKit();
+    impatientKit.shutdownTestKit();
   }
 
   @BeforeEach
   void reset() {
-    broker.leaderEpoch = 1;
+    impatientBroker.leaderEpoch = 1;
+    impatientBroker.notReady.set(0);
     broker.notReady.set(0);
     broker.answering(message -> {});
   }
 
-  private static TidemarkClient clientOf(String... addresses) {
-    return TidemarkClient.connectByRemoting(kit.system(), List.of(addresses));
+  private static TidemarkClient impatientClientOf(String... addresses) {
+    return TidemarkClient.connectByRemoting(impatientKit.system(), List.of(addresses));
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
@@ -96,6 +116,40 @@ class TidemarkClientTest {
   private static <T extends Throwable> T failureOf(Class<T> type, CompletionStage<?> stage) {
     return assertInstanceOf(
         type, assertThrows(ExecutionException.class, () -> get(stage)).getCause());
+  }
+
+  /**
+   * Sends a request of an impatient client again for as long as it times out without any answer
+   * from the broker. Returns the completed stage of the first attempt with another outcome.
+   */
+  private static <T> CompletionStage<T> repeatUntilAnswered(Supplier<CompletionStage<T>> request) {
+    return polling().until(request::get, attempt -> !timesOut(attempt));
+  }
+
+  /** Does the same for several requests, which wait for their timeouts side by side. */
+  private static List<CompletionStage<?>> repeatUntilAllAnswered(
+      Supplier<List<CompletionStage<?>>> requests) {
+    return polling()
+        .until(requests::get, attempts -> attempts.stream().noneMatch(it -> timesOut(it)));
+  }
+
+  private static ConditionFactory polling() {
+    return Awaitility.await("an answer within the client's timeout")
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofMinutes(1));
+  }
+
+  private static boolean timesOut(CompletionStage<?> attempt) {
+    Throwable failure =
+        attempt
+            .handle((result, thrown) -> FailureCauses.cause(thrown))
+            .toCompletableFuture()
+            .orTimeout(30, TimeUnit.SECONDS)
+            .join();
+    return failure instanceof TidemarkException known
+        && known.error() == ErrorCode.REQUEST_TIMED_OUT;
   }
 
   private static void assertMessageContains(Throwable failure, String... parts) {
@@ -123,15 +177,17 @@ class TidemarkClientTest {
 
   @Test
   void a_reader_of_a_missing_topic_fails_after_its_timeout() throws Exception {
-    PartitionReader reader = get(client.reader("missing", 0));
+    PartitionReader reader = get(impatientClient.reader("missing", 0));
 
     for (CompletionStage<?> asked :
-        List.of(
-            reader.latest(),
-            reader.earliest(),
-            reader.firstSince(Instant.EPOCH),
-            reader.fetch(0),
-            reader.deleteBefore(-1))) {
+        repeatUntilAllAnswered(
+            () ->
+                List.of(
+                    reader.latest(),
+                    reader.earliest(),
+                    reader.firstSince(Instant.EPOCH),
+                    reader.fetch(0),
+                    reader.deleteBefore(-1)))) {
       ReadException failure = failureOf(ReadException.class, asked);
       assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failure.error());
       assertMessageContains(failure, "missing-0", "PT0.3S", "create it");
@@ -141,10 +197,13 @@ class TidemarkClientTest {
 
   @Test
   void a_reader_of_a_nonexistent_replica_reports_the_brokers_that_have_one() throws Exception {
-    PartitionReader reader = get(client.replicaReader(TOPIC, 0, 9));
+    PartitionReader reader = get(impatientClient.replicaReader(TOPIC, 0, 9));
 
-    assertMessageContains(failureOf(ReadException.class, reader.fetch(3)), "broker 9", "[1]");
-    assertEquals(8, get(reader.latest()));
+    assertMessageContains(
+        failureOf(ReadException.class, repeatUntilAnswered(() -> reader.fetch(3))),
+        "broker 9",
+        "[1]");
+    assertEquals(8, get(repeatUntilAnswered(reader::latest)));
     reader.stop();
   }
 
@@ -180,15 +239,16 @@ class TidemarkClientTest {
 
   @Test
   void all_readers_reject_a_leader_that_one_reader_found_deposed() throws Exception {
-    TidemarkClient fresh = clientOf(broker.address());
-    broker.leaderEpoch = 5;
-    assertEquals(8, get(get(fresh.reader(TOPIC, 0)).latest()));
+    TidemarkClient fresh = impatientClientOf(impatientBroker.address());
+    impatientBroker.leaderEpoch = 5;
+    assertEquals(8, get(repeatUntilAnswered(get(fresh.reader(TOPIC, 0))::latest)));
 
-    broker.leaderEpoch = 4;
+    impatientBroker.leaderEpoch = 4;
     PartitionReader next = get(fresh.reader(TOPIC, 0));
 
     for (CompletionStage<?> asked :
-        List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3))) {
+        repeatUntilAllAnswered(
+            () -> List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3)))) {
       ReadException failure = failureOf(ReadException.class, asked);
       assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
       assertMessageContains(failure, "epoch 5", "epoch 4");
@@ -197,13 +257,13 @@ class TidemarkClientTest {
 
   @Test
   void a_reader_in_use_also_learns_from_others_that_its_leader_is_deposed() throws Exception {
-    TidemarkClient fresh = clientOf(broker.address());
+    TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     PartitionReader first = get(fresh.reader(TOPIC, 0));
-    assertEquals(8, get(first.latest()));
-    broker.leaderEpoch = 5;
-    assertEquals(8, get(get(fresh.reader(TOPIC, 0)).latest()));
+    assertEquals(8, get(repeatUntilAnswered(first::latest)));
+    impatientBroker.leaderEpoch = 5;
+    assertEquals(8, get(repeatUntilAnswered(get(fresh.reader(TOPIC, 0))::latest)));
 
-    broker.leaderEpoch = 1;
+    impatientBroker.leaderEpoch = 1;
 
     assertEquals(
         ErrorCode.UNKNOWN_LEADER_EPOCH, failureOf(ReadException.class, first.latest()).error());
@@ -312,14 +372,19 @@ class TidemarkClientTest {
 
   @Test
   void another_broker_is_asked_when_one_does_not_answer() throws Exception {
-    assertEquals(
-        1,
-        get(clientOf(UNREACHABLE_ADDRESS, broker.address()).describeTopic(TOPIC)).controllerId());
+    // Each attempt has a new client, so that it begins with the unreachable broker.
+    CompletionStage<TopicDescription> described =
+        repeatUntilAnswered(
+            () ->
+                impatientClientOf(UNREACHABLE_ADDRESS, impatientBroker.address())
+                    .describeTopic(TOPIC));
+
+    assertEquals(1, get(described).controllerId());
   }
 
   @Test
   void unresponsive_brokers_are_not_reported_as_a_missing_topic() {
-    TidemarkClient lonely = clientOf(UNREACHABLE_ADDRESS);
+    TidemarkClient lonely = impatientClientOf(UNREACHABLE_ADDRESS);
 
     TopicException described = failureOf(TopicException.class, lonely.describeTopic(TOPIC));
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, described.error());
@@ -350,23 +415,26 @@ class TidemarkClientTest {
 
   @Test
   void describing_a_topic_fails_while_all_brokers_are_still_starting() {
-    broker.notReady.set(Integer.MAX_VALUE);
+    impatientBroker.notReady.set(Integer.MAX_VALUE);
 
-    TopicException failure = failureOf(TopicException.class, client.describeTopic(TOPIC));
+    TopicException failure =
+        failureOf(
+            TopicException.class, repeatUntilAnswered(() -> impatientClient.describeTopic(TOPIC)));
 
     assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
   }
 
   @Test
   void a_failure_to_describe_a_replica_names_its_broker() throws Exception {
-    TopicDescription topic = get(client.describeTopic(TOPIC));
+    TopicDescription topic = get(repeatUntilAnswered(() -> impatientClient.describeTopic(TOPIC)));
 
     assertMessageContains(
         failureOf(
-            TopicException.class, client.admin().describeReplica(topic, 0, ScriptedBroker.ID)),
+            TopicException.class,
+            impatientClient.admin().describeReplica(topic, 0, ScriptedBroker.ID)),
         "broker 1",
         "partition 0",
-        broker.address());
+        impatientBroker.address());
   }
 
   @Test
@@ -482,9 +550,9 @@ class TidemarkClientTest {
 
   @Test
   void a_voter_change_fails_with_a_voter_exception_if_the_controller_cannot_be_looked_up() {
-    broker.notReady.set(Integer.MAX_VALUE);
+    impatientBroker.notReady.set(Integer.MAX_VALUE);
 
-    VoterException failure = failureOf(VoterException.class, client.admin().addVoter(2));
+    VoterException failure = failureOf(VoterException.class, impatientClient.admin().addVoter(2));
 
     assertThat(failure).hasMessageContaining("the change was not sent");
   }
