@@ -57,7 +57,6 @@ class ActorTrapsTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
   private static final String CONFIG =
       """
-      akka.actor.testkit.typed { single-expect-default = 20s, default-timeout = 20s }
       test.journal {
         class = "io.tidemark.internal.replica.HeldJournal"
         plugin-dispatcher = "akka.actor.default-dispatcher"
@@ -96,13 +95,18 @@ class ActorTrapsTest {
     kit.shutdownTestKit();
   }
 
+  /** The test plays the peer, and the replica drops a response that comes after the timeout. */
   private void spawn() {
+    spawnWithRequestTimeout(60_000);
+  }
+
+  private void spawnWithRequestTimeout(int requestTimeoutMs) {
     PartitionReplica.NodeContext node =
         new PartitionReplica.NodeContext(
             SELF,
             new ReplicaSettingsBuilder()
                 .fetchMaxWaitMs(100)
-                .requestTimeoutMs(200)
+                .requestTimeoutMs(requestTimeoutMs)
                 .retryBackoffMs(20)
                 .pendingMaxBytes(1 << 20)
                 .retentionCheckMs(60_000)
@@ -163,13 +167,19 @@ class ActorTrapsTest {
   private ReplicaMessage.Described describe() {
     TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
     replica.tell(new ReplicaMessage.Describe(described.getRef()));
-    return described.receiveMessage(Duration.ofSeconds(1));
+    return described.receiveMessage();
   }
 
+  /**
+   * A replica drops the request while it recovers its log, so this method soon asks again. All
+   * attempts share a probe, so that a late response still counts.
+   */
   private void awaitDescribed(Check check) {
+    TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
     broker.awaitAssert(
         () -> {
-          check.of(describe());
+          replica.tell(new ReplicaMessage.Describe(described.getRef()));
+          check.of(described.receiveMessage(Duration.ofMillis(50)));
           return null;
         });
   }
@@ -324,6 +334,9 @@ class ActorTrapsTest {
 
   @Test
   void trap_c_the_leader_keeps_waiting_after_an_ask_timeout_because_the_outcome_is_unknown() {
+    // The leader repeats its proposal only after the request timeout.
+    kit.stop(replica);
+    spawnWithRequestTimeout(200);
     lead(0, SELF);
     fetchAsPeer(0, 0, -1);
     BrokerMessage.AskController ask = expectSent(BrokerMessage.AskController.class);
