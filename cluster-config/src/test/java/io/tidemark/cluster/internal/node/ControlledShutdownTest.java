@@ -15,9 +15,14 @@ import org.junit.jupiter.api.Test;
 
 /** A node stops in order; the test is its broker, and says how many other nodes are left. */
 class ControlledShutdownTest {
+  /** The phase is long, so that its timeout cannot end a wait that a test expects to continue. */
   private static final ActorTestKit KIT =
       ActorTestKit.create(
-          ConfigFactory.parseString("akka.actor.provider = local")
+          ConfigFactory.parseString(
+                  """
+                  akka.actor.provider = local
+                  akka.coordinated-shutdown.phases.before-cluster-shutdown.timeout = 1 h
+                  """)
               .withFallback(ConfigFactory.load()));
 
   private final TestProbe<NodeActor.Command> node = KIT.createTestProbe();
