@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -46,9 +48,16 @@ class HostileBatchTest {
     RecordBatch batch = RecordBatch.at(Batches.withPayload(compression, 1, payload), 0);
 
     batch.validate();
-    assertTimeoutPreemptively(
-        Duration.ofSeconds(10),
-        () -> assertRefused("decompress to more than the limit of 67108864", batch));
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long cpuNanos =
+        assertTimeoutPreemptively(
+            Duration.ofMinutes(2),
+            () -> {
+              long before = threads.getCurrentThreadCpuTime();
+              assertRefused("decompress to more than the limit of 67108864", batch);
+              return threads.getCurrentThreadCpuTime() - before;
+            });
+    assertThat(Duration.ofNanos(cpuNanos)).isLessThan(Duration.ofSeconds(10));
   }
 
   @ParameterizedTest
