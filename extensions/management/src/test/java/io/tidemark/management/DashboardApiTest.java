@@ -107,8 +107,18 @@ class DashboardApiTest {
     bob.await("status", it -> it.path("problems").findValuesAsText("kind").contains("SINGLE_NODE"));
   }
 
-  private static List<String> offsets(String query) throws Exception {
-    return bob.get(ORDERS + query).findValuesAsText("offset");
+  /**
+   * Returns a full page of records, or all records up to the end of the log. A search stops after
+   * one second with what it has found, so on a busy host it may have to be repeated.
+   */
+  private static JsonNode search(String query) {
+    return bob.await(
+        ORDERS + query,
+        it -> it.get("records").size() == 50 || it.get("next").equals(it.get("end")));
+  }
+
+  private static List<String> offsets(String query) {
+    return search(query).findValuesAsText("offset");
   }
 
   @Test
@@ -177,11 +187,16 @@ class DashboardApiTest {
   void a_partition_has_its_offsets_and_leader_epochs_for_those_who_may_describe_it()
       throws Exception {
     String partition = "partition?topic=orders&partition=0";
-    bob.await(partition, it -> it.at("/replicas/0/highWatermark").asInt() == 200);
+    // The epochs are left out if the replica takes more than a second to report them.
+    JsonNode replica =
+        bob.await(
+                partition,
+                it ->
+                    it.at("/replicas/0/highWatermark").asInt() == 200
+                        && !it.at("/replicas/0/epochs").isEmpty())
+            .at("/replicas/0");
 
-    assertEquals(
-        "[{\"epoch\":0,\"startOffset\":0}]",
-        bob.get(partition).at("/replicas/0/epochs").toString());
+    assertEquals("[{\"epoch\":0,\"startOffset\":0}]", replica.get("epochs").toString());
     assertEquals(400, bob.send("GET", "partition?topic=orders&partition=1").statusCode());
     assertEquals(403, bob.send("GET", "partition?topic=salaries&partition=0").statusCode());
     assertEquals(404, ada.send("GET", "partition?topic=none&partition=0").statusCode());
@@ -194,7 +209,7 @@ class DashboardApiTest {
     assertEquals(List.of("7", "77", "147"), offsets("&key=k7"));
     assertEquals(List.of(), offsets("&offset=999"));
     assertEquals("150", offsets("").get(0));
-    JsonNode first = bob.get(ORDERS + "&offset=0");
+    JsonNode first = search("&offset=0");
     assertEquals(50, first.get("next").asInt());
     assertEquals("0x0001", first.at("/records/0/value").asText());
   }

@@ -41,8 +41,9 @@ record DashboardClient(int port) {
     return JSON.readTree(send("GET", path).body());
   }
 
-  void await(String path, Predicate<JsonNode> condition) {
-    Awaitility.await(path)
+  /** Repeats the request until the response meets the condition, and returns that response. */
+  JsonNode await(String path, Predicate<JsonNode> condition) {
+    return Awaitility.await(path)
         .pollInSameThread()
         .dontCatchUncaughtExceptions()
         .pollDelay(Duration.ZERO)

@@ -60,7 +60,12 @@ class ManagementTest {
       TidemarkTestKit.threeNodes()
           .withNetworkFaults()
           .withSettings(
-              "akka.management.http { hostname = \"127.0.0.1\", port = %s }".formatted(HTTP));
+              """
+              akka.management.http { hostname = "127.0.0.1", port = %s }
+              # By default, a health check fails if a busy host delays it by one second.
+              akka.management.health-checks.check-timeout = 60 s
+              """
+                  .formatted(HTTP));
 
   private final List<PrometheusMeterRegistry> registries = new ArrayList<>();
 
