@@ -150,13 +150,15 @@ class ConsumerGroupClusterTest {
     Worker third = new Worker(done);
     cluster.awaitAssert(
         () -> {
+          // The third member has three partitions for a while if it joins before the second.
           first.partitions.clear();
+          third.partitions.clear();
           int before = records.acknowledged();
           await(records.write(120));
           awaitDone(done, before + 120);
           assertEquals(2, first.partitions.size());
+          assertEquals(2, third.partitions.size());
         });
-    assertEquals(2, third.partitions.size());
 
     second.end();
     third.end();

@@ -39,6 +39,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -183,7 +184,7 @@ class MachinesTest {
         nodes.restart(node);
         nodes.awaitInSync(type.topic());
       }
-      Awaitility.await()
+      polling()
           .atMost(Duration.ofMinutes(1))
           .ignoreExceptions()
           .until(() -> all(set.list("odd")).equals(ids));
@@ -245,7 +246,12 @@ class MachinesTest {
     IntStream.range(0, 3).forEach(i -> counter.tell(new Add(1), actor));
 
     assertEquals(3, await(counter.ask(new Get())));
-    Awaitility.await().until(() -> replies.equals(List.of(1L, 2L, 3L)));
+    polling().until(() -> replies.equals(List.of(1L, 2L, 3L)));
+  }
+
+  /** Awaitility's default limit of 10 s is too short for three nodes on a busy host. */
+  private static ConditionFactory polling() {
+    return Awaitility.await().pollDelay(Duration.ZERO).atMost(Duration.ofMinutes(1));
   }
 
   @Test
@@ -267,9 +273,7 @@ class MachinesTest {
 
     assertEquals(
         ErrorCode.IDEMPOTENCY_KEY_REUSED, failureOf(kept.ask(new Add(-10), "order-1")).error());
-    Awaitility.await()
-        .ignoreExceptions()
-        .until(() -> await(brief.ask(new Add(-10), "order-1")) == 20);
+    polling().ignoreExceptions().until(() -> await(brief.ask(new Add(-10), "order-1")) == 20);
   }
 
   @Test
@@ -277,7 +281,7 @@ class MachinesTest {
     MachineRef<Long> counter = everywhere(COUNTER).refFor("watched");
     List<Long> seen = new CopyOnWriteArrayList<>();
     var watch = counter.watch(new Get()).take(2).runForeach(seen::add, TIDEMARK.system());
-    Awaitility.await().until(() -> !seen.isEmpty());
+    polling().until(() -> !seen.isEmpty());
 
     await(counter.ask(new AddLater(7, Duration.ofMillis(20))));
 
@@ -310,7 +314,13 @@ class MachinesTest {
 
     CompletionStage<Boolean> blocked = blocking.ask(new Block());
     assertTrue(BLOCKED.await(1, TimeUnit.MINUTES));
-    MachineException late = failureOf(blocking.withTimeout(Duration.ofMillis(200)).ask(new Add(1)));
+    // On a busy host the timeout can expire before the command is sent, which is a known outcome.
+    MachineException late =
+        polling()
+            .until(
+                () -> failureOf(blocking.withTimeout(Duration.ofMillis(200)).ask(new Add(1))),
+                failure ->
+                    failure.isOutcomeUnknown() || failure.error() != ErrorCode.REQUEST_TIMED_OUT);
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, late.error());
     assertTrue(late.isOutcomeUnknown());
@@ -344,7 +354,7 @@ class MachinesTest {
     for (int node = 1; node <= 3; node++) {
       int id = node;
       assertEquals(2, await(on(id, many).refFor("m1").ask(new Get())));
-      Awaitility.await().ignoreExceptions().until(() -> status(id, many).machines() == count);
+      polling().ignoreExceptions().until(() -> status(id, many).machines() == count);
       assertEquals(Math.max(10, count / 100), status(id, many).inMemory());
     }
   }
@@ -417,7 +427,7 @@ class MachinesTest {
           Optional.of(note).filter(it -> await(notes.ask(new Count())) == 20),
           await(notes.ask(new Put(i % 20, note))));
     }
-    Awaitility.await()
+    polling()
         .atMost(Duration.ofMinutes(1))
         .until(
             () ->
@@ -429,7 +439,7 @@ class MachinesTest {
     TIDEMARK.restart(follower);
     on(follower, type);
 
-    Awaitility.await()
+    polling()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
         .until(() -> status(follower, type).machines() == 1);

@@ -21,6 +21,7 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.StorageException;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,8 +119,14 @@ class OperatingExamplesTest {
   }
 
   @Test
-  void a_node_is_ready() throws Exception {
+  void a_node_is_ready() {
     Tidemark node = Tidemark.get(TIDEMARK.node(1));
+
+    // The example gives up after 2 s, so the test repeats it, as a readiness probe would.
+    ConditionPoller.until("the example to report readiness", () -> isReady(node), ready -> ready);
+  }
+
+  private static boolean isReady(Tidemark node) {
     // docs: ready
     CompletionStage<Boolean> ready =
         node.client()
@@ -131,7 +138,7 @@ class OperatingExamplesTest {
             .toCompletableFuture()
             .completeOnTimeout(false, 2, TimeUnit.SECONDS);
     // docs: end
-    assertTrue(InProcessNodes.await(ready));
+    return InProcessNodes.await(ready);
   }
 
   @Test
