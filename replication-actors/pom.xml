@@ -14,7 +14,7 @@
 
   <properties>
     <module.name>io.tidemark.replication</module.name>
-    <forks.plain>3</forks.plain>
+    <forks.plain>2</forks.plain>
     <forks.long>3</forks.long>
   </properties>
 
@@ -72,12 +72,6 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-        <!-- Some scenarios run the producer's core, too. The server itself never uses it. -->
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-client</artifactId>
-          <scope>test</scope>
-        </dependency>
         <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
@@ -91,13 +85,6 @@
         <dependency>
           <groupId>com.typesafe.akka</groupId>
           <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-client</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -16,7 +16,6 @@
   <properties>
     <module.name>io.tidemark.entities</module.name>
     <locale.options>${latin.digits}</locale.options>
-    <forks.plain>2</forks.plain>
   </properties>
 
   <dependencies>

@@ -15,7 +15,6 @@
 
   <properties>
     <module.name>io.tidemark.kafka</module.name>
-    <forks.plain>2</forks.plain>
     <forks.long>2</forks.long>
     <locale.options>${latin.digits}</locale.options>
   </properties>

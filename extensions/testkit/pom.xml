@@ -16,7 +16,7 @@
   <properties>
     <module.name>io.tidemark.testkit</module.name>
     <!-- These tests wait for elections, timeouts and processes more than they work. -->
-    <forks.plain>3</forks.plain>
+    <forks.plain>2</forks.plain>
     <forks.long>4</forks.long>
   </properties>
 

@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.tidemark.common</module.name>
+    <forks.plain>2</forks.plain>
     <locale.options>${latin.digits}</locale.options>
   </properties>
 

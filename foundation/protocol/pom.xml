@@ -15,7 +15,6 @@
 
   <properties>
     <module.name>io.tidemark.protocol</module.name>
-    <forks.plain>2</forks.plain>
     <forks.long>3</forks.long>
   </properties>
 
