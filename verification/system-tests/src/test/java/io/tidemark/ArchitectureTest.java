@@ -27,9 +27,11 @@ import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Maven keeps the modules apart. These are the rules inside them; see also {@link SourcesTest}. */
+@Tag("long")
 class ArchitectureTest {
   private static final String ROOT = "io.tidemark.";
 

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Test;
  * their fields, enum constants, format versions, and the names of topic settings and internal
  * topics. A frozen part never changes, and a new part needs a new level.
  */
+@Tag("long")
 class FormatLevelsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/levels.txt");
   private static final String ADVICE =

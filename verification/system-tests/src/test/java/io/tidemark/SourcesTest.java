@@ -56,20 +56,18 @@ class SourcesTest {
               + ")\\(\\s*[\"'][^\"'\\n]*[a-z.,:] ");
 
   /** A source file; {@code code} is its text without comments and literals. */
-  private record Source(String module, String pkg, String name, String text, String code) {
+  private record Source(
+      String module, String pkg, String name, String text, String code, Set<String> uses) {
     static Source read(ProjectTree.Module module, Path file) throws IOException {
       String text = Files.readString(file);
       String pkg = PACKAGE.matcher(text).results().findFirst().orElseThrow().group(1);
-      return new Source(
-          module.name(),
-          pkg,
-          pkg + "." + file.getFileName().toString().replace(".java", ""),
-          text,
-          NOT_CODE.matcher(text).replaceAll(" "));
+      String name = pkg + "." + file.getFileName().toString().replace(".java", "");
+      String code = NOT_CODE.matcher(text).replaceAll(" ");
+      return new Source(module.name(), pkg, name, text, code, usesIn(code, pkg));
     }
 
-    /** Qualified names. Those of its own package need not exist. */
-    Set<String> uses() {
+    /** Returns the qualified names in the code. Those of its own package need not exist. */
+    private static Set<String> usesIn(String code, String pkg) {
       Set<String> shadowed =
           NESTED_OR_IMPORTED
               .matcher(code)
@@ -200,7 +198,7 @@ class SourcesTest {
         namesOf(
             inNodes(
                 "(LoggerFactory|Logging|System)\\s*(\\.|::)getLogger|\\.printStackTrace\\(\\)"
-                    + "|(?<!EscapingLogger\\.of\\([\\w()]{1,30})\\.getLog\\(\\)")),
+                    + "|\\.getLog\\(\\)(?<!EscapingLogger\\.of\\([\\w()]{1,30}\\.getLog\\(\\))")),
         "Obtain loggers from EscapingLogger.of");
   }
 

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,6 +87,7 @@ class HostChangesTest {
   }
 
   @Test
+  @Tag("long")
   void no_further_internal_type_is_used() throws IOException, ReflectiveOperationException {
     assumeTrue(!PREFIX.contains("apache"), "The generated edition has other access modifiers");
     Set<String> used = new TreeSet<>();

@@ -105,6 +105,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @Tag("long")
   void many_more_entities_than_recovery_permits_recover_at_once() {
     Supplier<List<Notebook>> crowd =
         () -> IntStream.range(0, 400).mapToObj(it -> Notebook.of("crowd-" + it)).toList();
@@ -208,6 +209,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @Tag("long")
   void old_revisions_free_their_space_at_once_while_deleted_events_stay() {
     tenant("stays").write((Object) new byte[500_000]).delete(1);
     for (int revision = 1; revision <= 40; revision++) {
@@ -266,6 +268,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @Tag("long")
   void a_deletion_of_all_events_spares_the_next_write() {
     List<String> ids = IntStream.range(0, 100).mapToObj(it -> "reset" + it).toList();
     List<Notebook> all = ids.stream().map(id -> tenant(id).write("old")).toList();

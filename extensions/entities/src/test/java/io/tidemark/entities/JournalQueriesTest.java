@@ -293,6 +293,7 @@ class JournalQueriesTest {
   }
 
   @Test
+  @Tag("long")
   void running_queries_emit_no_purged_event_and_learn_of_the_purge() {
     Notebook.of("Gone|1").write("a", "b").write("c");
     Notebook.of("Gone|2").write(IntStream.range(0, 20).boxed().toArray());
@@ -419,6 +420,7 @@ class JournalQueriesTest {
   }
 
   @Test
+  @Tag("long")
   void a_snapshot_replaces_the_events_before_it_also_if_they_are_cleaned_and_from_each_offset() {
     Notebook.of("Snap|1").write("a").write("b", "c").save("abc").write("d", "e");
     Notebook.of("Snap|2").write("f").save("f!").delete(1);

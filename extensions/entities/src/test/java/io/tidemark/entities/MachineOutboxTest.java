@@ -64,6 +64,7 @@ class MachineOutboxTest {
   }
 
   @Test
+  @Tag("long")
   void a_failing_event_holds_up_only_its_partition_whose_events_outlast_the_cleaner() {
     var type = type("held-notes");
     MachineSet<?, String> notes = Machines.get(system).init(type);

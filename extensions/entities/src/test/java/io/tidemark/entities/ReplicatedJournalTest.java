@@ -62,6 +62,7 @@ class ReplicatedJournalTest {
   }
 
   @Test
+  @Tag("long")
   void j05_a_deletion_that_ends_inside_an_atomic_write_keeps_its_rest() {
     Notebook.of("j05").write("a").write("b", "c", "d").write("e").delete(3);
     assertEquals(List.of("d", "e"), Notebook.of("j05").recovered());
@@ -99,6 +100,7 @@ class ReplicatedJournalTest {
   }
 
   @Test
+  @Tag("long")
   void a_purged_entity_starts_again_and_its_bytes_leave_the_log() {
     Notebook.of("purged").write("secret").save("secret");
 

@@ -9,8 +9,10 @@ import io.tidemark.machine.Machines;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class StoppingLocksTest {
   @Test
   void an_attempt_that_a_shutdown_ends_does_not_say_that_the_lock_is_taken() {

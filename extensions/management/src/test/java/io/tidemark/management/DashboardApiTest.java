@@ -45,6 +45,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
@@ -320,6 +321,7 @@ class DashboardApiTest {
   }
 
   @Test
+  @Tag("long")
   void an_entitys_history_comes_in_pages_and_counts_in_the_metrics() throws Exception {
     MeterRegistry registry = new SimpleMeterRegistry();
     new TidemarkMetrics(node).bindTo(registry);

@@ -139,6 +139,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void the_check_finds_events_that_the_copy_could_not_read() {
     old("Liar|a").write(1, 2, 3);
 
@@ -146,6 +147,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void a_write_after_an_entitys_check_fails_the_migration() {
     Notebook running = old("Busy|a").write(1);
 
@@ -162,6 +164,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void a_late_run_brings_no_purged_entity_back() {
     List<String> ids = List.of("Again|purged", "Again|later");
     ids.forEach(it -> old(it).write(1));
@@ -215,6 +218,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void a_late_run_does_not_open_a_journal_whose_entities_have_moved_on() {
     AnyJournal first = AnyJournal.tidemark(() -> TIDEMARK.node(1), "first");
     AnyJournal second = AnyJournal.tidemark(first.node(), "second");
@@ -239,6 +243,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void an_entity_that_the_target_has_written_stays_as_it_is() {
     old("Twin|a").write(1, 2, 3).delete(2);
     migrated("Twin|a").write("own");

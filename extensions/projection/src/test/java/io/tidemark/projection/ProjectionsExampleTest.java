@@ -24,10 +24,12 @@ import java.sql.PreparedStatement;
 import java.util.List;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The code of docs/how-to/consuming.md about projections. */
+@Tag("long")
 class ProjectionsExampleTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = Database.singleNode();
 

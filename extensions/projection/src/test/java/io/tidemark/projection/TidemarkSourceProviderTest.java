@@ -45,6 +45,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -269,6 +270,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
+  @Tag("long")
   void a_record_that_another_leader_has_replaced_is_noticed_by_its_epoch() throws Exception {
     TIDEMARK.createTopic("replaced", 1);
     write("replaced", 0, 3);
@@ -311,6 +313,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
+  @Tag("long")
   void the_time_of_a_record_is_its_timestamp() throws Exception {
     TIDEMARK.createTopic("timed", 1);
     write("timed", 0, 1);
@@ -321,6 +324,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
+  @Tag("long")
   void a_deleted_transaction_marker_is_no_gap() throws Exception {
     TIDEMARK.createTopic("marked", 1);
     Producer<String, String> producer =

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts a lock's handovers in virtual time, while all callers give up after the same timeout. */
@@ -42,6 +43,7 @@ class LockOverloadTest {
   }
 
   @Test
+  @Tag("long")
   void at_twice_its_capacity_the_lock_keeps_half_of_its_rate() {
     runAtLoad(2);
 
@@ -49,6 +51,7 @@ class LockOverloadTest {
   }
 
   @Test
+  @Tag("long")
   void at_ten_times_its_capacity_the_lock_keeps_half_of_its_rate_and_recovers_afterwards() {
     runAtLoad(10);
 
@@ -59,6 +62,7 @@ class LockOverloadTest {
   }
 
   @Test
+  @Tag("long")
   void candidates_that_retry_behind_a_lasting_holder_do_not_prolong_the_overload() {
     for (int i = 0; i < 4; i++) {
       ask(acquire(i));

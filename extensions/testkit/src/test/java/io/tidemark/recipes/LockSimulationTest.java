@@ -90,6 +90,7 @@ class LockSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void the_lock_and_the_map_pass_the_checks_of_the_test_kit() {
     MachineTestKit.simulate(
         LockMachine.TYPE,

@@ -169,6 +169,7 @@ class ScheduledJobTest {
   }
 
   @Test
+  @Tag("long")
   void a_run_that_releases_its_lock_is_not_repeated() throws Exception {
     CompletableFuture<Instant> secondRun = new CompletableFuture<>();
     ScheduledJob job =

@@ -81,6 +81,7 @@ class SagaRecipesTest {
   }
 
   @Test
+  @Tag("long")
   void a_trip_is_booked_completely_or_not_at_all_despite_faults() {
     MachineTestKit.of(Trip.TYPE)
         .withSeeds(10)

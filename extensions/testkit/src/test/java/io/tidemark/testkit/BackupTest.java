@@ -220,6 +220,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void a_compacted_topic_returns_from_its_base_without_the_replaced_values() {
     source.createTopic("stock", 1, Map.of("cleanup-policy", "compact"));
     write(source, "stock", Collections.nCopies(20, "x".repeat(1_000)).toArray(String[]::new));
@@ -242,6 +243,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void a10_verify_names_a_damaged_or_missing_object_and_the_leader_uploads_it_again()
       throws IOException {
     Path object = objectsOf(store, ordersId).get(0);
@@ -269,6 +271,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void a_new_backup_completes_when_a_lost_object_is_uploaded_again() throws IOException {
     source.createTopic("ledger", 1);
     UUID id = await(source.client().admin().describeTopic("ledger")).topicId();

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class ClusterTest {
   private static LocalCluster cluster;
 
@@ -56,7 +57,6 @@ class ClusterTest {
   }
 
   @Test
-  @Tag("long")
   void a_node_that_is_stopped_has_handed_everything_over_before_it_ends() {
     NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));
@@ -91,7 +91,6 @@ class ClusterTest {
   }
 
   @Test
-  @Tag("long")
   void an_external_client_keeps_working_during_a_rolling_restart() {
     NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));

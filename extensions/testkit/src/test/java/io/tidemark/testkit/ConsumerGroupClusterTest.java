@@ -58,6 +58,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Groups of consumers on real nodes, which stop and start again. */
+@Tag("long")
 class ConsumerGroupClusterTest {
   private static final int PARTITIONS = 6;
 
@@ -232,7 +233,6 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  @Tag("long")
   void groups_that_are_created_while_the_groups_log_is_rewritten_keep_their_offsets() {
     List<PartitionDescription> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
     int partition = GroupRequestRules.partitionOf(group, partitions.size());
@@ -383,7 +383,6 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  @Tag("long")
   void the_rebalance_listener_is_called_before_the_first_record_of_a_partition() {
     NumberedRecords records = cluster.createTopic(topic, 1);
     await(records.write(1));

@@ -88,6 +88,7 @@ class ConsumerRestartsTest {
   }
 
   @Test
+  @Tag("long")
   void a_drain_after_a_restart_commits_the_record_under_way() {
     var consumer =
         consume("again", Duration.ofMillis(10), () -> starts.get() == 1 ? fail() : handleSlowly());

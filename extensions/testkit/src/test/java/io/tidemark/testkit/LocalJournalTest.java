@@ -23,10 +23,12 @@ import akka.persistence.typed.javadsl.SignalHandler;
 import io.tidemark.cluster.internal.node.Node;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The application's own persistent actors on the local journal, in a cluster of three nodes. */
+@Tag("long")
 class LocalJournalTest {
   @RegisterExtension
   static final TidemarkTestKit TIDEMARK =

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("long")
 class LogRepairTest {
   @RegisterExtension
   private static final TidemarkTestKit TIDEMARK =
@@ -59,7 +60,6 @@ class LogRepairTest {
   }
 
   @Test
-  @Tag("long")
   void damage_in_unread_data_is_found_and_repaired() throws IOException {
     TIDEMARK.createTopic("events", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "events")) {
@@ -77,7 +77,6 @@ class LogRepairTest {
   }
 
   @Test
-  @Tag("long")
   void a_leader_that_cannot_read_a_record_hands_over_and_is_filled_again() throws IOException {
     InProcessNodes.await(TIDEMARK.client().createTopic("sales", 1, 2, Map.of()));
     TIDEMARK.awaitInSync("sales");
@@ -105,7 +104,6 @@ class LogRepairTest {
   }
 
   @Test
-  @Tag("long")
   void a_leader_that_has_lost_the_cleaned_part_of_a_compacted_topic_copies_it() throws IOException {
     TIDEMARK.createTopic(
         "prices", 1, Map.of("cleanup-policy", "compact", "max.compaction.lag.ms", "2000"));

@@ -146,6 +146,7 @@ class MachinesTest {
   }
 
   @Test
+  @Tag("long")
   void a_map_lists_its_keys_by_prefix() {
     IntStream.of(1, 2, 3)
         .forEach(it -> ReplicatedMap.of(Machines.get(TIDEMARK.node(it)), "listed", String.class));
@@ -308,6 +309,7 @@ class MachinesTest {
   }
 
   @Test
+  @Tag("long")
   void a_handler_that_blocks_disturbs_no_other_type_and_its_outcome_is_unknown() throws Exception {
     MachineRef<Long> blocking = everywhere(counter("blocking")).refFor("a");
     await(blocking.ask(new Add(1)));
@@ -330,6 +332,7 @@ class MachinesTest {
   }
 
   @Test
+  @Tag("long")
   void idle_machines_leave_the_heap_and_come_back_from_the_log() {
     int count = Integer.getInteger("tidemark.machines.count", 300);
     MachineType<Added, Long> many = counter("many").withMaxInMemory(Math.max(10, count / 100));

@@ -36,6 +36,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +101,7 @@ class OperatingExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void a_node_that_was_downed_starts_again_in_the_same_process(@TempDir Path dir) {
     CompletableFuture<Void> ended = CompletableFuture.runAsync(() -> run(settings(dir)));
 
@@ -157,6 +159,7 @@ class OperatingExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void resetting_a_group_changes_its_lag() {
     TIDEMARK.createTopic("cups", 1);
     Producer<String, String> cups =

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * the default fetch size the whole log would fit into one response. Catching up is therefore slow
  * only if both {@code throttled-rate} and {@code fetch-max-bytes} reach the replicas.
  */
+@Tag("long")
 class ReplicationSettingsClusterTest {
   private static final String TOPIC = "orders";
   private static final int LEADER = 1;

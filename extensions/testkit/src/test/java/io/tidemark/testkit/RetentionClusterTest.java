@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class RetentionClusterTest {
   private static final String TOPIC = "orders";
   private static final int LARGE = 512 << 10;
@@ -83,7 +84,6 @@ class RetentionClusterTest {
   }
 
   @Test
-  @Tag("long")
   void retention_gives_disk_space_back_on_all_replicas_and_the_rest_is_read_also_after_a_restart() {
     // More than a producer has in flight: a replica that restarts at the log's start can tell
     // each of its retries from a gap.

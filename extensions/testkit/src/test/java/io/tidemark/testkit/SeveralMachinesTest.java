@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -143,6 +144,7 @@ class SeveralMachinesTest {
   }
 
   @Test
+  @Tag("long")
   void stubs_can_be_replaced_after_a_long_outage() {
     kit.withExternalCalls(
         ExternalCalls.on(
@@ -205,6 +207,7 @@ class SeveralMachinesTest {
   }
 
   @Test
+  @Tag("long")
   void a_stub_that_is_not_idempotent_is_found_and_the_seed_repeats_the_same_steps() {
     kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(++attempts)))
         .withRule("once", it -> attempts == 1);
@@ -229,6 +232,7 @@ class SeveralMachinesTest {
   }
 
   @Test
+  @Tag("long")
   void a_message_on_a_detour_overtakes_a_direct_one() {
     record Fork() implements Command<Integer, Integer> {}
     var type =
@@ -251,6 +255,7 @@ class SeveralMachinesTest {
   }
 
   @Test
+  @Tag("long")
   void rules_wait_for_the_end_of_a_long_series_of_timers() {
     record Save() implements Command<Integer, Integer> {}
     var type =

@@ -82,6 +82,7 @@ class SingleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void a_request_for_an_invalid_replica_does_not_affect_other_replicas() {
     TIDEMARK.createTopic("well", 1);
     TidemarkClient client = TIDEMARK.client();
@@ -237,6 +238,7 @@ class SingleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void a_topic_is_ensured_again_after_a_restart_and_the_kits_address_stays_valid() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       TidemarkClient client = TidemarkClient.connect(kit.system(), kit.addresses());

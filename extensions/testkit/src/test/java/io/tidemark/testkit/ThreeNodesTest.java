@@ -41,6 +41,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("long")
   void the_leader_is_isolated_and_rejoins() {
     TIDEMARK.createTopic("cut", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "cut")) {

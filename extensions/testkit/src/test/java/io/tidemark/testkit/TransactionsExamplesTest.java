@@ -42,6 +42,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -179,6 +180,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void a_stream_that_restarts_writes_each_result_once() {
     TIDEMARK.createTopic("orders", 3);
     TIDEMARK.createTopic("invoices", 2);
@@ -210,6 +212,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void a_transaction_of_a_flow_is_limited_in_bytes() {
     TIDEMARK.createTopic("small", 1);
     TIDEMARK.createTopic("large", 1);
@@ -302,6 +305,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void a_record_whose_transaction_fails_before_it_has_the_offset_is_read_again() {
     TIDEMARK.createTopic("early", 1);
     TIDEMARK.createTopic("early-copies", 1);

@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DeserializeStageTest {
@@ -49,6 +50,7 @@ class DeserializeStageTest {
   }
 
   @Test
+  @Tag("long")
   void two_runs_of_a_feed_that_emit_at_the_same_time_skip_no_record() throws Exception {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
  * was, or its error names the damage, or the writes of its last group are cut and that is reported;
  * and the other logs are as they were.
  */
+@Tag("long")
 class BitFlipTest {
   private static final long SEED = Long.getLong("tidemark.bit-flip.seed", System.nanoTime());
 
@@ -74,7 +75,6 @@ class BitFlipTest {
   }
 
   @Test
-  @Tag("long")
   void recovery_handles_a_bit_flip_in_any_byte_after_a_kill() throws IOException {
     SimulatedDisk left = history().copy();
     flipEveryByte(left, "boot", true);

@@ -42,6 +42,7 @@ class FaultyDiskTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledged_entries_survive_write_errors() {
     run(errors(EnumSet.of(Op.WRITE)));
   }
@@ -52,6 +53,7 @@ class FaultyDiskTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledged_entries_survive_read_errors() {
     run(errors(EnumSet.of(Op.READ)));
   }
@@ -63,6 +65,7 @@ class FaultyDiskTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledged_entries_survive_a_full_disk() {
     run((disk, random) -> disk.free(random.nextInt(30_000)));
   }

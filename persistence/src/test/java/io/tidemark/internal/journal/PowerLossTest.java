@@ -34,9 +34,19 @@ class PowerLossTest {
   }
 
   @Test
-  void acknowledged_entries_survive_any_loss_of_unflushed_data() throws IOException {
+  void acknowledged_entries_survive_a_few_losses_of_unflushed_data() {
+    runRounds(ROUNDS / 5);
+  }
+
+  @Test
+  @Tag("long")
+  void acknowledged_entries_survive_any_loss_of_unflushed_data() {
+    runRounds(ROUNDS);
+  }
+
+  private void runRounds(int rounds) {
     System.out.println("PowerLossTest: -Dtidemark.power-loss.seed=" + SEED);
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < rounds; round++) {
       String context = "seed " + SEED + " round " + round;
       try {
         livesAndDeaths(new Random(SEED + round), context);

@@ -24,6 +24,7 @@ import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Assertions;
 
 /** Invariants 2, 3 and 9 to 11 after each of many random steps. */
@@ -31,7 +32,13 @@ class ControllerInvariantsTest {
   private static final int BROKERS = 5;
   private static final int STEPS = 150;
 
+  @Property(tries = 15, shrinking = ShrinkingMode.OFF)
+  void elections_keep_their_invariants_in_a_few_runs(@ForAll long seed) {
+    new Run(seed).steps();
+  }
+
   @Property(tries = 200, shrinking = ShrinkingMode.OFF)
+  @Tag("long")
   void elections_keep_their_invariants(@ForAll long seed) {
     new Run(seed).steps();
   }

@@ -54,6 +54,14 @@ class QuorumSimulationTest {
   }
 
   @Test
+  void three_voters_keep_the_invariants_and_recover_in_a_few_runs() {
+    for (long seed = FIRST; seed < FIRST + RUNS / 10; seed++) {
+      simulate(seed, 3);
+    }
+  }
+
+  @Test
+  @Tag("long")
   void three_voters_keep_the_invariants_and_recover() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       simulate(seed, 3);

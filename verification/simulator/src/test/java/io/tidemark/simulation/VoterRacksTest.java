@@ -3,9 +3,11 @@ package io.tidemark.simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a simulated cluster which began in one rack can lose that rack after it has grown. */
+@Tag("long")
 class VoterRacksTest {
   private final Simulation sim =
       new Simulation(

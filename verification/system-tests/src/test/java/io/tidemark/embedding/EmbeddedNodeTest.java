@@ -185,6 +185,7 @@ class EmbeddedNodeTest {
   }
 
   @Test
+  @Tag("long")
   void the_start_fails_with_the_line_to_add_if_the_application_drops_the_role() {
     String settings = singleNode() + "akka.cluster.roles = [backend]\n";
     String line = "akka.cluster.roles += tidemark, akka.cluster.roles += tidemark-internal";
@@ -194,6 +195,7 @@ class EmbeddedNodeTest {
   }
 
   @Test
+  @Tag("long")
   void a_shard_type_with_the_role_of_the_nodes_remembers_its_entities_durably() {
     String store = "akka.cluster.sharding.distributed-data.durable.store-actor-class = \"%s\"";
     ActorSystem<Void> system =
@@ -231,6 +233,7 @@ class EmbeddedNodeTest {
         "akka.persistence.journal.plugin = akka.persistence.journal.inmem",
         "akka.actor.serialize-messages = on"
       })
+  @Tag("long")
   void an_entity_on_the_replicated_journal_finds_its_snapshot_despite_test_settings(String own) {
     ActorSystem<Void> system = start(singleNode() + own);
     Cluster.get(system).join(system.address());
@@ -276,6 +279,7 @@ class EmbeddedNodeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"akka.persistence.journal.inmem", "akka.persistence.testkit.journal"})
+  @Tag("long")
   void a_unit_test_that_replaces_only_the_journal_persists_without_a_node(String journal) {
     String standIn = "akka.persistence.testkit.journal = ${akka.persistence.journal.inmem}\n";
 

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -96,6 +97,7 @@ class DecodersTest {
   }
 
   @Test
+  @Tag("long")
   void samples_with_changed_or_missing_bytes_are_read_or_rejected() {
     Random random = new Random();
     byte[] extremes = {0, 1, 0x7f, -0x80, -1};

@@ -53,12 +53,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random requests to the cores of the controller and the coordinators. The runtimes would survive
  * an exception, but each one is a missing check, so it fails this test.
  */
+@Tag("long")
 class RandomDecisionsTest {
   private static final int REQUESTS = Integer.getInteger("tidemark.fuzz.requests", 2_000);
 

@@ -129,6 +129,7 @@ class ValueCostTest {
   }
 
   @Test
+  @Tag("long")
   void colliding_records_are_rejected_but_colliding_strings_are_read() {
     String seats =
         "[" + joined(ELEMENTS, i -> "{\"row\":" + i + ",\"number\":" + -31 * i + "}") + "]";

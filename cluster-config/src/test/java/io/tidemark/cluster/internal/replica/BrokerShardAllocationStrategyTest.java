@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import scala.collection.immutable.IndexedSeq;
 import scala.collection.immutable.Vector$;
@@ -85,6 +86,7 @@ class BrokerShardAllocationStrategyTest {
   }
 
   @Test
+  @Tag("long")
   void replicas_are_not_allocated_to_a_node_without_a_shard_region() {
     joinCluster();
     image = withBroker(4, "127.0.0.1:1");

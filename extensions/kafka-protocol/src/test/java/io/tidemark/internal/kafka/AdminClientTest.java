@@ -40,6 +40,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -154,6 +155,7 @@ class AdminClientTest {
   }
 
   @Test
+  @Tag("long")
   void a_member_is_described_and_protects_its_group() throws Exception {
     KIT.createTopic("read", 2);
     try (var consumer = Clients.consumer(PORT, "group.id", "readers", "client.id", "reader")) {

@@ -52,6 +52,7 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -158,6 +159,7 @@ class AuthorizationTest {
   }
 
   @Test
+  @Tag("long")
   void a_user_without_rules_administers_nothing() throws Exception {
     KIT.createTopic("guarded", 1);
     List<String> names = List.of("guarded");
@@ -186,6 +188,7 @@ class AuthorizationTest {
   }
 
   @Test
+  @Tag("long")
   void a_user_that_is_added_at_run_time_logs_in_until_it_is_deleted() throws Exception {
     var info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 5_000);
     List<UserScramCredentialAlteration> add =
@@ -229,6 +232,7 @@ class AuthorizationTest {
   }
 
   @Test
+  @Tag("long")
   void a_quota_of_a_user_is_set_and_removed_at_run_time() throws Exception {
     var dave = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "dave"));
     try (Admin admin = Admin.create(as("admin"));

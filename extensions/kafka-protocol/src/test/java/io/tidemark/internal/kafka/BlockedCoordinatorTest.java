@@ -34,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Groups continue where they could be blocked for good. The node has Akka's default frames. */
 @Timeout(120)
+@Tag("long")
 class BlockedCoordinatorTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final int LOGS = 8;
@@ -73,7 +74,6 @@ class BlockedCoordinatorTest {
   }
 
   @Test
-  @Tag("long")
   void a_group_continues_when_the_operator_has_aborted_its_hanging_offsets() throws Exception {
     KIT.createTopic("in", 1);
     KIT.createTopic("out", 1);

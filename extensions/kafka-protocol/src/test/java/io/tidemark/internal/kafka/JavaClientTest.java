@@ -114,6 +114,7 @@ class JavaClientTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
+  @Tag("long")
   void a_compacted_topic_rejects_a_record_without_a_key(String compression) throws Exception {
     String topic = "keyed-" + compression;
     KIT.createTopic(topic, 1, Map.of("cleanup-policy", "compact"));

@@ -203,6 +203,7 @@ class TransactionalClientTest {
   }
 
   @Test
+  @Tag("long")
   void records_of_an_open_transaction_do_not_wake_a_fetch_of_committed_records() throws Exception {
     KIT.createTopic("open", 2);
     try (var producer = producer("open");

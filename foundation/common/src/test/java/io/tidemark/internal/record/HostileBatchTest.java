@@ -13,6 +13,7 @@ import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +39,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  @Tag("long")
   void a_decompression_bomb_stops_at_the_size_limit(Compression compression) {
     GrowableByteArray zeros = new GrowableByteArray(80 << 20, 0);
     zeros.advance(80 << 20);

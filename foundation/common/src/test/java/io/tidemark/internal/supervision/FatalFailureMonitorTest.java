@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FatalFailureMonitorTest {
@@ -96,6 +97,7 @@ class FatalFailureMonitorTest {
   }
 
   @Test
+  @Tag("long")
   void rare_failures_do_not_add_up() {
     failTimes(spawn(ActorFailurePolicy.RESTART, worker), ActorFailurePolicy.MAX_RESTARTS + 1, 30);
 

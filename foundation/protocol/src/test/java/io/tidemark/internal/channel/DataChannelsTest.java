@@ -43,6 +43,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -211,6 +212,7 @@ class DataChannelsTest {
   }
 
   @Test
+  @Tag("long")
   void a_channel_reconnects_to_a_node_that_returns_with_another_data_port() {
     DataChannels channels = DataChannels.get(requesting.system());
     ActorTestKit node = start(NO_OTHER_WAY + REMOTE.formatted(0));

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -367,6 +368,7 @@ class ReadOnlyStorageTest {
   }
 
   @Test
+  @Tag("long")
   void reading_while_the_log_is_written_finds_no_damage() throws Exception {
     StorageDirectory held = StorageDirectory.open(directory, OptionalInt.empty());
     Thread writer =

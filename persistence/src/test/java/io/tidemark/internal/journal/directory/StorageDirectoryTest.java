@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -124,6 +125,7 @@ class StorageDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void a_directory_in_use_in_this_process_is_refused_and_stays_locked() throws Exception {
     StorageDirectory directory = StorageDirectory.open(path(), NONE);
 

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -135,6 +136,7 @@ class IndexedBlockTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"intact", "missing", "outdated", "damaged", "cut off", "foreign"})
+  @Tag("long")
   void after_a_restart_an_index_is_rebuilt_if_necessary(String fault) throws IOException {
     append(500);
     logs.log(ID).checkpoint();

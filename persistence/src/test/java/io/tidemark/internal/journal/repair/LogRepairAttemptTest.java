@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -236,6 +237,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
+  @Tag("long")
   void a_power_loss_at_any_step_of_a_repair_loses_nothing() throws IOException {
     produce(40, 500, 2);
     MendedReplica replica = replica(true);

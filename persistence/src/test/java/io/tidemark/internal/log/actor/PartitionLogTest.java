@@ -236,6 +236,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void a_recovery_starts_at_the_snapshot() throws IOException {
     int batchBytes = 1 << 20;
     LogState written =
@@ -341,6 +342,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void disk_space_comes_back_when_the_start_advances_and_the_log_recovers_and_reads_after_it()
       throws IOException {
     LogState written =
@@ -362,6 +364,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void a_dropped_log_frees_its_space_and_accepts_new_writes() throws IOException {
     LogState written =
         inSystem(

@@ -84,6 +84,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 50, 500})
+  @Tag("long")
   void records_are_deleted_soon_after_they_expire_at_any_write_rate(int batchesPerHour) {
     double msPerBatch = 3_600_000.0 / batchesPerHour;
     LogState log = LogState.EMPTY;
@@ -130,6 +131,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {8, 100, 10_240})
+  @Tag("long")
   void a_read_begins_near_the_requested_offset(long gib) throws IOException {
     LogLayout layout = grown(gib * GIB);
     long end = gib * GIB / BATCH;
@@ -164,6 +166,7 @@ class LargeLogTest {
   }
 
   @Test
+  @Tag("long")
   void a_time_is_found_in_the_right_span_of_10_tib() {
     LogLayout layout = grown(10_240 * GIB);
     long end = 10_240 * GIB / BATCH;
@@ -181,6 +184,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {8, 100, 10_240})
+  @Tag("long")
   void snapshots_take_at_most_one_percent_of_the_log_bytes_they_cover(long gib) {
     LogState log = state(0, gib * GIB / BATCH, grown(gib * GIB));
     long interval = Math.max(PartitionLog.SNAPSHOT_INTERVAL_BYTES, log.bytesWorthASnapshot());

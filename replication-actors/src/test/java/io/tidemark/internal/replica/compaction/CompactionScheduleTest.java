@@ -21,6 +21,7 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When passes run by themselves, and what happens when they cannot. */
@@ -123,6 +124,7 @@ class CompactionScheduleTest {
   }
 
   @Test
+  @Tag("long")
   void an_internal_topic_rests_after_a_pass_until_it_has_many_new_bytes_or_time_has_passed() {
     partition = CompactedPartition.internal(DEFAULT, TINY);
     writeMegabytes(60);

@@ -84,6 +84,7 @@ class WideGroupTest {
   }
 
   @Test
+  @Tag("long")
   void classic_members_form_a_group_that_survives_a_fail_over() {
     formClassic(MEMBERS);
     var before = described();

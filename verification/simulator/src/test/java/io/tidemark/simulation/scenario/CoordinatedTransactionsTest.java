@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -136,6 +137,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void t19_the_last_epoch_ends_with_a_new_producer_id() {
     a = s.init("a");
     SimulatedCoordinatorRuntime coordinator =

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -343,6 +344,7 @@ class JournalScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void j04_wiped_replicas_know_the_highest_number_of_an_entity_without_events() {
     run(
         Mutant.HIGHEST_CLEANED,
@@ -464,6 +466,7 @@ class JournalScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void j10_the_cleaner_keeps_deleted_events_for_a_stopped_outbox_also_after_restarts() {
     run(
         Mutant.CLEANER_PASSES_OUTBOX,
@@ -517,6 +520,7 @@ class JournalScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void j11_a_checkpoint_that_is_older_than_a_removed_tombstone_is_not_used() {
     run(
         Mutant.OLD_CHECKPOINT_BELIEVED,

@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -294,6 +295,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void m03_a_suspended_leader_wakes_up_and_gives_no_rejection() {
     assertCaught(Mutant.REJECTION_NOT_LOGGED, this::leaderWakesUp);
   }
@@ -324,6 +326,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void a_new_leader_serves_only_after_it_has_applied_all_records_before_its_marker() {
     assertCaught(
         Mutant.LEADS_BEFORE_MARKER,
@@ -421,6 +424,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void m06_no_event_is_lost_when_the_leader_dies_between_two_chunks() {
     assertCaught(
         Mutant.FIRST_CHUNK_REPLACES,
@@ -444,6 +448,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void m07_an_empty_replica_shows_only_whole_states_while_it_loads_and_the_cleaner_runs() {
     start(Mutant.NONE, MachineChecker::fetchOneBatchAtATime);
     addMany(caller, 30);
@@ -466,6 +471,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void a_replica_that_was_away_loads_again_after_a_deletion_has_expired() {
     assertCaught(
         Mutant.READ_WITHIN_CLEANED_LOG,
@@ -515,6 +521,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void timers_and_their_machines_are_read_from_a_cleaned_log() {
     start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
     for (int i = 0; i < 40; i++) {
@@ -559,6 +566,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void a_failing_timer_is_retried_less_and_less_often_and_by_each_new_leader() {
     assertCaught(
         Mutant.FAILED_TIMER_DELETED,
@@ -605,6 +613,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void one_clock_that_is_ahead_fires_no_timer_and_expires_no_key() {
     assertCaught(Mutant.OWN_CLOCK_BELIEVED, mutant -> oneClockIsWrong(mutant, 2));
   }
@@ -645,6 +654,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void expired_keys_leave_the_log_and_younger_ones_stay() {
     assertCaught(
         Mutant.YOUNG_KEYS_REMOVED,
@@ -767,6 +777,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void an_old_leader_that_loads_an_unreadable_machine_hands_over_while_the_calls_wait() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
@@ -791,6 +802,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void a_node_that_is_rolled_back_leads_only_when_all_are_and_then_only_the_new_machine_fails() {
     start();
     sim.nodes().forEach(this::upgrade);
@@ -892,6 +904,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void a_slow_disk_drops_the_reads_that_nobody_waits_for() {
     assertThat(fetchFromSlowDisk(20, 20)).filteredOn(ErrorCode.NONE::equals).hasSize(16);
   }
@@ -941,6 +954,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void compaction_renews_the_checkpoints_of_leaders_and_followers() {
     assertCaught(
         Mutant.CHECKPOINT_OUTLIVES_COMPACTION,
@@ -1029,6 +1043,7 @@ class MachineScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void a_checkpoint_of_replaced_records_is_not_used() {
     assertCaught(
         Mutant.CHECKPOINT_OF_OTHER_HISTORY,

@@ -127,6 +127,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void t10_a_batch_after_the_abort_is_refused_in_every_partition() {
     s.abort(a);
     s.settle();
@@ -146,6 +147,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void t14_a_new_leader_restores_aborted_and_open_transactions() {
     a = s.abort(a);
     s.write(a, 0, "a2");
@@ -326,6 +328,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void the_second_batch_of_a_legacy_producer_does_not_overtake_a_refused_first_one() {
     TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
     assertEquals(

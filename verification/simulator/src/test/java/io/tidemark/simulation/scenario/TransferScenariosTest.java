@@ -197,6 +197,7 @@ class TransferScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void calls_wait_until_the_restore_is_finished() {
     assertCaught(
         Mutant.CALL_DURING_RESTORE,
@@ -209,6 +210,7 @@ class TransferScenariosTest {
   }
 
   @Test
+  @Tag("long")
   void new_messages_run_after_high_leader_epochs_and_two_restores() {
     start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
     for (int restores = 0; restores < 2; restores++) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,6 +82,7 @@ class UsageTest {
         "node --id 1 --dir d --port 1 --seed h:1 --config none | --config none: no such file",
         "node --id 1 --dir d --port 1 --seed h:1 --config FILE | FILE",
       })
+  @Tag("long")
   void a_usage_error_is_reported_in_one_line(String arguments, String expectedMessage)
       throws Exception {
     Path file = Files.writeString(dir.resolve("FILE"), "{ is no configuration");

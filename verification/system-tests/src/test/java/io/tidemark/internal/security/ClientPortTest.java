@@ -49,11 +49,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** One node with secrets and ACLs, and clients in actor systems without remoting. */
+@Tag("long")
 class ClientPortTest {
   private static final String GUEST = "User:guest";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

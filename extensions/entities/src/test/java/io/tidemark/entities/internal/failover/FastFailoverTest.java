@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class FastFailoverTest {
   @Test
   void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
@@ -82,7 +83,6 @@ class FastFailoverTest {
   }
 
   @Test
-  @Tag("long")
   void a_member_that_the_quorum_has_not_accepted_gets_no_shards(@TempDir Path dir) {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
@@ -108,7 +108,6 @@ class FastFailoverTest {
   }
 
   @Test
-  @Tag("long")
   void the_other_nodes_take_the_entities_of_the_only_voter() {
     List<ActorSystem<Void>> others = new ArrayList<>();
     String quick =

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -45,6 +46,7 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @Tag("long")
   void each_rule_is_necessary(Mutant mutant) {
     assertThat(scenarios())
         .anyMatch(scenario -> new MixedClusterModel(scenario, it -> core(it, mutant)).runsTwice());

@@ -251,6 +251,7 @@ class KafkaSecurityTest {
   }
 
   @Test
+  @Tag("long")
   void a_connection_ends_with_its_token_unless_the_client_logs_in_again() throws Exception {
     try (TlsWire renewed = loggedIn(2);
         TlsWire expiring = loggedIn(2)) {
@@ -271,6 +272,7 @@ class KafkaSecurityTest {
   }
 
   @Test
+  @Tag("long")
   void a_second_login_is_answered_after_the_requests_before_it() throws Exception {
     KIT.createTopic("quiet", 1);
     var partition = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1_000);

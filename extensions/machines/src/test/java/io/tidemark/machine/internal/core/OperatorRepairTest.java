@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OperatorRepairTest {
@@ -79,6 +80,7 @@ class OperatorRepairTest {
   }
 
   @Test
+  @Tag("long")
   void a_rare_cause_shows_behind_a_mass_failure_and_survives_its_discard() {
     IntStream.range(0, 1_100).forEach(it -> failWith("o-" + it, "outage"));
     failWith("last", "bad address");
@@ -100,6 +102,7 @@ class OperatorRepairTest {
   record Charge() implements ExternalCall<Boolean> {}
 
   @Test
+  @Tag("long")
   void paging_finds_each_call_once_although_retries_rewrite_their_records() {
     leaders.calls =
         ExternalCalls.on(

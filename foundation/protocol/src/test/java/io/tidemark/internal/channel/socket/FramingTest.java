@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code -Dtidemark.framing.seed} runs one again. */
@@ -137,6 +138,7 @@ class FramingTest {
   }
 
   @Test
+  @Tag("long")
   void a_peer_that_does_not_read_cannot_exhaust_memory() throws IOException {
     Stingy none = new Stingy(new Random(1));
     SocketWriteQueue outbox = new SocketWriteQueue(none, null);

@@ -38,6 +38,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -150,6 +151,7 @@ class IdempotencyKeysTest {
   }
 
   @Test
+  @Tag("long")
   void a_day_of_ten_keys_a_second_takes_9_bytes_each_and_no_read_and_one_record_removes_it() {
     start(IdempotencyKeyIndex.HASH_BITS, 16 << 20);
     for (int i = 0; i < 864_000; i++, nowMs += 100) {

@@ -403,6 +403,7 @@ class MessagesTest {
   }
 
   @Test
+  @Tag("long")
   void messages_stop_creating_machines_at_a_full_memory_and_all_run_with_more() {
     leaders.memory = new MemoryBudget(256 << 10);
     b.update(types.get("b").withList("all", it -> true));
