@@ -51,6 +51,8 @@ public final class TraceHeaders implements TextMapGetter<List<Header>> {
     return W3C.extract(Context.root(), headers, new TraceHeaders());
   }
 
+  // Deprecated, but an application may have an older version, in which the method is abstract.
+  @SuppressWarnings("deprecation")
   @Override
   public Iterable<String> keys(List<Header> headers) {
     return headers.stream().map(Header::key).toList();
