@@ -18,25 +18,25 @@
   </licenses>
 
   <modules>
-    <module>distribution/bom</module>
     <module>foundation/common</module>
-    <module>persistence</module>
     <module>foundation/protocol</module>
     <module>foundation/client</module>
+    <module>persistence</module>
     <module>replication-actors</module>
     <module>services</module>
     <module>cluster-config</module>
     <module>extensions/machines</module>
-    <module>extensions/entities</module>
-    <module>extensions/migration</module>
-    <module>extensions/kafka-protocol</module>
-    <module>extensions/s3</module>
-    <module>distribution/tools</module>
     <module>extensions/testkit</module>
-    <module>extensions/projection</module>
-    <module>verification/simulator</module>
-    <module>extensions/scaladsl</module>
+    <module>extensions/entities</module>
+    <module>extensions/kafka-protocol</module>
     <module>extensions/management</module>
+    <module>extensions/migration</module>
+    <module>extensions/projection</module>
+    <module>extensions/s3</module>
+    <module>extensions/scaladsl</module>
+    <module>distribution/bom</module>
+    <module>distribution/tools</module>
+    <module>verification/simulator</module>
     <module>verification/benchmarks</module>
     <module>verification/chaos</module>
     <module>verification/system-tests</module>
