@@ -906,6 +906,9 @@
               </sourceFileExcludes>
               <skippedModules>tidemark-benchmarks,tidemark-chaos,tidemark-simulator,tidemark-system-tests</skippedModules>
               <legacyMode>true</legacyMode>
+              <!-- In legacy mode, only this setting makes the plugin pass a source path. Javadoc needs one to
+                   resolve the internal classes, because it runs before the modules are compiled. -->
+              <excludePackageNames>org.apache.*</excludePackageNames>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <detectOfflineLinks>false</detectOfflineLinks>
