@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("long")
+@Tag("share-state-machine-crashes")
 class FatalTimerTest {
   record Plan() implements Command<Long, Long> {}
 

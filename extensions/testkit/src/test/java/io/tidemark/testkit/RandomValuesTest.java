@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Random values of random declared types are commands, events, snapshots and replies. */
 @Tag("long")
+@Tag("share-state-machine-crashes")
 class RandomValuesTest {
   private static final int TYPES = Integer.getInteger("tidemark.values.types", 50);
 

@@ -3,6 +3,7 @@ package io.tidemark.multijvm;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
+@Tag("share-multi-jvm")
 class ControllerExitTest extends MultiJvm {
   ControllerExitTest() {
     super(ControllerExit.class, 1);

@@ -5,6 +5,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
+@Tag("share-multi-jvm")
 class WipedDiskTest extends MultiJvm {
   WipedDiskTest() {
     super(WipedDisk.class, 2);

@@ -111,6 +111,7 @@ class SimulationTest {
   }
 
   @TestFactory
+  @Tag("share-planted-bugs")
   Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
     return MutantSeeds.mutants().stream()
         .map(it -> DynamicTest.dynamicTest(CoverageCounters.title(it), () -> firstViolation(it)));

@@ -39,6 +39,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("share-state-machine-crashes")
   void machines_lose_nothing_at_a_kill_and_only_the_planted_read_is_not_linearizable()
       throws Exception {
     CommandLineProcess bench =
