@@ -185,11 +185,15 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
                 nodes);
       }
 
-      /** The optimizing compiler of a restarted node would take the cores of the healthy ones. */
       @Override
       public List<String> of(NodeProcesses nodes, int id) {
         List<String> options = new ArrayList<>(chaos.jvmOptions(id));
-        options.addAll(List.of("-XX:TieredStopAtLevel=1", "-Xms128m"));
+        options.add("-Xms128m");
+        // The optimizing compiler of a restarted node would take the cores of the healthy ones.
+        options.add("-XX:TieredStopAtLevel=1");
+        // Each sample of the heap requests a garbage collection. A full collection can pause a node
+        // for longer than its lease, which would be a fault that the test has not planned.
+        options.add("-XX:+ExplicitGCInvokesConcurrent");
         return options;
       }
     };

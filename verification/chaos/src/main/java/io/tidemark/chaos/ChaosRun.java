@@ -217,7 +217,10 @@ public final class ChaosRun {
               stalls));
     }
     log.end = System.nanoTime();
-    return recovered && (log.end - sampledAt < SAMPLE_NANOS || sampleResources());
+    if (recovered && log.end - sampledAt >= SAMPLE_NANOS) {
+      sampleResources();
+    }
+    return recovered;
   }
 
   private boolean awaitRecovery(String cause) throws Exception {
@@ -269,11 +272,7 @@ public final class ChaosRun {
     } while (System.nanoTime() - time < 0);
   }
 
-  /**
-   * A sample makes each node pause for its collector, which must not count for the next episode.
-   * Returns whether the cluster has recovered from that.
-   */
-  private boolean sampleResources() throws Exception {
+  private void sampleResources() throws Exception {
     sampledAt = System.nanoTime();
     try {
       for (int id = 1; id <= nodes.count(); id++) {
@@ -283,10 +282,9 @@ public final class ChaosRun {
       // A node has just exited. The run must go on, so that it is counted.
       report("  no sample of the resources: " + e.getMessage());
     }
-    boolean recovered = awaitRecovery("a sample of the resources");
+    // A stall that has ended before the next episode begins must not count for that episode.
     log.timelines.values().forEach(OperationTimeline::takeLongestStall);
     log.end = System.nanoTime();
-    return recovered;
   }
 
   private void checkLoads() throws IOException, InterruptedException {

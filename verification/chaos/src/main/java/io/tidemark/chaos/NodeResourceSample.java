@@ -5,7 +5,7 @@ package io.tidemark.chaos;
  * to reveal leaks. Without a leak, the values level off in a long run.
  *
  * @param at the time of the sample, from {@link System#nanoTime}
- * @param heapBytes the heap in use after a garbage collection
+ * @param heapBytes the heap in use after a concurrent garbage collection
  * @param openFiles the number of file descriptors, including sockets
  */
 public record NodeResourceSample(long at, int node, long heapBytes, long threads, long openFiles) {

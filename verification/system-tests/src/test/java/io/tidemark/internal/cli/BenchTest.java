@@ -114,10 +114,14 @@ class BenchTest {
   @Tag("share-chaos")
   void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
-    CommandLineProcess chaos =
-        launch(
-            "chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --output "
-                + output);
+    // G1 is the default collector, except on a host with a single core.
+    String arguments =
+        """
+        chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --json
+        --node-option=-XX:+UseG1GC --node-option=-Xlog:gc --output %s
+        """
+            .formatted(output);
+    CommandLineProcess chaos = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
 
     // Three waits, since a busy machine needs a minute or two for each part.
     chaos.awaitError("two owners");
@@ -144,6 +148,10 @@ class BenchTest {
     }
     assertThat(chaos.json().get("longestStallMs").intValue()).as(chaos::output).isGreaterThan(0);
     assertThat(Files.readString(output.resolve("chaos.svg"))).contains("<circle");
+    assertThat(Files.readString(output.resolve("node-2.log")))
+        .as("measuring the heap must not stop a healthy node for a full collection")
+        .contains("(System.gc())")
+        .doesNotContain("Pause Full (System.gc())");
     chaos.assertNothingLeft();
   }
 
