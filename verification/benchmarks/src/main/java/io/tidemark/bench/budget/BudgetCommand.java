@@ -4,6 +4,7 @@ import io.tidemark.bench.budget.CostMeter.Reading;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
+import io.tidemark.bench.harness.JvmCounters;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.limits.StoredDataExtension;
@@ -75,6 +76,9 @@ public final class BudgetCommand implements Callable<Integer> {
     names = cluster.choose("--works", names, known);
     cluster.require("--idle-seconds", idleSeconds, 1, 3_600);
     cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
+    cluster.require(
+        JvmCounters.countsAllocations(),
+        "this JDK does not count allocations; use 17.0.9 or a later update of 17, or 21 or later");
     budget = CostBudget.load();
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("works", String.join(",", names));
@@ -151,14 +155,19 @@ public final class BudgetCommand implements Callable<Integer> {
     for (int i = 0; i < work.rounds(); i++) {
       rounds.add(meter.measure(work::run));
     }
-    // The followers still have to learn the last high watermark, and files are being prepared.
-    rest(bench, 1);
-    Reading background = meter.measure(() -> rest(bench, BACKGROUND_SECONDS));
+    Reading background =
+        work.subtractsBackground() ? measureBackground(bench, meter) : Reading.NOTHING;
     for (CostMetric count : work.counts()) {
       double[] values =
           rounds.stream().mapToDouble(it -> it.perOperation(count, background)).toArray();
       add(budget, figures, work.name(), count, MeasurementWindow.median(values));
     }
+  }
+
+  private static Reading measureBackground(BenchCluster bench, CostMeter meter) throws Exception {
+    // The followers still have to learn the last high watermark, and files are being prepared.
+    rest(bench, 1);
+    return meter.measure(() -> rest(bench, BACKGROUND_SECONDS));
   }
 
   private static long rest(BenchCluster bench, int seconds) throws InterruptedException {

@@ -29,6 +29,15 @@ public interface BudgetWorkload {
     return 3;
   }
 
+  /**
+   * Returns whether the activity of the cluster just after this workload is subtracted from its
+   * counts as background, such as heartbeats. That is correct only if the workload leaves no work
+   * behind.
+   */
+  default boolean subtractsBackground() {
+    return true;
+  }
+
   default void warmUp() throws Exception {
     run();
   }

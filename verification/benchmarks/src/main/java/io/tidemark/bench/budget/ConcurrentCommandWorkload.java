@@ -43,6 +43,15 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
     return 1;
   }
 
+  /**
+   * Subtracts nothing, because compaction continues after the last command, and would be mistaken
+   * for background. The real background is only a small part of this workload's counts.
+   */
+  @Override
+  public boolean subtractsBackground() {
+    return false;
+  }
+
   @Override
   public void prepare(ProcessCluster cluster) throws Exception {
     MachineSet<?, Long> set = SequentialCommandWorkload.connect(cluster);

@@ -17,8 +17,11 @@ import java.util.concurrent.Callable;
 final class CostMeter {
   /** The counts of an action that took this long. */
   record Reading(Map<CostMetric, Long> counts, double seconds, long operations) {
+    /** A second in which nothing was counted. */
+    static final Reading NOTHING = new Reading(Map.of(), 1, 0);
+
     double perSecond(CostMetric count) {
-      return counts.get(count) / seconds;
+      return counts.getOrDefault(count, 0L) / seconds;
     }
 
     /**

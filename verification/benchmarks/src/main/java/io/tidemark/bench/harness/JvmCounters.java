@@ -4,9 +4,9 @@ import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.tidemark.testkit.internal.faults.FaultHooks;
 import java.lang.management.ManagementFactory;
+import java.lang.reflect.Method;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * A snapshot of one JVM's cumulative counters and current resource usage, from which benchmarks
@@ -15,7 +15,8 @@ import java.util.Map;
  *
  * @param messages the number of messages that actors have handled
  * @param flushes the number of flushes of files and directories
- * @param allocatedBytes the total heap allocation since the JVM started
+ * @param allocatedBytes the total heap allocation since the JVM started, or 0 unless {@link
+ *     #countsAllocations}
  * @param openFiles the number of file descriptors, including sockets
  */
 public record JvmCounters(
@@ -26,25 +27,35 @@ public record JvmCounters(
     long threads,
     long openFiles) {
 
-  /** Keeps the last value of threads that have ended, so that the sum never shrinks. */
-  private static final Map<Long, Long> ALLOCATED_BY_THREAD = new HashMap<>();
-
-  public static synchronized JvmCounters now() {
-    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long[] ids = threads.getAllThreadIds();
-    long[] allocated = threads.getThreadAllocatedBytes(ids);
-    for (int i = 0; i < ids.length; i++) {
-      ALLOCATED_BY_THREAD.merge(ids[i], allocated[i], Math::max);
-    }
+  public static JvmCounters now() {
     return new JvmCounters(
         FaultHooks.messages(),
         FaultHooks.flushes(),
-        ALLOCATED_BY_THREAD.values().stream().mapToLong(Long::longValue).sum(),
+        totalAllocatedBytes().orElse(0),
         ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
-        ids.length,
+        ManagementFactory.getThreadMXBean().getThreadCount(),
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             ? unix.getOpenFileDescriptorCount()
             : 0);
+  }
+
+  /** Returns whether this JVM reports its total allocation, as JDK 17.0.9 and JDK 21 do. */
+  public static boolean countsAllocations() {
+    return totalAllocatedBytes().isPresent();
+  }
+
+  /**
+   * Returns the bytes that all threads have allocated, including threads that have ended. A sum
+   * over the live threads would be too low, because thread pools retire threads even under load.
+   * The method is called by reflection, because it is not part of the API of Java 17.
+   */
+  private static OptionalLong totalAllocatedBytes() {
+    try {
+      Method total = ThreadMXBean.class.getMethod("getTotalThreadAllocatedBytes");
+      return OptionalLong.of((long) total.invoke(ManagementFactory.getThreadMXBean()));
+    } catch (ReflectiveOperationException e) {
+      return OptionalLong.empty();
+    }
   }
 
   static JvmCounters parse(String text) {
