@@ -50,7 +50,7 @@ class DispatchTest {
           new Exemption(
               "ClientPortRequestHandler BrokerMessage",
               "refused: only nodes send the others",
-              "FetchRange Local RangeFetched"),
+              "DescribeLogEnd FetchRange Local RangeFetched"),
           new Exemption(
               "AuditLog GroupRequest",
               "their permission shows whether they are audited; see AdministrativeRequestsTest",

@@ -12,13 +12,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node comes back without its disk, to a cluster whose metadata log has lost its beginning. */
+/** Restarts real nodes that have lost their disk, one log, or the last writes of a log. */
 @Tag("long")
 class LostDiskClusterTest {
   private static final Map<String, String> MANY_SNAPSHOTS =
@@ -79,6 +81,57 @@ class LostDiskClusterTest {
       cluster.awaitWhole("orders");
       records.assertAllThere();
       assertEquals(300, records.acknowledged());
+    }
+  }
+
+  /** Each node loses the tail of another topic, so the order of the restarts does not matter. */
+  @Test
+  void acknowledged_records_survive_an_outage_in_which_one_replica_loses_its_last_writes()
+      throws IOException {
+    try (LocalCluster cluster = new LocalCluster(dir)) {
+      Map<Integer, NumberedRecords> records = new TreeMap<>();
+      Map<Integer, UUID> topicIds = new TreeMap<>();
+      for (int node : LocalCluster.IDS) {
+        records.put(node, cluster.createTopic("orders-" + node, 1));
+        topicIds.put(node, cluster.awaitWhole("orders-" + node).topicId());
+        await(records.get(node).write(100));
+      }
+      cluster.crashAll();
+      for (int node : LocalCluster.IDS) {
+        replaceLog(topicIds.get(node), dir.resolve("node-" + node), dir.resolve("earlier"));
+      }
+      LocalCluster.IDS.forEach(cluster::start);
+      for (int node : LocalCluster.IDS) {
+        cluster.awaitWhole("orders-" + node);
+        await(records.get(node).write(100));
+      }
+      cluster.crashAll();
+
+      for (int node : LocalCluster.IDS) {
+        replaceLog(topicIds.get(node), dir.resolve("earlier"), dir.resolve("node-" + node));
+      }
+      LocalCluster.IDS.forEach(cluster::start);
+
+      for (int node : LocalCluster.IDS) {
+        cluster.awaitWhole("orders-" + node);
+        records.get(node).assertAllThere();
+      }
+    }
+  }
+
+  /** Replaces the files of a topic's log in the target directory with those in the source. */
+  private static void replaceLog(UUID topicId, Path source, Path target) throws IOException {
+    for (String folder : List.of("journal", "snapshots")) {
+      Path into = Files.createDirectories(target.resolve(folder));
+      try (var replaced = Files.newDirectoryStream(into, topicId + "*");
+          var logs = Files.newDirectoryStream(source.resolve(folder), topicId + "*")) {
+        for (Path log : replaced) {
+          PathUtils.deleteDirectory(log);
+        }
+        for (Path log : logs) {
+          PathUtils.copyDirectory(log, into.resolve(log.getFileName()));
+        }
+      }
     }
   }
 

@@ -163,8 +163,7 @@ final class DamagedLogRepairer {
         && state.offline().contains(self)
         && (state.leader() != PartitionState.NO_LEADER || isFilled(partition, image))
         && state.leader() != self
-        && !state.isr().contains(self)
-        && !state.elr().contains(self);
+        && !state.isComplete(self);
   }
 
   /** Returns whether the log is being read from a backup, so that it has no records of its own. */

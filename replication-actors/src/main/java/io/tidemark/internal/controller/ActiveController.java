@@ -27,10 +27,10 @@ import io.tidemark.internal.controller.node.NodeChanges;
 import io.tidemark.internal.controller.partition.ForeignEpochCheck;
 import io.tidemark.internal.controller.partition.IsrAlteration;
 import io.tidemark.internal.controller.partition.LeaderRebalancer;
+import io.tidemark.internal.controller.partition.LogComparisonElections;
 import io.tidemark.internal.controller.partition.OfflineReplicas;
 import io.tidemark.internal.controller.partition.PartitionReassignment;
 import io.tidemark.internal.controller.partition.RequestedElection;
-import io.tidemark.internal.controller.partition.UncleanElections;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.controller.recovery.StartupRestoreChanges;
@@ -83,7 +83,7 @@ final class ActiveController {
   private final BrokerLiveness liveness;
   private final ProducerIdAllocator producerIds;
   private final PendingReplies pending;
-  private final UncleanElections uncleanElections;
+  private final LogComparisonElections elections;
   private final LeaderRebalancer leaderRebalancer;
   private final SelfHealing healing;
   private final FeatureLevelChanges featureLevels;
@@ -110,13 +110,13 @@ final class ActiveController {
     latest = activated.committed();
     highWatermark = activated.nextOffset();
     sessions = new BrokerSessions(settings.sessionTimeout().toNanos(), nowNanos);
-    latest.brokers().keySet().forEach(id -> sessions.recordHeartbeat(id, nowNanos));
+    latest.brokers().keySet().forEach(id -> sessions.takeOver(id, nowNanos));
     registration = new BrokerRegistration(sessions);
     clocks = new ClockMedianTracker(nowNanos);
     liveness = new BrokerLiveness(sessions, standbys, clocks, activated.nextOffset());
     producerIds = new ProducerIdAllocator(latest.nextProducerId());
     pending = new PendingReplies(settings.maxPendingReplies());
-    uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
+    elections = new LogComparisonElections(latest, settings.sessionTimeout().toNanos());
     leaderRebalancer = new LeaderRebalancer(settings.leaderBalanceInterval().toNanos(), nowNanos);
     healing = new SelfHealing(settings.healing(), registration, planner);
     featureLevels =
@@ -192,12 +192,12 @@ final class ActiveController {
   }
 
   boolean fencesBy(long nanos) {
-    return !sessions.expired(latest, nanos).isEmpty();
+    return !sessions.failed(latest, nanos).isEmpty();
   }
 
   void tick(long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    attempt(changes, effects, () -> liveness.expire(changes, nowNanos));
+    attempt(changes, effects, () -> liveness.fenceFailedBrokers(changes, nowNanos));
     attempt(
         changes,
         effects,
@@ -213,7 +213,7 @@ final class ActiveController {
             standbys
                 .reviewReassignments(changes.image(), nowNanos)
                 .forEach(partition -> changes.reelect(partition, PartitionLeaderElection::elect)));
-    attempt(changes, effects, () -> uncleanElections.decide(changes, nowNanos, effects));
+    attempt(changes, effects, () -> elections.advance(changes, nowNanos, effects));
     attempt(changes, effects, () -> leaderRebalancer.step(changes, nowNanos));
     append(changes, effects);
   }
@@ -240,8 +240,8 @@ final class ActiveController {
     append(changes, effects);
   }
 
-  void reported(LogEndReported report) {
-    uncleanElections.reported(report);
+  void handleLogEnd(LogEndReported report, long nowNanos) {
+    elections.handleLogEnd(report.logEnd(), latest, nowNanos);
   }
 
   /**
@@ -332,7 +332,7 @@ final class ActiveController {
       return ForeignEpochCheck.confirm(r, changes);
     }
     if (request instanceof ControllerRequest.ElectLeader r) {
-      return RequestedElection.elect(r, uncleanElections, changes);
+      return RequestedElection.elect(r, elections, changes);
     }
     if (request instanceof ControllerRequest.DrainBroker r) {
       return NodeChanges.drain(r.brokerId(), changes);
@@ -403,7 +403,7 @@ final class ActiveController {
       }
       effects.add(new Append(latest.nextOffset(), changes.records()));
       latest = changes.image();
-      changes.records().forEach(uncleanElections::noticed);
+      changes.records().forEach(elections::handleRecord);
     }
   }
 

@@ -86,7 +86,7 @@ public final class ControllerCore {
     } else if (input instanceof ControllerInput.CheckLevel check) {
       ifActive(controller -> controller.checkLevel(check, nowNanos, effects));
     } else if (input instanceof LogEndReported report) {
-      ifActive(controller -> controller.reported(report));
+      ifActive(controller -> controller.handleLogEnd(report, nowNanos));
     } else if (input instanceof ControlRecordAppended appended) {
       ifActive(controller -> controller.controlRecordAppended(appended.offset()));
     } else {

@@ -202,12 +202,14 @@ public record MetadataImage(
 
   /**
    * Returns whether the brokers of all replicas are running, but no replica is known to have the
-   * partition's committed records.
+   * partition's committed records. A partition does not count if it has lost at most unflushed
+   * writes, and is about to elect a leader by itself.
    */
   public boolean isLost(PartitionId partition) {
     PartitionState state = partition(partition);
     return state.isr().isEmpty()
         && state.elr().isEmpty()
+        && (state.lastKnownElr().isEmpty() || !state.offline().isEmpty())
         && !backups.fills(partition.topicId())
         && state.replicas().stream().allMatch(it -> brokers.get(it).eligible());
   }

@@ -93,7 +93,8 @@ public final class MetadataRecordCodec {
     "removing",
     "offline",
     "uncleanEpoch",
-    "pinned"
+    "pinned",
+    "lastKnownElr"
   })
   private interface ByPosition {}
 }

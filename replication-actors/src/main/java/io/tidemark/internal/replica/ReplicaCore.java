@@ -7,6 +7,8 @@ import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd.EpochStart;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.CompactRequest;
@@ -43,6 +45,7 @@ import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -567,11 +570,28 @@ public class ReplicaCore {
   }
 
   /**
-   * The epoch by which an unclean election ranks this log. An unfinished copy of a compacted log
-   * counts as empty.
+   * Returns the log end by which the controller ranks this replica in an election. It is empty
+   * while the replica has a role or is finishing a write of its last role, because the log could
+   * then change after the controller has compared it.
    */
-  public int lastEpoch() {
-    return isDroppedBeforeRole(log()) ? -1 : log().lastEpoch();
+  public Optional<ReplicaLogEnd> logEnd() {
+    if (role != Idle.UNATTACHED || view == null || writer == null) {
+      return Optional.empty();
+    }
+    LogState log = writer.log();
+    List<EpochStart> epochs =
+        log.epochs().entries().stream()
+            .map(entry -> new EpochStart(entry.epoch(), entry.startOffset()))
+            .toList();
+    return Optional.of(
+        new ReplicaLogEnd(
+            partition,
+            self,
+            view.brokerEpoch(),
+            view.state().partitionEpoch(),
+            log.startOffset(),
+            log.endOffset(),
+            epochs));
   }
 
   /** The progress of the followers by broker ID; empty unless this replica is the leader. */

@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ControllerCoreTest {
@@ -293,6 +294,7 @@ class ControllerCoreTest {
     assertEquals(3, batch.size(), "fenced, partition changed and registered in one batch");
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
     controller.beat(1);
+    controller.compareEqualLogs(1);
     assertEquals(1, controller.state(partition).leader());
     assertEquals(before.leaderEpoch() + 2, controller.state(partition).leaderEpoch());
   }
@@ -320,9 +322,7 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
-    controller.now += SECOND;
-    List.of(1, 2, 3).stream().filter(id -> id != leader).forEach(controller::beat);
-    controller.tickAt(controller.now + 3 * SECOND / 2);
+    controller.run(2 * SECOND + 1, IntStream.of(1, 2, 3).filter(id -> id != leader).toArray());
     assertTrue(controller.image.brokers().get(leader).fenced());
     assertNotEquals(leader, controller.state(partition).leader());
     assertEquals(2, controller.state(partition).isr().size());
@@ -393,6 +393,7 @@ class ControllerCoreTest {
     controller.die(1);
     assertEquals(List.of(1), controller.state(partition).elr());
     controller.restart(1, 2, true);
+    controller.compareEqualLogs(1);
     assertEquals(1, controller.state(partition).leader());
   }
 

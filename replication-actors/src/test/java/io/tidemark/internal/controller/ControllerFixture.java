@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerEffect.Append;
-import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
 import io.tidemark.internal.controller.decision.ControllerEffect.Reply;
+import io.tidemark.internal.controller.decision.ControllerEffect.RequestLogEnd;
 import io.tidemark.internal.controller.decision.ControllerEffect.Warn;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
@@ -37,6 +37,8 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.internal.protocol.controller.ControllerResponse.TopicCreated;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd.EpochStart;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -45,6 +47,7 @@ import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,11 +64,11 @@ public final class ControllerFixture {
 
   public final Map<Long, ControllerResponse> replies = new HashMap<>();
   public final List<List<MetadataRecord>> batches = new ArrayList<>();
-  public final List<AskLogEnd> asked = new ArrayList<>();
+  public final List<RequestLogEnd> asked = new ArrayList<>();
   public final List<String> warnings = new ArrayList<>();
   public final List<Voter> voters = new ArrayList<>();
   public final List<String> lateVoters = new ArrayList<>();
-  private final Map<Integer, LogEndReported> logEnds = new HashMap<>();
+  private final Map<Integer, Log> logEnds = new HashMap<>();
   public final ControllerCore core;
   public Function<MetadataImage, ReassignmentPlan> planner = ReassignmentPlanner::plan;
   public Consumer<RuntimeException> onFault =
@@ -149,7 +152,7 @@ public final class ControllerFixture {
         append.records().forEach(r -> image = image.apply(image.nextOffset(), r));
       } else if (effect instanceof Reply reply) {
         assertEquals(null, replies.put(reply.token(), reply.response()), "answered twice");
-      } else if (effect instanceof AskLogEnd ask) {
+      } else if (effect instanceof RequestLogEnd ask) {
         asked.add(ask);
         answer(ask);
       } else if (effect instanceof ControllerEffect.ChangeVoters change) {
@@ -169,16 +172,56 @@ public final class ControllerFixture {
     }
   }
 
-  private void answer(AskLogEnd ask) {
-    LogEndReported end = logEnds.get(ask.broker().id());
-    if (end != null) {
-      core.on(ask.answer(end.lastEpoch(), end.endOffset()), now);
+  private record Log(long endOffset, List<EpochStart> epochs) {}
+
+  private void answer(RequestLogEnd request) {
+    if (logEnds.containsKey(request.broker().id())) {
+      core.on(logEndReport(request.partition(), request.broker().id()), now);
     }
   }
 
-  /** What that broker's replicas answer from now on; those of others are silent. */
+  /** Returns what the broker's replica would report now. */
+  public LogEndReported logEndReport(PartitionId partition, int broker) {
+    Log log = logEnds.get(broker);
+    long brokerEpoch = image.brokers().get(broker).epoch();
+    return new LogEndReported(
+        new ReplicaLogEnd(
+            partition,
+            broker,
+            brokerEpoch,
+            state(partition).partitionEpoch(),
+            /* startOffset= */ 0,
+            log.endOffset(),
+            log.epochs()));
+  }
+
+  /**
+   * Lets the broker's replicas report a log with this single epoch, or without an epoch for −1.
+   * Until then, they do not respond.
+   */
   public void logEnds(int broker, int lastEpoch, long endOffset) {
-    logEnds.put(broker, new LogEndReported(null, -1, broker, -1, lastEpoch, endOffset));
+    logEnds.put(
+        broker,
+        new Log(endOffset, lastEpoch < 0 ? List.of() : List.of(new EpochStart(lastEpoch, 0))));
+  }
+
+  /** Lets time pass with the controller's usual ticks, while these brokers send heartbeats. */
+  public void run(long nanos, int... running) {
+    for (long end = now + nanos; now < end; ) {
+      Arrays.stream(running).forEach(this::beat);
+      tickAt(Math.min(end, now + SECOND / 20));
+    }
+  }
+
+  /** Lets these brokers report equal logs, and runs the elections that need no further reports. */
+  public void compareEqualLogs(int... brokers) {
+    Arrays.stream(brokers).forEach(id -> logEnds(id, /* lastEpoch= */ 0, /* endOffset= */ 10));
+    tick();
+  }
+
+  /** Replaces the controller with one that knows only the metadata log. */
+  public void failOver() {
+    send(new Activated(2, image, image.nextOffset()));
   }
 
   /** Two ticks: the answers to what the first one asks are there at the second. */

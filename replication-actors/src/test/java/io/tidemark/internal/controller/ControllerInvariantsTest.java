@@ -58,6 +58,7 @@ class ControllerInvariantsTest {
     private Run(long seed) {
       this.seed = seed;
       random = new Random(seed);
+      controller.compareEqualLogs(1, 2, 3, 4, 5);
       for (int topic = 0; topic < 4; topic++) {
         Map<String, String> configs =
             Map.of(
@@ -96,8 +97,9 @@ class ControllerInvariantsTest {
 
     private void restart(int broker, boolean clean) {
       int incarnation = incarnations.merge(broker, 2, (old, one) -> old + 1);
-      assertEquals(ErrorCode.NONE, controller.register(broker, incarnation, clean).error());
-      if (!clean) {
+      ErrorCode error = controller.register(broker, incarnation, clean).error();
+      assertThat(error).isIn(ErrorCode.NONE, ErrorCode.BROKER_NOT_AVAILABLE);
+      if (error == ErrorCode.NONE && !clean) {
         logs.values().forEach(log -> log.lostSome(broker));
       }
     }
@@ -163,7 +165,10 @@ class ControllerInvariantsTest {
       assertFalse(targetReplicas.isEmpty(), "nothing wanted: " + state);
       boolean reassigned =
           targetReplicas.size() < state.replicas().size() || !state.adding().isEmpty();
-      assertFalse(reassigned && state.isr().containsAll(targetReplicas), "not completed: " + state);
+      // After an unclean election, the proposal that ends the recovery completes the reassignment.
+      assertFalse(
+          reassigned && !state.recovering() && state.isr().containsAll(targetReplicas),
+          "not completed: " + state);
       for (int member : state.isr()) {
         assertFalse(controller.image.brokers().get(member).fenced(), "fenced in ISR: " + state);
       }
@@ -174,7 +179,7 @@ class ControllerInvariantsTest {
           state.leader() == PartitionState.NO_LEADER || state.isr().contains(state.leader()),
           "leader in ISR: " + state);
       boolean candidates =
-          both.stream().anyMatch(id -> controller.image.brokers().get(id).eligible());
+          state.isr().stream().anyMatch(id -> controller.image.brokers().get(id).eligible());
       assertFalse(
           candidates && state.leader() == PartitionState.NO_LEADER, "needlessly offline: " + state);
     }
@@ -195,7 +200,10 @@ class ControllerInvariantsTest {
             .isGreaterThan(old.leaderEpoch());
       }
       if (state.recovering() && !old.recovering()) {
-        assertTrue(topic.config().uncleanLeaderElection(), "unclean without leave: " + state);
+        boolean lostOnlyUnflushedWrites = old.elr().isEmpty() && !old.lastKnownElr().isEmpty();
+        assertTrue(
+            topic.config().uncleanLeaderElection() || lostOnlyUnflushedWrites,
+            "unclean election is not allowed: " + state);
       }
     }
   }

@@ -165,7 +165,7 @@ class AdministrationTest {
     cluster.die(1);
     cluster.die(2);
     changesNothing(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, election);
-    cluster.restart(1, 2, false);
+    cluster.restartWithout(1, 2, List.of(orders));
     cluster.restart(2, 2, false);
     cluster.logEnds(1, 0, 5);
     cluster.logEnds(2, 0, 9);
@@ -174,7 +174,7 @@ class AdministrationTest {
     succeeds(election);
     assertEquals(2, cluster.state(orders).leader());
 
-    cluster.restart(2, 3, false);
+    cluster.restartWithout(2, 3, List.of(orders));
     cluster.tick();
     assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
   }

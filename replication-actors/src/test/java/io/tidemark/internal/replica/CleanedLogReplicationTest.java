@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.compaction.CompactionSettings;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;
@@ -134,10 +135,12 @@ class CleanedLogReplicationTest {
   @Test
   void c05_a_half_copy_ranks_last_in_an_unclean_election_and_leads_with_an_empty_log() {
     copyHalf();
-    assertEquals(-1, scenario.replica(B).core.lastEpoch());
-
     scenario.crash(A);
-    scenario.electUncleanly(B, /* leaderEpoch= */ 3);
+    scenario.elect(PartitionState.NO_LEADER, /* leaderEpoch= */ 3);
+    scenario.settle();
+    assertEquals(-1, scenario.replica(B).core.logEnd().orElseThrow().lastEpoch());
+
+    scenario.electUncleanly(B, /* leaderEpoch= */ 4);
     scenario.settle();
 
     assertTrue(scenario.replica(B).core.isLeader());

@@ -203,7 +203,8 @@ public final class ReplicaScenario {
         state.removing(),
         state.offline(),
         uncleanEpoch,
-        false);
+        false,
+        state.lastKnownElr());
   }
 
   /** The replica leaves the ISR for the ELR: it has all that is committed. */

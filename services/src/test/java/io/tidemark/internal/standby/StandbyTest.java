@@ -177,7 +177,8 @@ class StandbyTest {
                 List.of(),
                 List.of(),
                 uncleanEpoch,
-                false)));
+                false,
+                /* lastKnownElr= */ List.of())));
     fetch = null;
     take(standby.imageChanged(image));
   }

@@ -98,6 +98,9 @@ final class FaultInjector {
     switch (kind) {
       case CRASH, CRASH_LEADER -> crash(node, false);
       case LOSE_POWER -> crash(node, true);
+      case LOSE_CONFIRMED_WRITES -> {
+        return faults.lostWrites.inject(node, salt);
+      }
       case WIPE_DISK -> {
         if (!faults.voters().mayWipe(node)) {
           return false;

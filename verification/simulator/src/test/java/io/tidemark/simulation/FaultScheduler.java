@@ -40,6 +40,7 @@ public final class FaultScheduler {
   private final Simulation.FaultFilter filter;
   private final VoterFaultInjector voters;
   public final NodeLifecycleFaults operations;
+  final LostWritesFault lostWrites;
   private int next;
   private final PartitionFaults partitions;
   private boolean healed;
@@ -59,6 +60,7 @@ public final class FaultScheduler {
     this.filter = filter;
     this.voters = new VoterFaultInjector(sim);
     this.operations = new NodeLifecycleFaults(sim);
+    this.lostWrites = new LostWritesFault(sim);
     this.partitions = new PartitionFaults(sim, this);
   }
 

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -237,7 +238,10 @@ public final class JournalChecker implements Workload {
 
   /** The clients have ended with their nodes. New ones continue with the logs that are left. */
   @Override
-  public void quorumRecovered() {
+  public void recordsMayBeLost(Predicate<String> topics) {
+    if (!topics.test(TopicName.JOURNAL) || users.isEmpty()) {
+      return;
+    }
     users.forEach(it -> it.port.stopped = true);
     if (tail != null) {
       tail.port.stopped = true;
@@ -248,7 +252,7 @@ public final class JournalChecker implements Workload {
     sim.clients.whenDecided(
         List.of(TopicName.JOURNAL),
         () -> {
-          sim.coverage.count("journal-after-forced-recovery");
+          sim.coverage.count("journal-after-possible-loss");
           start(sim.random);
         });
   }

@@ -98,15 +98,14 @@ final class LivenessChecker {
             .toList();
     if (state.leader() == PartitionState.NO_LEADER) {
       boolean isAllowed = image.topicsById().get(id.topicId()).config().uncleanLeaderElection();
+      boolean haveAllReturned = !state.lastKnownElr().isEmpty() && whole.equals(state.replicas());
       // After a forced recovery, a partition whose replicas are all new waits for the operator.
       boolean unclean =
           state.uncleanEpoch() > state.leaderEpoch()
               ? whole.equals(state.replicas()) && isAllowed
                   || whole.stream().anyMatch(it -> hasOldLog(it, id))
-              : isAllowed;
-      boolean hopeless =
-          whole.stream()
-              .noneMatch(it -> unclean || state.isr().contains(it) || state.elr().contains(it));
+              : isAllowed || haveAllReturned;
+      boolean hopeless = whole.stream().noneMatch(it -> unclean || state.isComplete(it));
       return hopeless ? null : "no leader: " + state;
     }
     SimulatedReplica leader = sim.node(state.leader()).broker().replica(id);

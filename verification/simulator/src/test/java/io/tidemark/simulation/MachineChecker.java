@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -297,13 +298,16 @@ public final class MachineChecker implements Workload {
 
   /** The clients have ended with their nodes. New ones continue with the logs that are left. */
   @Override
-  public void quorumRecovered() {
+  public void recordsMayBeLost(Predicate<String> topics) {
+    if (!topics.test(TOPIC) || callers.isEmpty()) {
+      return;
+    }
     callers.forEach(it -> it.stopped = true);
     callers.clear();
     sim.clients.whenDecided(
         List.of(TOPIC),
         () -> {
-          sim.coverage.count("machines-after-forced-recovery");
+          sim.coverage.count("machines-after-possible-loss");
           start(sim.random);
         });
   }

@@ -29,6 +29,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
@@ -66,6 +67,11 @@ import java.util.function.Supplier;
  * one rule, so the bugs stay out of the production code. The enum {@code Mutant} lists them.
  */
 public class MutationPoints {
+  /** Returns the log end that a replica reports for an election. */
+  public ReplicaLogEnd logEnd(ReplicaLogEnd real) {
+    return real;
+  }
+
   public ReplicaCore replica(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     return new ReplicaCore(self, partition, settings, throttle);

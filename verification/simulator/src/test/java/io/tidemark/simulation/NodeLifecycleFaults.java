@@ -234,7 +234,7 @@ public final class NodeLifecycleFaults implements Workload {
         () -> {
           if (!sim.faults.isHealed() && recover(survivor, salt)) {
             sim.coverage.count("quorum-recovered");
-            sim.workloads.forEach(Workload::quorumRecovered);
+            sim.workloads.forEach(workload -> workload.recordsMayBeLost(topic -> true));
           }
         });
     return true;

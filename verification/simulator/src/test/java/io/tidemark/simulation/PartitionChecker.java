@@ -1,9 +1,11 @@
 package io.tidemark.simulation;
 
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replica.ReplicaCore;
@@ -202,9 +204,25 @@ final class PartitionChecker {
   }
 
   private void holdsAll(SimulatedNode node, String invariant) {
-    if (node.hasLost() || node.removed().contains(id)) {
-      return;
+    boolean isKnownToLack =
+        node.hasLost()
+            || node.removed().contains(id)
+            || sim.faults.lostWrites.hasShortened(node, id);
+    if (!isKnownToLack) {
+      verifyCommittedRecords(node, invariant);
     }
+  }
+
+  boolean hasCommittedRecords(SimulatedNode node) {
+    try {
+      verifyCommittedRecords(node, "3");
+      return true;
+    } catch (InvariantViolation missing) {
+      return false;
+    }
+  }
+
+  private void verifyCommittedRecords(SimulatedNode node, String invariant) {
     SimulatedLog log = node.log(id);
     long end = log == null ? 0 : log.state().endOffset();
     if (end < oracle.end()) {
@@ -264,6 +282,7 @@ final class PartitionChecker {
     if (before != null) {
       epochsGrow(before, after);
       kindOf(before, after);
+      sim.faults.lostWrites.partitionChanged(id, before, after);
     }
     isWellFormed();
     membersHoldAll("2");
@@ -287,16 +306,19 @@ final class PartitionChecker {
   }
 
   private void kindOf(PartitionState before, PartitionState after) {
-    boolean isNew = after.leader() != before.leader() && after.leader() >= 0;
-    boolean isComplete =
-        before.isr().contains(after.leader()) || before.elr().contains(after.leader());
-    if (after.recovering() && isNew && !isComplete) {
+    if (after.uncleanEpoch() != before.uncleanEpoch()
+        && after.leader() != PartitionState.NO_LEADER) {
       history = after.leaderEpoch();
       undecided = true;
       sim.coverage.count("election-unclean");
+      if (!PartitionLeaderElection.awaitsRecovery(before)) {
+        checkUncleanElection(before);
+      }
     } else if (after.leader() != before.leader()) {
       if (after.leader() == PartitionState.NO_LEADER) {
         sim.coverage.count("election-offline");
+      } else if (!before.elr().isEmpty() && !before.isComplete(after.leader())) {
+        sim.coverage.count("election-of-longer-log");
       } else {
         sim.coverage.count(
             before.isr().contains(after.leader()) ? "election-from-isr" : "election-from-elr");
@@ -307,6 +329,18 @@ final class PartitionChecker {
     } else if (after.isr().size() < before.isr().size()) {
       sim.coverage.count("isr-shrunk");
     }
+  }
+
+  /** Checks that the settings allow a loss, and lets the topic's workloads begin a new history. */
+  private void checkUncleanElection(PartitionState before) {
+    TopicImage topic = sim.invariants.image().topicsById().get(id.topicId());
+    if (!topic.config().uncleanLeaderElection()) {
+      if (sim.shape.eachCommit() || before.replicas().stream().anyMatch(before::isComplete)) {
+        throw new InvariantViolation("3", "nothing allows an unclean election after " + before);
+      }
+      sim.coverage.count("election-after-unflushed-outage");
+    }
+    sim.workloads.forEach(workload -> workload.recordsMayBeLost(topic.name()::equals));
   }
 
   void isWellFormed() {

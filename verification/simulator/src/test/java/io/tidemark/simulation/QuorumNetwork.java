@@ -1,11 +1,13 @@
 package io.tidemark.simulation;
 
 import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.member.ControllerPort;
 import io.tidemark.internal.controller.member.QuorumMessageFilter;
 import io.tidemark.internal.controller.member.QuorumMessageFilter.Sender;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.controller.QuorumMessage;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -61,21 +63,33 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
   }
 
   @Override
-  public void askLogEnd(ControllerEffect.AskLogEnd ask) {
+  public void requestLogEnd(ControllerEffect.RequestLogEnd request) {
+    sim.faults.lostWrites.logEndRequested(node, request.partition(), request.broker().id());
     tell(
-        ask.broker().address(),
-        ask,
+        request.broker().address(),
+        request,
         (to, from) -> {
-          if (to.node.sim != sim) {
-            return;
+          SimulatedBroker broker = to.node.broker();
+          SimulatedReplica replica = broker.replica(request.partition());
+          boolean isRunning =
+              replica != null
+                  && !replica.isStopped()
+                  && broker.core().failureOf(request.partition()) == null;
+          if (to.node.sim == sim && isRunning) {
+            replica.core().logEnd().map(sim.rules::logEnd).ifPresent(this::reportLogEnd);
           }
-          SimulatedReplica replica = to.node.broker().replica(ask.partition());
-          if (to.node.broker().core().failureOf(ask.partition()) != null) {
-            sim.network.send(
-                to.node.id, node.id, "offline", () -> shell.replica.control(ask.answer(-1, -1)));
-          } else if (replica != null && replica.core().log() != null) {
-            var report = ask.answer(replica.core().lastEpoch(), replica.core().log().endOffset());
-            sim.network.send(to.node.id, node.id, report, () -> shell.replica.control(report));
+        });
+  }
+
+  private void reportLogEnd(ReplicaLogEnd logEnd) {
+    sim.network.send(
+        logEnd.brokerId(),
+        node.id,
+        logEnd,
+        () -> {
+          if (shell.isAlive()) {
+            sim.faults.lostWrites.logEndReceived(node, logEnd);
+            shell.replica.control(new ControllerInput.LogEndReported(logEnd));
           }
         });
   }

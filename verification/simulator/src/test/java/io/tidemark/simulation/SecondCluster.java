@@ -99,7 +99,7 @@ public final class SecondCluster {
     SimulatedNode chosen = second.node(1 + random.below(3));
     boolean isRecovered = random.happens(0.5) && second.faults.operations.recover(chosen, random);
     if (isRecovered) {
-      second.workloads.forEach(Workload::quorumRecovered);
+      second.workloads.forEach(workload -> workload.recordsMayBeLost(topic -> true));
     }
     if (isCopy && random.happens(0.3)) {
       // Only some disks were copied. A drill on one of them even keeps the original's settings.

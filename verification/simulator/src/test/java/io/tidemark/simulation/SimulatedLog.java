@@ -195,6 +195,32 @@ public final class SimulatedLog {
     return lost;
   }
 
+  /**
+   * Drops up to this many of the last writes, although they were flushed. The loss ends at the
+   * latest write that did more than append, such as a truncation, a vote or a change of the voters.
+   * The node must be down.
+   *
+   * @return whether the log has become shorter
+   */
+  boolean loseConfirmedWrites(int count, long minEndOffset) {
+    LogState before = state();
+    int keep = written;
+    while (keep > Math.max(0, written - count)
+        && onlyAppends(events.get(keep - 1))
+        && states.get(keep - 1).voters().equals(before.voters())
+        && states.get(keep - 1).endOffset() >= minEndOffset) {
+      keep--;
+    }
+    truncateTo(keep);
+    return state().endOffset() < before.endOffset();
+  }
+
+  private static boolean onlyAppends(LogEvent event) {
+    return event instanceof BatchesAppended
+        || event instanceof LogEvent.HighWatermarkCheckpointed
+        || event instanceof LogEvent.LeaderEpochStarted;
+  }
+
   private void truncateTo(int keep) {
     if (keep == events.size()) {
       return;

@@ -280,6 +280,14 @@ public final class Simulation {
    * @throws InvariantViolation when an invariant does not hold
    */
   public void run() {
+    try {
+      injectFaultsAndRecover();
+    } catch (LostWritesFault.BeyondGuarantee e) {
+      coverage.count("ended-without-intact-replica");
+    }
+  }
+
+  private void injectFaultsAndRecover() {
     PermanentFault endless = begin();
     while (trace.steps() < mix.steps()
         || now < faults.partitions().cleaning.busyUntil && trace.steps() < MAX_TROUBLE_STEPS) {
@@ -392,8 +400,8 @@ public final class Simulation {
     try {
       event.action().run();
       workloads.forEach(Workload::stepped);
-    } catch (InvariantViolation violation) {
-      throw violation;
+    } catch (InvariantViolation | LostWritesFault.BeyondGuarantee outcome) {
+      throw outcome;
     } catch (RuntimeException | AssertionError e) {
       throw new InvariantViolation("core", "it threw " + e, e);
     }

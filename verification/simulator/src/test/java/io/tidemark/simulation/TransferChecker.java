@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -97,7 +98,10 @@ public final class TransferChecker implements Workload {
   }
 
   @Override
-  public void quorumRecovered() {
+  public void recordsMayBeLost(Predicate<String> topics) {
+    if (TOPICS.stream().noneMatch(topics) || client == null) {
+      return;
+    }
     client().stop();
     client = null;
     wasRecovered = true;
@@ -106,7 +110,7 @@ public final class TransferChecker implements Workload {
     sim.clients.whenDecided(
         TOPICS,
         () -> {
-          sim.coverage.count("transfers-after-forced-recovery");
+          sim.coverage.count("transfers-after-possible-loss");
           start(sim.random);
         });
   }

@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import io.tidemark.simulation.engine.SeededRandom;
+import java.util.function.Predicate;
 
 /**
  * An activity of applications or operators in a simulation, such as producing records or upgrading
@@ -20,8 +21,8 @@ interface Workload {
     return null;
   }
 
-  /** All processes have ended for a forced recovery, which may lose committed records. */
-  default void quorumRecovered() {}
+  /** Announces a forced recovery or an unclean election, which may lose records of these topics. */
+  default void recordsMayBeLost(Predicate<String> topics) {}
 
   /** Runs the cluster until some new work has succeeded. */
   default void probe() {}

@@ -97,6 +97,14 @@ public sealed interface BrokerMessage {
   }
 
   /**
+   * The controller's request for the log end of one of this broker's replicas. There is no response
+   * unless the replica runs and knows that its partition has no leader.
+   */
+  @ControlMessage.Name("describe-log-end")
+  record DescribeLogEnd(PartitionId partition, ActorRef<ReplicaMessage.LogEndDescribed> replyTo)
+      implements BrokerMessage, ControlMessage {}
+
+  /**
    * Forwards a request to the active controller. It is repeated until the controller answers or the
    * time is up.
    *

@@ -6,6 +6,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 
@@ -93,6 +94,10 @@ public sealed interface ReplicaMessage {
           ReplicationDetails.NONE);
     }
   }
+
+  /** The response to {@link BrokerMessage.DescribeLogEnd}. */
+  @ControlMessage.Name("log-end-described")
+  record LogEndDescribed(ReplicaLogEnd logEnd) implements ReplicaMessage, ControlMessage {}
 
   /**
    * A message between members of the controller quorum. The receiving member checks the sender's

@@ -221,6 +221,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
         .onMessage(ControllerMoved.class, this::onControllerMoved)
         .onMessage(DescribeTopic.class, this::onDescribeTopic)
         .onMessage(ListTopics.class, this::onListTopics)
+        .onMessage(BrokerMessage.DescribeLogEnd.class, this::onDescribeLogEnd)
         .onMessage(DescribeReplica.class, this::onDescribeReplica)
         .onMessage(AskController.class, this::onAskController)
         .onMessage(AskGroup.class, this::onAskGroup)
@@ -297,6 +298,14 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
       replicas.tell(ask.partition(), new ReplicaMessage.Describe(ask.replyTo()));
     } else {
       ask.replyTo().tell(ReplicaMessage.Described.offline(ask.partition(), self, failure));
+    }
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onDescribeLogEnd(BrokerMessage.DescribeLogEnd request) {
+    ActorRef<ReplicaMessage> replica = running.find(request.partition());
+    if (replica != null && core.failureOf(request.partition()) == null) {
+      replica.tell(new PartitionReplica.ReportLogEnd(request.replyTo()));
     }
     return this;
   }

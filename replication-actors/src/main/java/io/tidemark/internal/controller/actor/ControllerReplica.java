@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.member.ControllerPort;
 import io.tidemark.internal.controller.member.ControllerReplicaComponents;
@@ -206,7 +207,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
         .onMessage(BackupActorSupervisor.Stopped.class, m -> step(() -> backups.stopped(m)))
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(MetadataRead.class, this::onMetadataRead)
-        .onMessage(QuorumTransport.LogEnd.class, m -> step(() -> core.control(m.report())))
+        .onMessage(
+            ReplicaMessage.LogEndDescribed.class,
+            m -> step(() -> core.control(new LogEndReported(m.logEnd()))))
         .onMessage(FetchResponder.ReadCompleted.class, m -> step(() -> reads.wasRead(m)))
         .onMessage(Outdated.class, m -> step(() -> core.gate().outdated(m.from(), m.expected())))
         .onMessage(

@@ -5,11 +5,8 @@ import akka.actor.Address;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
-import akka.pattern.Patterns;
 import io.tidemark.internal.controller.decision.ControllerEffect;
-import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.member.ControllerPort;
-import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -18,7 +15,6 @@ import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ArteryControlStream;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -30,17 +26,8 @@ import java.util.function.Supplier;
  * not delay them and cause needless failovers.
  */
 final class QuorumTransport implements ControllerPort.Network {
-  /** The answer to {@link #askLogEnd}. */
-  record LogEnd(ControllerInput.LogEndReported report) implements ReplicaMessage.Local {}
-
   /** Path of a node's quorum member. */
   private static final String PATH = "/system/tidemark/controller";
-
-  /**
-   * This timeout only releases the resources of an unanswered ask. The controller retries sooner,
-   * and accepts the answer to any attempt.
-   */
-  private static final Duration LOG_END_ANSWER = Duration.ofSeconds(10);
 
   private final ActorContext<ReplicaMessage> context;
   private final ActorRef<?> broker;
@@ -89,18 +76,12 @@ final class QuorumTransport implements ControllerPort.Network {
     control.tell(members.computeIfAbsent(address, it -> at(it, PATH)), message);
   }
 
-  /** Asks a broker where its replica ends. The controller asks again if no answer arrives. */
   @Override
-  public void askLogEnd(ControllerEffect.AskLogEnd ask) {
-    ForeignStages.detachInline(
-            Patterns.askWithReplyTo(
-                at(ask.broker().address(), broker.path().toStringWithoutAddress()),
-                replyTo ->
-                    new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
-                LOG_END_ANSWER))
-        .thenApply(ReplicaMessage.Described.class::cast)
-        .thenApply(end -> new LogEnd(ask.answer(end.lastEpoch(), end.endOffset())))
-        .thenAccept(context.getSelf()::tell);
+  public void requestLogEnd(ControllerEffect.RequestLogEnd request) {
+    at(request.broker().address(), broker.path().toStringWithoutAddress())
+        .tell(
+            new BrokerMessage.DescribeLogEnd(request.partition(), context.getSelf().narrow()),
+            akka.actor.ActorRef.noSender());
   }
 
   /** Sends requests to a controller from outside this member's actor. */

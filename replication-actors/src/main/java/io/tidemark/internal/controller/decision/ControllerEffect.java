@@ -31,16 +31,11 @@ public sealed interface ControllerEffect {
   record Reply(long token, ControllerResponse response) implements ControllerEffect {}
 
   /**
-   * Asks this broker's replica for its log end. The answer is a {@code
-   * ControllerInput.LogEndReported} with the broker's epoch and this leader epoch.
+   * Asks this broker's replica for its log end. The response arrives as a {@link
+   * ControllerInput.LogEndReported}, and the controller repeats the request if none does.
    */
-  record AskLogEnd(PartitionId partition, int leaderEpoch, RegisteredBroker broker)
-      implements ControllerEffect {
-    public ControllerInput.LogEndReported answer(int lastEpoch, long endOffset) {
-      return new ControllerInput.LogEndReported(
-          partition, leaderEpoch, broker.id(), broker.epoch(), lastEpoch, endOffset);
-    }
-  }
+  record RequestLogEnd(PartitionId partition, RegisteredBroker broker)
+      implements ControllerEffect {}
 
   /** A decision has thrown this exception, and has appended nothing. */
   record Fault(RuntimeException cause) implements ControllerEffect {}

@@ -2,9 +2,9 @@ package io.tidemark.internal.controller.decision;
 
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import java.util.List;
 
 /**
@@ -64,19 +64,6 @@ public sealed interface ControllerInput {
    */
   record CheckLevel(List<Voter> voters) implements ControllerInput {}
 
-  /**
-   * A replica's answer to {@link ControllerEffect.AskLogEnd}.
-   *
-   * @param leaderEpoch the partition's leader epoch when the controller asked
-   * @param brokerEpoch the broker's epoch when the controller asked
-   * @param lastEpoch the leader epoch of the replica's last record; −1 if it has none
-   */
-  record LogEndReported(
-      PartitionId partition,
-      int leaderEpoch,
-      int brokerId,
-      long brokerEpoch,
-      int lastEpoch,
-      long endOffset)
-      implements ControllerInput {}
+  /** A replica's response to {@link ControllerEffect.RequestLogEnd}. */
+  record LogEndReported(ReplicaLogEnd logEnd) implements ControllerInput {}
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.decision;
 
+import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -100,24 +101,14 @@ public final class MetadataBatchBuilder {
   /**
    * Fences all these brokers first and elects new leaders afterwards, so that none of them is
    * elected in the batch that fences it.
+   *
+   * @param hasExpired whether a broker is fenced because its session has timed out
    */
-  public void fence(Set<Integer> brokers, boolean clean) {
-    fence(brokers, clean, false);
-  }
-
-  /** Fences brokers whose sessions have timed out. */
-  public void expire(Set<Integer> brokers) {
-    fence(brokers, true, true);
-  }
-
-  private void fence(Set<Integer> brokers, boolean clean, boolean expired) {
+  public void fence(Set<Integer> brokers, IntPredicate hasExpired) {
     for (int id : brokers) {
-      RegisteredBroker broker = image.brokers().get(id);
-      if (!broker.fenced()) {
-        add(new BrokerFenced(id, broker.epoch(), expired));
-      }
+      add(new BrokerFenced(id, image.brokers().get(id).epoch(), hasExpired.test(id)));
     }
-    reelect(brokers, (election, state) -> election.leave(state, brokers, clean));
+    reelect(brokers, (election, state) -> election.leave(state, brokers, Loss.NOTHING));
   }
 
   public PartitionLeaderElection electionOf(PartitionId partition) {

@@ -4,6 +4,7 @@ import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,8 @@ import java.util.function.Predicate;
  * Computes a partition's next leader, in-sync replicas (ISR) and eligible leader replicas (ELR) for
  * the controller, for example when a broker fails or returns (KIP-497, KIP-966). The ELR are
  * replicas that have left the ISR but still have all committed records, so they can lead without
- * data loss.
+ * data loss. This class chooses leaders only from the ISR. If no member is live, the partition has
+ * no leader until {@code LogComparisonElections} has compared the replicas' logs.
  *
  * <p>Every change preserves the following invariants, in which min ISR is the topic's minimum
  * number of in-sync replicas. ISR and ELR are disjoint subsets of the replicas. The ELR is empty
@@ -30,6 +32,19 @@ public final class PartitionLeaderElection {
    * first election after a forced quorum recovery.
    */
   public static final int EPOCH_TO_COME = Integer.MAX_VALUE;
+
+  /** What a replica that leaves the ISR may have lost of the records that it has acknowledged. */
+  public enum Loss {
+    /** The replica remains eligible as a leader. */
+    NOTHING,
+    /**
+     * The replica's host went down, and the flush policy acknowledges writes before they are
+     * flushed.
+     */
+    UNFLUSHED_WRITES,
+    /** The log is missing or will be replaced, or the node has another data directory. */
+    WHOLE_LOG
+  }
 
   private final Map<Integer, RegisteredBroker> brokers;
   private final TopicConfig config;
@@ -70,14 +85,15 @@ public final class PartitionLeaderElection {
     List<Integer> isr = replicas.stream().filter(this::eligible).toList();
     int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);
     return new PartitionState(
-        replicas, isr, List.of(), leader, 0, 0, false, List.of(), List.of(), List.of(), 0, pinned);
+        replicas, isr, List.of(), leader, 0, 0, false, List.of(), List.of(), List.of(), 0, pinned,
+        List.of());
   }
 
   /**
    * Elects a leader if there is none, or if the current one is shutting down and another can lead.
    */
   public Optional<PartitionState> elect(PartitionState state) {
-    return settle(state, Set.copyOf(state.isr()), Set.of(), state.recovering());
+    return settle(state, Set.copyOf(state.isr()), state.recovering());
   }
 
   /** Starts a new leader epoch; keeps the current leader if possible. */
@@ -90,16 +106,12 @@ public final class PartitionLeaderElection {
         withNewLeaderEpoch(now, now.leader(), now.isr(), now.elr(), now.recovering()));
   }
 
-  /**
-   * Removes fenced brokers from the ISR.
-   *
-   * @param clean whether these brokers keep all acknowledged records; if not, they leave the ELR
-   *     too
-   */
-  public Optional<PartitionState> leave(PartitionState state, Set<Integer> leaving, boolean clean) {
+  /** Removes fenced brokers from the ISR, and also from the ELR if they may have lost records. */
+  public Optional<PartitionState> leave(PartitionState state, Set<Integer> leaving, Loss loss) {
     Set<Integer> isr = new HashSet<>(state.isr());
     isr.removeAll(leaving);
-    return settle(state, isr, clean ? Set.of() : leaving, state.recovering());
+    return settle(
+        state, ReplicaAssignment.of(state), isr, new Departure(leaving, loss), state.recovering());
   }
 
   /**
@@ -112,7 +124,7 @@ public final class PartitionLeaderElection {
     if (isr.stream().noneMatch(this::eligible)) {
       return elect(state);
     }
-    return settle(state, isr, Set.of(), state.recovering());
+    return settle(state, isr, state.recovering());
   }
 
   /**
@@ -120,7 +132,7 @@ public final class PartitionLeaderElection {
    * a change, so that older proposals can no longer be accepted.
    */
   public PartitionState alter(PartitionState state, Set<Integer> isr, boolean recovering) {
-    return settle(state, isr, Set.of(), recovering).orElseGet(() -> withNextPartitionEpoch(state));
+    return settle(state, isr, recovering).orElseGet(() -> withNextPartitionEpoch(state));
   }
 
   private static PartitionState withNextPartitionEpoch(PartitionState state) {
@@ -136,18 +148,8 @@ public final class PartitionLeaderElection {
         state.removing(),
         state.offline(),
         state.uncleanEpoch(),
-        state.pinned());
-  }
-
-  /**
-   * Returns the live replicas if the partition has no leader and an unclean election is allowed,
-   * and otherwise an empty list.
-   */
-  public List<Integer> uncleanCandidates(PartitionState state) {
-    boolean needsUncleanElection =
-        (config.uncleanLeaderElection() || awaitsRecovery(state))
-            && state.leader() == PartitionState.NO_LEADER;
-    return needsUncleanElection ? liveReplicas(state) : List.of();
+        state.pinned(),
+        state.lastKnownElr());
   }
 
   public boolean allowsUncleanElection() {
@@ -161,6 +163,14 @@ public final class PartitionLeaderElection {
 
   public List<Integer> liveReplicas(PartitionState state) {
     return inOrder(state.replicas(), this::eligible);
+  }
+
+  /**
+   * Elects a leader that is known to have all committed records, as the only in-sync replica. The
+   * other complete replicas remain eligible.
+   */
+  public Optional<PartitionState> electCleanly(PartitionState state, int leader) {
+    return settle(state, Set.of(leader), state.recovering());
   }
 
   /**
@@ -181,7 +191,8 @@ public final class PartitionLeaderElection {
         state.removing(),
         state.offline(),
         epoch,
-        state.pinned());
+        state.pinned(),
+        List.of());
   }
 
   /**
@@ -212,17 +223,18 @@ public final class PartitionLeaderElection {
         state.removing(),
         state.offline(),
         state.uncleanEpoch(),
-        state.pinned());
+        state.pinned(),
+        List.of());
   }
 
   /** Changes the replicas after a validated reassignment request. */
   public Optional<PartitionState> reassign(PartitionState state, ReplicaAssignment assignment) {
-    return settle(state, assignment, Set.copyOf(state.isr()), Set.of(), state.recovering());
+    return settle(state, assignment, Set.copyOf(state.isr()), Departure.NONE, state.recovering());
   }
 
   private Optional<PartitionState> settle(
-      PartitionState before, Set<Integer> isr, Set<Integer> lost, boolean recovering) {
-    return settle(before, ReplicaAssignment.of(before), isr, lost, recovering);
+      PartitionState before, Set<Integer> isr, boolean recovering) {
+    return settle(before, ReplicaAssignment.of(before), isr, Departure.NONE, recovering);
   }
 
   /**
@@ -235,20 +247,20 @@ public final class PartitionLeaderElection {
       PartitionState before,
       ReplicaAssignment assignment,
       Set<Integer> isr,
-      Set<Integer> lost,
+      Departure departure,
       boolean recovering) {
     Set<Integer> complete = new HashSet<>(before.elr());
     complete.addAll(before.isr());
-    complete.removeAll(lost);
-    Outcome chosen = choose(before.leader(), assignment.replicas(), isr, complete);
+    if (departure.loss() != Loss.NOTHING) {
+      complete.removeAll(departure.replicas());
+    }
+    Outcome chosen = choose(before.leader(), assignment.replicas(), isr);
     ReplicaAssignment next =
         assignment.isInProgress() && awaitsLoading.test(assignment)
             ? assignment
             : assignment.completedBy(chosen.isr());
     Outcome completed =
-        next == assignment
-            ? chosen
-            : choose(chosen.leader(), next.replicas(), chosen.isr(), complete);
+        next == assignment ? chosen : choose(chosen.leader(), next.replicas(), chosen.isr());
     // While an old replica still runs external calls, move only the leadership. The new leader can
     // then collect the calls' outcomes instead of repeating the calls.
     boolean keepsOldReplicas =
@@ -275,15 +287,30 @@ public final class PartitionLeaderElection {
             next.removing(),
             inOrder(replicas, before.offline()::contains),
             before.uncleanEpoch(),
-            next.pinned());
+            next.pinned(),
+            outcome.leader() == PartitionState.NO_LEADER
+                ? lastKnownElr(before, replicas, departure)
+                : List.of());
     return changed(before, after) ? Optional.of(after) : Optional.empty();
   }
 
-  private Outcome choose(
-      int currentLeader,
-      List<Integer> replicas,
-      Collection<Integer> inSync,
-      Set<Integer> complete) {
+  /** Computes {@link PartitionState#lastKnownElr} for a change that leaves no leader. */
+  private static List<Integer> lastKnownElr(
+      PartitionState before, List<Integer> replicas, Departure departure) {
+    List<Integer> members =
+        before.leader() == PartitionState.NO_LEADER
+            ? before.lastKnownElr()
+            : inOrder(before.replicas(), before::isComplete);
+    boolean memberHasLostLog =
+        departure.loss() == Loss.WHOLE_LOG && !Collections.disjoint(members, departure.replicas());
+    if (memberHasLostLog || !replicas.containsAll(members)) {
+      // That log may have had records that no other has, so only an operator may go on without it.
+      return List.of();
+    }
+    return members;
+  }
+
+  private Outcome choose(int currentLeader, List<Integer> replicas, Collection<Integer> inSync) {
     List<Integer> isr = inOrder(replicas, inSync::contains);
     boolean leads = isr.contains(currentLeader);
     if (leads && eligible(currentLeader)) {
@@ -294,11 +321,6 @@ public final class PartitionLeaderElection {
         live.stream().filter(isLoaded::test).findFirst().or(() -> live.stream().findFirst());
     if (next.isPresent()) {
       return new Outcome(next.get(), isr);
-    }
-    Optional<Integer> eligibleReplica =
-        replicas.stream().filter(complete::contains).filter(this::eligible).findFirst();
-    if (eligibleReplica.isPresent()) {
-      return new Outcome(eligibleReplica.get(), List.of(eligibleReplica.get()));
     }
     boolean stays = leads && !brokers.get(currentLeader).fenced();
     return new Outcome(stays ? currentLeader : PartitionState.NO_LEADER, isr);
@@ -318,6 +340,7 @@ public final class PartitionLeaderElection {
         || before.recovering() != after.recovering()
         || before.pinned() != after.pinned()
         || !before.replicas().equals(after.replicas())
+        || !before.lastKnownElr().equals(after.lastKnownElr())
         || !before.adding().equals(after.adding())
         || !before.removing().equals(after.removing())
         || !Set.copyOf(before.isr()).equals(Set.copyOf(after.isr()))
@@ -325,4 +348,9 @@ public final class PartitionLeaderElection {
   }
 
   private record Outcome(int leader, List<Integer> isr) {}
+
+  /** The replicas that leave the ISR in a change, and what they may have lost. */
+  private record Departure(Set<Integer> replicas, Loss loss) {
+    static final Departure NONE = new Departure(Set.of(), Loss.NOTHING);
+  }
 }

@@ -33,7 +33,7 @@ public interface ControllerPort {
 
     void end(String address, QuorumMessage.EndQuorumEpoch message);
 
-    void askLogEnd(ControllerEffect.AskLogEnd ask);
+    void requestLogEnd(ControllerEffect.RequestLogEnd request);
   }
 
   /** Monotonic time in nanoseconds, not negative. */

@@ -362,8 +362,8 @@ public class ControllerReplicaCore {
         ByteBuffer batch = MetadataBatchCodec.batchOf(append.records(), port.wallClockMs());
         give(new QuorumInput.AppendRequested(currentLeadership.epoch(), batch));
       }
-    } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
-      parts.network().askLogEnd(ask);
+    } else if (effect instanceof ControllerEffect.RequestLogEnd request) {
+      parts.network().requestLogEnd(request);
     } else if (effect instanceof ControllerEffect.ChangeVoters voters) {
       changeVoters(voters.change(), answer -> {});
     } else if (effect instanceof ControllerEffect.Inform news) {

@@ -7,6 +7,7 @@ import io.tidemark.internal.clock.ClockMedianTracker;
 import io.tidemark.internal.controller.decision.LoadedStandbys;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
@@ -155,18 +156,29 @@ public final class BrokerLiveness {
   public ControllerResponse died(BrokerDied request, MetadataBatchBuilder changes) {
     RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
     if (broker != null && !broker.fenced() && broker.incarnation().equals(request.incarnation())) {
-      changes.fence(Set.of(broker.id()), true);
+      changes.fence(Set.of(broker.id()), id -> false);
       wereFenced(Set.of(broker.id()), changes);
     }
     return new Done(ErrorCode.NONE);
   }
 
-  public void expire(MetadataBatchBuilder changes, long nowNanos) {
-    Set<Integer> silent = sessions.expired(changes.image(), nowNanos);
-    if (!silent.isEmpty()) {
-      changes.expire(silent);
-      wereFenced(silent, changes);
+  /**
+   * Fences the brokers whose sessions have expired or whose processes have restarted. If further
+   * brokers seem to have failed in the same outage, this waits until those have been heard from or
+   * can be fenced too, but at most half a session timeout beyond an expiry.
+   */
+  public void fenceFailedBrokers(MetadataBatchBuilder changes, long nowNanos) {
+    MetadataImage image = changes.image();
+    Set<Integer> failed = sessions.failed(image, nowNanos);
+    if (failed.isEmpty()) {
+      return;
     }
+    boolean mayWait = failed.stream().noneMatch(id -> sessions.isLongExpired(id, nowNanos));
+    if (mayWait && OutageCheck.leavesOnlySilentReplicas(failed, image, sessions, nowNanos)) {
+      return;
+    }
+    changes.fence(failed, id -> !sessions.isValid(id, nowNanos));
+    wereFenced(failed, changes);
   }
 
   private void wereFenced(Set<Integer> brokers, MetadataBatchBuilder changes) {

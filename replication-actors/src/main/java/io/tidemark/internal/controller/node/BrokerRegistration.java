@@ -4,15 +4,18 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.refu
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.controller.recovery.StartupRestoreChanges;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -105,14 +108,14 @@ public final class BrokerRegistration {
           id);
     }
     if (known != null) {
-      changes.fence(Set.of(id), request.clean() && sameData);
-      request.lost().stream()
-          .filter(lost -> changes.image().partition(lost) != null)
-          .forEach(lost -> changes.reelect(lost, (e, state) -> e.leave(state, Set.of(id), false)));
-      (sameData ? request.lost() : changes.image().partitionsOn(id))
-          .stream()
-              .filter(lost -> changes.image().partition(lost) != null)
-              .forEach(lost -> ForcedQuorumRecovery.logLost(id, lost, changes));
+      if (OutageCheck.leavesOnlySilentReplicas(Set.of(id), changes.image(), sessions, nowNanos)) {
+        sessions.recordRestart(id);
+        return refuse(
+            ErrorCode.BROKER_NOT_AVAILABLE,
+            "broker %s can register when the controller knows which other brokers have failed with it; try again",
+            id);
+      }
+      fencePreviousProcess(known, request, changes);
     }
     long epoch = changes.image().nextOffset();
     changes.add(
@@ -134,6 +137,26 @@ public final class BrokerRegistration {
     sessions.recordHeartbeat(id, nowNanos);
     sessions.statusChanged(id, changes.image().nextOffset());
     return new BrokerRegistered(ErrorCode.NONE, epoch);
+  }
+
+  /** Fences a restarted broker's previous process, and records what its replicas may have lost. */
+  private static void fencePreviousProcess(
+      RegisteredBroker previous, RegisterBroker request, MetadataBatchBuilder changes) {
+    int id = previous.id();
+    if (!previous.fenced()) {
+      changes.add(new MetadataRecord.BrokerFenced(id, previous.epoch(), /* expired= */ false));
+    }
+    boolean hasOtherDirectory = !previous.directoryId().equals(request.directoryId());
+    Set<PartitionId> missingLogs = new HashSet<>(request.lost());
+    Loss lossOfRestart = request.clean() ? Loss.NOTHING : Loss.UNFLUSHED_WRITES;
+    for (PartitionId partition : changes.image().partitionsOn(id)) {
+      boolean hasLostLog = hasOtherDirectory || missingLogs.contains(partition);
+      Loss loss = hasLostLog ? Loss.WHOLE_LOG : lossOfRestart;
+      changes.reelect(partition, (election, state) -> election.leave(state, Set.of(id), loss));
+      if (hasLostLog) {
+        ForcedQuorumRecovery.logLost(id, partition, changes);
+      }
+    }
   }
 
   /**

@@ -51,10 +51,34 @@ public final class BrokerSessions {
    *     controller's pauses
    * @param statusOffset the metadata log's end offset after the last change of the broker's status
    */
-  private record Session(long lastHeartbeatNanos, long statusOffset) {}
+  private record Session(long lastHeartbeatNanos, long statusOffset, Contact contact) {}
+
+  /** What this controller has heard of the process to which a session belongs. */
+  private enum Contact {
+    /** Nothing yet, because the session was taken over from the previous controller. */
+    NONE,
+    HEARTBEAT,
+    /** The process has exited, because its successor is trying to register. */
+    RESTARTED
+  }
+
+  /** Gives a full session timeout to a broker that registered with an earlier controller. */
+  public void takeOver(int brokerId, long nowNanos) {
+    sessions.put(
+        brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId), Contact.NONE));
+  }
 
   public void recordHeartbeat(int brokerId, long nowNanos) {
-    sessions.put(brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId)));
+    sessions.put(
+        brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId), Contact.HEARTBEAT));
+  }
+
+  /** Records that a new process of this broker is waiting for the previous one to be fenced. */
+  void recordRestart(int brokerId) {
+    sessions.computeIfPresent(
+        brokerId,
+        (id, session) ->
+            new Session(session.lastHeartbeatNanos(), session.statusOffset(), Contact.RESTARTED));
   }
 
   /**
@@ -110,7 +134,9 @@ public final class BrokerSessions {
 
   void statusChanged(int brokerId, long statusOffset) {
     sessions.computeIfPresent(
-        brokerId, (id, session) -> new Session(session.lastHeartbeatNanos(), statusOffset));
+        brokerId,
+        (id, session) ->
+            new Session(session.lastHeartbeatNanos(), statusOffset, session.contact()));
   }
 
   public long statusOffset(int brokerId) {
@@ -123,18 +149,37 @@ public final class BrokerSessions {
   }
 
   boolean isValid(int brokerId, long nowNanos) {
-    Session session = sessions.get(brokerId);
-    return session != null && nowNanos - pausedNanos - session.lastHeartbeatNanos() <= timeoutNanos;
+    return nanosSinceHeartbeat(brokerId, nowNanos) <= timeoutNanos;
   }
 
-  /** The unfenced brokers whose sessions have timed out. */
-  public Set<Integer> expired(MetadataImage image, long nowNanos) {
-    Set<Integer> silent = new TreeSet<>();
+  /** Returns whether the broker's process has not been heard from for half a session timeout. */
+  boolean isSilent(int brokerId, long nowNanos) {
+    return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos / 2
+        || sessions.get(brokerId).contact() != Contact.HEARTBEAT;
+  }
+
+  /** Returns whether the session expired more than half a session timeout ago. */
+  boolean isLongExpired(int brokerId, long nowNanos) {
+    return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos + timeoutNanos / 2;
+  }
+
+  private long nanosSinceHeartbeat(int brokerId, long nowNanos) {
+    Session session = sessions.get(brokerId);
+    return session == null ? Long.MAX_VALUE : nowNanos - pausedNanos - session.lastHeartbeatNanos();
+  }
+
+  /**
+   * Returns the unfenced brokers whose sessions have timed out, or whose processes have restarted.
+   */
+  public Set<Integer> failed(MetadataImage image, long nowNanos) {
+    Set<Integer> failed = new TreeSet<>();
     for (RegisteredBroker broker : image.brokers().values()) {
-      if (!broker.fenced() && !isValid(broker.id(), nowNanos)) {
-        silent.add(broker.id());
+      int id = broker.id();
+      if (!broker.fenced()
+          && (!isValid(id, nowNanos) || sessions.get(id).contact() == Contact.RESTARTED)) {
+        failed.add(id);
       }
     }
-    return silent;
+    return failed;
   }
 }

@@ -5,6 +5,7 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.refu
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -106,7 +107,7 @@ public final class OfflineReplicas {
 
   private static void takeOffline(PartitionId partition, int id, MetadataBatchBuilder changes) {
     setOffline(partition, id, true, changes);
-    changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), true));
+    changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), Loss.NOTHING));
   }
 
   /**
@@ -120,7 +121,8 @@ public final class OfflineReplicas {
       if (!state.offline().contains(id)) {
         setOffline(partition, id, true, changes);
       }
-      changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), false));
+      changes.reelect(
+          partition, (election, now) -> election.leave(now, Set.of(id), Loss.WHOLE_LOG));
     }
   }
 

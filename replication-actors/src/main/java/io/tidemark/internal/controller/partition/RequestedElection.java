@@ -20,7 +20,7 @@ public final class RequestedElection {
   private RequestedElection() {}
 
   public static ControllerResponse elect(
-      ElectLeader request, UncleanElections unclean, MetadataBatchBuilder changes) {
+      ElectLeader request, LogComparisonElections elections, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
     if (request.partition() < 0 || request.partition() >= partitions.size()) {
       return refuse(
@@ -31,7 +31,7 @@ public final class RequestedElection {
     }
     PartitionId partition = partitions.get(request.partition());
     return request.unclean()
-        ? anyReplica(partition, unclean, changes)
+        ? anyReplica(partition, elections, changes)
         : preferred(partition, changes);
   }
 
@@ -54,7 +54,7 @@ public final class RequestedElection {
    * leader, so the broker repeats the request, even across a controller failover.
    */
   private static ControllerResponse anyReplica(
-      PartitionId partition, UncleanElections unclean, MetadataBatchBuilder changes) {
+      PartitionId partition, LogComparisonElections elections, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().partition(partition);
     if (state.leader() != PartitionState.NO_LEADER) {
       return new Done(ErrorCode.NONE);
@@ -67,7 +67,7 @@ public final class RequestedElection {
           name,
           state.replicas());
     }
-    unclean.request(partition);
+    elections.requestUncleanElection(partition);
     return refuse(
         ErrorCode.LEADER_NOT_AVAILABLE,
         "the replicas of %s have not reported their logs yet; try again",

@@ -306,8 +306,7 @@ public final class ReassignmentPlanner {
    */
   private static boolean isUnfinishedCopy(PartitionState state, int node) {
     return state.adding().contains(node)
-        && !state.isr().contains(node)
-        && !state.elr().contains(node)
+        && !state.isComplete(node)
         && state.leader() != PartitionState.NO_LEADER;
   }
 

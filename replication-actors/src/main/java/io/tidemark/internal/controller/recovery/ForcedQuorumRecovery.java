@@ -31,8 +31,8 @@ import java.util.UUID;
  *
  * <p>The lost voters may have committed decisions that the survivor never saw. Epochs, metadata
  * offsets and producer IDs therefore jump far ahead, so that none is used twice. The recorded
- * in-sync replicas cannot be trusted either, so they are cleared, and {@code UncleanElections}
- * chooses new leaders by comparing the replicas' logs.
+ * in-sync replicas cannot be trusted either, so they are cleared, and {@code
+ * LogComparisonElections} chooses new leaders by comparing the replicas' logs.
  */
 public final class ForcedQuorumRecovery {
   /**
@@ -129,7 +129,7 @@ public final class ForcedQuorumRecovery {
     RegisteredBroker broker = image.brokers().get(survivor);
     boolean hasLeft =
         (broker.shuttingDown() || broker.expired()) && !state.adding().contains(survivor);
-    return hasLeft || state.isr().contains(survivor) || state.elr().contains(survivor);
+    return hasLeft || state.isComplete(survivor);
   }
 
   /**
@@ -157,6 +157,7 @@ public final class ForcedQuorumRecovery {
         state.removing(),
         state.offline(),
         PartitionLeaderElection.EPOCH_TO_COME,
-        state.pinned());
+        state.pinned(),
+        List.of());
   }
 }

@@ -74,6 +74,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   public record AwaitRecords(long beyond, IsolationLevel isolation, NewRecordWaiters.WakeUp ready)
       implements ReplicaMessage.Local {}
 
+  /** Requests the log end for the controller, which is electing a leader. */
+  public record ReportLogEnd(ActorRef<ReplicaMessage.LogEndDescribed> replyTo)
+      implements ReplicaMessage.Local {}
+
   /** Stops the replica normally. */
   public record Stop() implements ReplicaMessage.Local {}
 
@@ -259,6 +263,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(ReplicaBackupReader.Read.class, it -> run(backup.ended(it)))
         .onMessage(LocalReplicas.LimitCompaction.class, it -> run(it.limit()))
         .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
+        .onMessage(ReportLogEnd.class, this::onReportLogEnd)
         .onMessage(TakeView.class, this::onTakeView)
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(Stop.class, this::onStop)
@@ -337,6 +342,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
           .tell(
               ReplicaDescriber.describe(partition, node.self(), core, truncations, deadline.now()));
     }
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onReportLogEnd(ReportLogEnd request) {
+    core.logEnd().map(ReplicaMessage.LogEndDescribed::new).ifPresent(request.replyTo()::tell);
     return this;
   }
 

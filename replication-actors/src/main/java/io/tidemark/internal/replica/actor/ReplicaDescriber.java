@@ -11,10 +11,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Builds a running replica's response when a client, the controller or the dashboard asks for its
- * state. The response contains the replica's offsets, leader epochs and recent truncations and, on
- * a leader, the progress of each follower. The replica must have finished loading its log from
- * disk.
+ * Builds a running replica's response when a client or the dashboard asks for its state. The
+ * response contains the replica's offsets, leader epochs and recent truncations and, on a leader,
+ * the progress of each follower. The replica must have finished loading its log from disk.
  */
 final class ReplicaDescriber {
   /** A log can have any number of epochs, but the answer has to fit into one message. */
@@ -29,7 +28,7 @@ final class ReplicaDescriber {
         self,
         core.isLeader(),
         core.leaderEpoch(),
-        core.lastEpoch(),
+        core.log().lastEpoch(),
         core.log().startOffset(),
         core.log().endOffset(),
         core.highWatermark(),

@@ -10,16 +10,16 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.Cluster;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.internal.controller.decision.ControllerEffect.AskLogEnd;
-import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
+import io.tidemark.internal.controller.decision.ControllerEffect.RequestLogEnd;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.ReplicationDetails;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -80,16 +80,23 @@ class QuorumTransportTest {
   }
 
   @Test
-  void the_log_end_of_a_slow_replica_is_reported() {
+  void the_response_to_a_request_for_a_log_end_reaches_the_controller() {
     PartitionId partition = new PartitionId(new UUID(1, 1), 0);
-    var end =
-        new ReplicaMessage.Described(
-            partition, 2, false, 4, 3, 0, 70, 70, 0, 0, "", 0, ReplicationDetails.NONE);
-    var slow =
+    var response =
+        new ReplicaMessage.LogEndDescribed(
+            new ReplicaLogEnd(
+                partition,
+                /* brokerId= */ 2,
+                /* brokerEpoch= */ 9,
+                /* partitionEpoch= */ 4,
+                /* startOffset= */ 0,
+                /* endOffset= */ 0,
+                List.of()));
+    var brokerActor =
         early.spawn(
-            Behaviors.<BrokerMessage.DescribeReplica>receive(
-                (context, ask) -> {
-                  context.scheduleOnce(Duration.ofMillis(1_500), ask.replyTo(), end);
+            Behaviors.<BrokerMessage.DescribeLogEnd>receiveMessage(
+                request -> {
+                  request.replyTo().tell(response);
                   return Behaviors.same();
                 }));
     String address = addressOf(early.system());
@@ -115,13 +122,12 @@ class QuorumTransportTest {
     early.spawn(
         Behaviors.<ReplicaMessage>setup(
             context -> {
-              new QuorumTransport(context, slow, null)
-                  .askLogEnd(new AskLogEnd(partition, 4, broker));
+              new QuorumTransport(context, brokerActor, null)
+                  .requestLogEnd(new RequestLogEnd(partition, broker));
               return Behaviors.monitor(ReplicaMessage.class, reports.getRef(), Behaviors.ignore());
             }));
 
-    reports.expectMessage(
-        TIMEOUT, new QuorumTransport.LogEnd(new LogEndReported(partition, 4, 2, 9, 3, 70)));
+    reports.expectMessage(TIMEOUT, response);
   }
 
   /** Tells a new epoch, again and again. */

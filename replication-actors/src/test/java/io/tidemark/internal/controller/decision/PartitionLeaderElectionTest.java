@@ -2,6 +2,7 @@ package io.tidemark.internal.controller.decision;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
@@ -35,7 +36,8 @@ class PartitionLeaderElectionTest {
   @Test
   void the_first_live_member_of_the_isr_in_assignment_order_leads() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1, 2, 3), List.of(), 1);
-    PartitionState after = election(SAFE, 2, 3).leave(before, Set.of(1), true).orElseThrow();
+    PartitionState after =
+        election(SAFE, 2, 3).leave(before, Set.of(1), Loss.NOTHING).orElseThrow();
     assertEquals(2, after.leader());
     assertEquals(List.of(2, 3), after.isr());
     assertEquals(List.of(), after.elr());
@@ -46,7 +48,8 @@ class PartitionLeaderElectionTest {
   @Test
   void a_replica_that_leaves_an_isr_below_min_isr_stays_eligible() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1, 2), List.of(), 1);
-    PartitionState after = election(SAFE, 1, 3).leave(before, Set.of(2), true).orElseThrow();
+    PartitionState after =
+        election(SAFE, 1, 3).leave(before, Set.of(2), Loss.NOTHING).orElseThrow();
     assertEquals(List.of(1), after.isr());
     assertEquals(List.of(2), after.elr());
     assertEquals(5, after.leaderEpoch(), "the leader stays, so does its epoch");
@@ -55,7 +58,7 @@ class PartitionLeaderElectionTest {
   @Test
   void the_last_member_of_the_isr_becomes_eligible_and_the_partition_leaderless() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
-    PartitionState after = election(SAFE, 3).leave(before, Set.of(1), true).orElseThrow();
+    PartitionState after = election(SAFE, 3).leave(before, Set.of(1), Loss.NOTHING).orElseThrow();
     assertEquals(List.of(), after.isr());
     assertEquals(List.of(1, 2), after.elr());
     assertEquals(PartitionState.NO_LEADER, after.leader());
@@ -63,9 +66,10 @@ class PartitionLeaderElectionTest {
   }
 
   @Test
-  void an_eligible_replica_leads_when_the_isr_is_empty() {
+  void an_eligible_replica_leads_only_after_a_clean_election_has_chosen_it() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1, 2), -1);
-    PartitionState after = election(SAFE, 2, 3).elect(before).orElseThrow();
+    assertEquals(Optional.empty(), election(SAFE, 2, 3).elect(before));
+    PartitionState after = election(SAFE, 2, 3).electCleanly(before, 2).orElseThrow();
     assertEquals(2, after.leader());
     assertEquals(List.of(2), after.isr());
     assertEquals(List.of(1), after.elr());
@@ -84,7 +88,7 @@ class PartitionLeaderElectionTest {
                     /* retentionMs= */ -1,
                     /* timestampAfterMaxMs= */ -1),
                 2)
-            .elect(before)
+            .electCleanly(before, 2)
             .orElseThrow();
     assertEquals(List.of(2), after.isr());
     assertEquals(List.of(), after.elr());
@@ -108,8 +112,6 @@ class PartitionLeaderElectionTest {
   void an_unclean_election_forgets_the_elr_and_marks_recovery() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1), -1);
     assertEquals(Optional.empty(), election(UNCLEAN, 2, 3).elect(before), "not without asking");
-    assertEquals(List.of(2, 3), election(UNCLEAN, 2, 3).uncleanCandidates(before));
-    assertEquals(List.of(), election(SAFE, 2, 3).uncleanCandidates(before));
     PartitionState after = election(UNCLEAN, 2, 3).electUncleanly(before, 2);
     assertEquals(2, after.leader());
     assertEquals(List.of(2), after.isr());
@@ -118,20 +120,14 @@ class PartitionLeaderElectionTest {
   }
 
   @Test
-  void a_clean_candidate_is_preferred_to_an_unclean_election() {
-    PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(3), -1);
-    PartitionState after = election(UNCLEAN, 1, 2, 3).elect(before).orElseThrow();
-    assertEquals(3, after.leader());
-    assertEquals(false, after.recovering());
-  }
-
-  @Test
   void a_replica_leaves_isr_and_elr_after_an_unclean_restart() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
-    PartitionState leader = election(SAFE, 3).leave(before, Set.of(1), false).orElseThrow();
+    PartitionState leader =
+        election(SAFE, 3).leave(before, Set.of(1), Loss.UNFLUSHED_WRITES).orElseThrow();
     assertEquals(List.of(), leader.isr());
     assertEquals(List.of(2), leader.elr());
-    PartitionState both = election(SAFE, 3).leave(leader, Set.of(2), false).orElseThrow();
+    PartitionState both =
+        election(SAFE, 3).leave(leader, Set.of(2), Loss.UNFLUSHED_WRITES).orElseThrow();
     assertEquals(List.of(), both.elr());
     assertEquals(leader.leaderEpoch(), both.leaderEpoch(), "it was leaderless before");
   }
@@ -146,23 +142,19 @@ class PartitionLeaderElectionTest {
   }
 
   @Test
-  void a_last_member_that_shuts_down_hands_over_to_a_live_eligible_replica() {
+  void a_last_member_that_shuts_down_does_not_hand_over_to_a_replica_outside_the_isr() {
     PartitionState before = state(List.of(1, 2), List.of(1), List.of(2), 1);
     Map<Integer, RegisteredBroker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());
-    PartitionState after =
-        new PartitionLeaderElection(brokers, SAFE).handOver(before, 1).orElseThrow();
-    assertEquals(2, after.leader());
-    assertEquals(List.of(2), after.isr());
-    assertEquals(List.of(1), after.elr());
+    assertEquals(Optional.empty(), new PartitionLeaderElection(brokers, SAFE).handOver(before, 1));
   }
 
   @Test
   void the_replication_factor_caps_min_isr() {
     PartitionState before = state(List.of(1), List.of(1), List.of(), 1);
-    PartitionState after = election(SAFE).leave(before, Set.of(1), true).orElseThrow();
+    PartitionState after = election(SAFE).leave(before, Set.of(1), Loss.NOTHING).orElseThrow();
     assertEquals(List.of(1), after.elr());
-    PartitionState back = election(SAFE, 1).elect(after).orElseThrow();
+    PartitionState back = election(SAFE, 1).electCleanly(after, 1).orElseThrow();
     assertEquals(List.of(1), back.isr());
     assertEquals(List.of(), back.elr());
   }

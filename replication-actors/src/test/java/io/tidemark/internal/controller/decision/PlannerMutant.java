@@ -135,6 +135,7 @@ public enum PlannerMutant {
         it.removing(),
         offline,
         0,
-        pinned);
+        pinned,
+        it.lastKnownElr());
   }
 }

@@ -37,6 +37,7 @@ class LastReplicaScenariosTest {
     assertFalse(controller.state(partition).elr().contains(last));
 
     controller.restart(eligible, 2, true);
+    electWithEqualLogs(1, 2, 3);
     assertEquals(eligible, controller.state(partition).leader());
     assertEquals(List.of(eligible), controller.state(partition).isr());
     assertFalse(controller.state(partition).recovering());
@@ -52,6 +53,7 @@ class LastReplicaScenariosTest {
     assertTrue(controller.state(removed).elr().contains(3));
 
     controller.restartWithout(3, 2, List.of(removed));
+    electWithEqualLogs(3);
 
     assertEquals(3, controller.state(kept).leader());
     assertEquals(PartitionState.NO_LEADER, controller.state(removed).leader());
@@ -59,11 +61,12 @@ class LastReplicaScenariosTest {
     assertFalse(controller.state(removed).elr().contains(3));
 
     controller.restart(2, 2, true);
+    electWithEqualLogs(2, 3);
     assertEquals(2, controller.state(removed).leader());
   }
 
   @Test
-  void s31_a_partition_whose_replicas_all_restarted_uncleanly_stays_offline() {
+  void s31_a_partition_whose_replicas_all_restarted_uncleanly_has_no_eligible_replica() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     allRestartUncleanly();
     PartitionState state = controller.state(partition);
@@ -128,26 +131,23 @@ class LastReplicaScenariosTest {
     controller.tickAt(asked + TIMEOUT_NANOS);
 
     assertEquals(2, controller.state(partition).leader());
-    assertThat(controller.warnings.get(0)).contains("no answer from: [1, 3]");
+    assertThat(controller.warnings.get(0)).contains("no response from: [1, 3]");
   }
 
   @Test
   void s31_a_late_answer_from_before_the_last_leader_does_not_count() {
     PartitionId partition = lostByAll();
     controller.tick();
-    var early = List.copyOf(controller.asked);
+    controller.logEnds(1, 5, 90);
+    var early = controller.logEndReport(partition, 1);
     List.of(1, 2, 3).forEach(id -> controller.logEnds(id, 5, 70 + id));
-    controller.tickAt(controller.now + UncleanElections.ASK_AGAIN_NANOS);
+    controller.tickAt(controller.now + LogEndPoll.RETRY_NANOS);
     controller.tick();
     assertEquals(3, controller.state(partition).leader());
     controller.die(3);
     controller.tick();
 
-    var toFirst = early.stream().filter(ask -> ask.broker().id() == 1).findFirst().orElseThrow();
-    controller.core.on(
-        new ControllerInput.LogEndReported(
-            partition, toFirst.leaderEpoch(), 1, toFirst.broker().epoch(), 5, 90),
-        controller.now);
+    controller.send(early);
     long asked = controller.now;
     controller.tickAt(asked + TIMEOUT_NANOS / 2);
     List.of(1, 2).forEach(controller::beat);
@@ -164,7 +164,7 @@ class LastReplicaScenariosTest {
 
     for (int i = 0; i < 20; i++) {
       List.of(1, 2, 3).forEach(controller::beat);
-      controller.tickAt(controller.now + UncleanElections.ASK_AGAIN_NANOS);
+      controller.tickAt(controller.now + LogEndPoll.RETRY_NANOS);
     }
 
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
@@ -201,7 +201,7 @@ class LastReplicaScenariosTest {
     assertEquals(2, controller.asked.size());
 
     controller.restart(last, 2, true);
-    controller.tickAt(controller.now + 1);
+    electWithEqualLogs(1, 2, 3);
 
     assertEquals(last, controller.state(partition).leader());
     assertFalse(controller.state(partition).recovering());
@@ -238,6 +238,12 @@ class LastReplicaScenariosTest {
     var proposal = controller.proposal(partition, controller.state(partition).isr());
     controller.die(controller.state(partition).leader());
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, controller.error(proposal));
+  }
+
+  /** Runs the controller until no election can still be waiting for another broker than these. */
+  private void electWithEqualLogs(int... running) {
+    controller.compareEqualLogs(running);
+    controller.run(TIMEOUT_NANOS * (LogComparisonElections.EXTENDED_WAIT_TIMEOUTS + 1), running);
   }
 
   private void allRestartUncleanly() {

@@ -91,6 +91,7 @@ class OfflineReplicasTest {
     controller.restart(only, 2, true);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
     online(only, partition);
+    controller.compareEqualLogs(only);
 
     PartitionState after = controller.state(partition);
     assertEquals(only, after.leader());

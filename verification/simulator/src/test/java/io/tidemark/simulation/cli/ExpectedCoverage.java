@@ -36,6 +36,8 @@ final class ExpectedCoverage {
     "delete-records-NOT_LEADER_OR_FOLLOWER delete-records-OFFSET_OUT_OF_RANGE",
     "delete-records-UNKNOWN_LEADER_EPOCH delete-records-UNKNOWN_TOPIC_ID",
     "election-from-elr election-from-isr election-offline election-unclean",
+    "confirmed-records-lost confirmed-metadata-lost election-after-lost-writes",
+    "election-after-unflushed-outage",
     "epoch-end-FENCED_LEADER_EPOCH epoch-end-NONE epoch-end-NOT_LEADER_OR_FOLLOWER",
     "epoch-end-UNKNOWN_LEADER_EPOCH epoch-end-UNKNOWN_TOPIC_ID",
     "fetch-FENCED_LEADER_EPOCH fetch-NONE fetch-NOT_LEADER_OR_FOLLOWER fetch-diverging",
@@ -88,9 +90,9 @@ final class ExpectedCoverage {
           "fault-wrong-clock",
           "machines-restored",
           "journal-restored",
-          "transfers-after-forced-recovery",
-          "machines-after-forced-recovery",
-          "journal-after-forced-recovery");
+          "transfers-after-possible-loss",
+          "machines-after-possible-loss",
+          "journal-after-possible-loss");
 
   private ExpectedCoverage() {}
 

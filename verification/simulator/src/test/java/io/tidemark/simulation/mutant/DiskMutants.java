@@ -7,6 +7,7 @@ import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.simulation.MutationPoints;
 import io.tidemark.simulation.SimulatedLog;
 import io.tidemark.simulation.SimulatedNode;
@@ -20,6 +21,21 @@ import java.util.List;
  */
 final class DiskMutants {
   private DiskMutants() {}
+
+  /** All replicas report an empty log, so the controller cannot see that one has lost writes. */
+  static final class LogsNotCompared extends MutationPoints {
+    @Override
+    public ReplicaLogEnd logEnd(ReplicaLogEnd real) {
+      return new ReplicaLogEnd(
+          real.partition(),
+          real.brokerId(),
+          real.brokerEpoch(),
+          real.partitionEpoch(),
+          /* startOffset= */ 0,
+          /* endOffset= */ 0,
+          List.of());
+    }
+  }
 
   /** A replica's log end counts when the write is begun. */
   static final class EndBeforePersist extends MutationPoints {

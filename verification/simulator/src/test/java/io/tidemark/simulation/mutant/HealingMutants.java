@@ -157,7 +157,8 @@ final class HealingMutants {
         state.removing(),
         state.offline(),
         uncleanEpoch,
-        state.pinned());
+        state.pinned(),
+        state.lastKnownElr());
   }
 
   /** A node of another cluster is accepted, because its cluster ID is ignored. */

@@ -22,6 +22,8 @@ public enum Mutant implements Supplier<MutationPoints> {
   NAIVE_EPOCH_LOOKUP(FollowerMutants.NaiveEpochLookup::new),
   /** A log end counts before the write is durable. */
   LEO_BEFORE_PERSIST(DiskMutants.EndBeforePersist::new),
+  /** An election without an in-sync replica takes the first eligible one, whatever its log has. */
+  LOGS_NOT_COMPARED(DiskMutants.LogsNotCompared::new, SimulationProfile.CRASHY),
   /** A voter forgets its vote when its process ends. */
   VOTE_NOT_PERSISTED(DiskMutants.VoteNotPersisted::new),
   /** A quorum leader commits records of older epochs before one of its own. */

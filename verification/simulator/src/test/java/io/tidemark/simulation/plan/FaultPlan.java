@@ -25,6 +25,8 @@ public final class FaultPlan {
           Kind.LOSE_POWER,
           Kind.LOSE_POWER,
           Kind.LOSE_POWER_EVERYWHERE,
+          Kind.LOSE_CONFIRMED_WRITES,
+          Kind.LOSE_CONFIRMED_WRITES,
           Kind.SLOW_DISK,
           Kind.LEAVE);
 

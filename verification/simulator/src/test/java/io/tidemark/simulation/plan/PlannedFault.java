@@ -18,6 +18,7 @@ public record PlannedFault(int index, long step, Kind kind, long salt) {
     CRASH_AFTER_COMMIT,
     LOSE_POWER,
     LOSE_POWER_EVERYWHERE,
+    LOSE_CONFIRMED_WRITES,
     WIPE_DISK,
     REMOVE_LOG,
     DAMAGE_LOG,

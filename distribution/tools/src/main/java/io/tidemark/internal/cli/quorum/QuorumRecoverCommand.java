@@ -98,7 +98,7 @@ final class QuorumRecoverCommand implements Callable<Integer> {
         .partitions()
         .forEach(
             (partition, state) -> {
-              boolean isComplete = state.isr().contains(id) || state.elr().contains(id);
+              boolean isComplete = state.isComplete(id);
               List<String> incomplete = state.replicas().contains(id) ? behind : elsewhere;
               (isComplete ? inSync : incomplete)
                   .add(image.nameOf(partition) + " on nodes " + state.replicas());

@@ -1,6 +1,7 @@
 package io.tidemark.internal.protocol.metadata;
 
 import io.tidemark.common.PartitionDescription;
+import io.tidemark.internal.protocol.codec.OptionalField;
 import java.util.List;
 
 /**
@@ -29,6 +30,10 @@ import java.util.List;
  *     between a forced recovery of the quorum and the next election
  * @param pinned whether an operator chose the replicas. The controller then does not move them for
  *     balance
+ * @param lastKnownElr the replicas that had all committed records when the partition lost its
+ *     leader (KIP-966). Unlike in the ELR, they stay listed after a restart that may have lost
+ *     unflushed writes. Empty while the partition has a leader, and once one of them has lost its
+ *     whole log
  */
 public record PartitionState(
     List<Integer> replicas,
@@ -42,7 +47,8 @@ public record PartitionState(
     List<Integer> removing,
     List<Integer> offline,
     int uncleanEpoch,
-    boolean pinned)
+    boolean pinned,
+    @OptionalField List<Integer> lastKnownElr)
     implements PartitionDescription {
 
   /**
@@ -58,6 +64,7 @@ public record PartitionState(
     adding = List.copyOf(adding);
     removing = List.copyOf(removing);
     offline = List.copyOf(offline);
+    lastKnownElr = List.copyOf(lastKnownElr);
   }
 
   /** A partition that is not pinned, and has had no unclean election before this epoch. */
@@ -84,7 +91,8 @@ public record PartitionState(
         removing,
         offline,
         recovering ? leaderEpoch : 0,
-        false);
+        false,
+        List.of());
   }
 
   /** A partition without a reassignment and without offline replicas. */
@@ -123,7 +131,16 @@ public record PartitionState(
         removing,
         replicasOffline,
         uncleanEpoch,
-        pinned);
+        pinned,
+        lastKnownElr);
+  }
+
+  /**
+   * Returns whether the replica is in the ISR or the ELR, and so has all committed records unless
+   * its disk has lost some unnoticed.
+   */
+  public boolean isComplete(int replica) {
+    return isr.contains(replica) || elr.contains(replica);
   }
 
   @Override

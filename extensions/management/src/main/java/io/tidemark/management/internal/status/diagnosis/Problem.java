@@ -55,10 +55,10 @@ public record Problem(
     RESTORE_CANCELLED(Severity.CRITICAL, "Start all nodes again with empty directories."),
     LEADER_LACKS_RECORDS(
         Severity.CRITICAL,
-        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/how-to/troubleshooting.md."),
+        "Keep this node's data, which may be the last good copy. The leader's disk has lost writes or is an old copy; see 'A leader lacks committed records' in docs/how-to/troubleshooting.md."),
     DISK_FAILED(
         Severity.CRITICAL,
-        "Check the disk and its mount, and restart the node. If the data is lost, start the node with the same id and an empty directory."),
+        "Check the disk and its mount, and restart the node. If the data is lost, see \"Replace a node's data directory\" in docs/how-to/troubleshooting.md."),
     DISK_FULL(
         Severity.CRITICAL,
         "Delete records, or enlarge the disk. The node then continues by itself."),

@@ -1,0 +1,102 @@
+package io.tidemark.internal.controller.partition;
+
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the best of the logs that the replicas of a partition without a leader have reported. As
+ * in Raft, one log is further than another if its last leader epoch is higher, or if the epochs are
+ * equal and it is longer.
+ *
+ * <p>The furthest log does not always have all committed records. Unlike a Raft leader, a partition
+ * leader commits records of earlier epochs without writing one of its own. A replica that left the
+ * ISR before that may end with an uncommitted record of a higher epoch (figure 8 of the Raft
+ * paper). A clean election therefore starts from the replicas that the metadata records as
+ * complete.
+ *
+ * @param logs the reports in the order of the replica assignment, which also breaks ties
+ */
+record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
+  private static final Comparator<ReplicaLogEnd> BY_EPOCH_AND_OFFSET =
+      Comparator.comparingInt(ReplicaLogEnd::lastEpoch).thenComparingLong(ReplicaLogEnd::endOffset);
+
+  /** Returns the winner of an unclean election, or empty if no replica has reported its log. */
+  Optional<ReplicaLogEnd> furthest() {
+    return furthestOf(logs.stream());
+  }
+
+  /**
+   * Returns the winner of a clean election, or empty if no complete replica has reported its log.
+   * The winner is the furthest complete log, unless another log continues it. Such a log may hold
+   * committed records that the complete replica's disk has lost.
+   */
+  Optional<ReplicaLogEnd> furthestComplete() {
+    return furthestOf(logs.stream().filter(log -> state.isComplete(log.brokerId())))
+        .map(this::furthestContinuationOf);
+  }
+
+  private ReplicaLogEnd furthestContinuationOf(ReplicaLogEnd complete) {
+    return furthestOf(logs.stream().filter(log -> continues(log, complete))).orElse(complete);
+  }
+
+  /** Returns whether a log has the records of the complete log, and further records after them. */
+  private boolean continues(ReplicaLogEnd log, ReplicaLogEnd complete) {
+    if (log.endOffset() <= complete.endOffset() || log.lastEpoch() < complete.lastEpoch()) {
+      return false;
+    }
+    // Records that were deleted, or that an unclean election has given up, must not reappear.
+    if (log.startOffset() < complete.startOffset() || log.lastEpoch() < state.uncleanEpoch()) {
+      return false;
+    }
+    // Only committed records are deleted, so this log once had all that the complete log has.
+    if (log.startOffset() >= complete.endOffset()) {
+      return true;
+    }
+    // Two logs that have the same epoch at an offset are equal up to that offset.
+    long lastOffset = complete.endOffset() - 1;
+    int epoch = complete.epochAt(lastOffset);
+    return epoch != ReplicaLogEnd.UNKNOWN_EPOCH && log.epochAt(lastOffset) == epoch;
+  }
+
+  private static Optional<ReplicaLogEnd> furthestOf(Stream<ReplicaLogEnd> candidates) {
+    return candidates.reduce(
+        (best, next) -> BY_EPOCH_AND_OFFSET.compare(next, best) > 0 ? next : best);
+  }
+
+  /** Returns the replicas that have not reported their logs. */
+  List<Integer> missing() {
+    return state.replicas().stream().filter(replica -> !hasReported(replica)).toList();
+  }
+
+  boolean hasReported(int replica) {
+    return logs.stream().anyMatch(log -> log.brokerId() == replica);
+  }
+
+  /** Returns whether all reported logs end at the same offset. */
+  boolean haveSameEnd() {
+    return logs.stream().mapToLong(ReplicaLogEnd::endOffset).distinct().count() <= 1;
+  }
+
+  /** Describes the reports for the controller's log. */
+  String describe() {
+    String ends =
+        logs.stream()
+            .sorted(Comparator.comparingInt(ReplicaLogEnd::brokerId))
+            .map(
+                log ->
+                    "%s=epoch %s offset %s"
+                        .formatted(log.brokerId(), log.lastEpoch(), log.endOffset()))
+            .collect(Collectors.joining(", "));
+    return "Logs by broker: %s; no response from: %s; previously in sync or eligible: %s"
+        .formatted(ends, missing(), state.replicas().stream().filter(this::wasComplete).toList());
+  }
+
+  private boolean wasComplete(int replica) {
+    return state.isComplete(replica) || state.lastKnownElr().contains(replica);
+  }
+}

@@ -1,0 +1,287 @@
+package io.tidemark.internal.controller.partition;
+
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.Inform;
+import io.tidemark.internal.controller.decision.ControllerEffect.Warn;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Elects leaders on the active controller for partitions that have no live in-sync replica, for
+ * example after all nodes have crashed (KIP-966).
+ *
+ * <p>The metadata says which replicas had all committed records, but a disk may have lost its last
+ * writes without its node noticing. If that replica became the leader, the others would truncate
+ * their intact copies. This class therefore asks the live replicas where their logs end, and elects
+ * the furthest ({@link LogComparison}). It decides as soon as all replicas have responded, and
+ * waits a bounded time for a missing one. The responses are kept only in memory, so a new
+ * controller asks again.
+ *
+ * <p>Invariant: an election is clean only if a complete replica, that is, a member of the ISR or of
+ * the eligible leader replicas (ELR), has responded. No election is unclean while such a replica is
+ * live.
+ */
+public final class LogComparisonElections {
+  /** Keeps the requests for thousands of partitions from overflowing the transport's queues. */
+  static final int MAX_POLLS_PER_TICK = 250;
+
+  /** The session timeouts that a clean election waits if it has too few logs to compare. */
+  static final int EXTENDED_WAIT_TIMEOUTS = 5;
+
+  /** The session timeouts that the nodes have to start after a forced quorum recovery. */
+  static final int RECOVERY_WAIT_TIMEOUTS = 15;
+
+  /** The reason why a partition may elect a leader. Only the first gives a clean election. */
+  private enum Reason {
+    COMPLETE_REPLICA_IS_LIVE,
+    /** The topic allows unclean elections, or an operator has requested one. */
+    LOSS_IS_ACCEPTED,
+    /** The complete replicas have kept their directories, but may have lost unflushed writes. */
+    ALL_REPLICAS_HAVE_RETURNED,
+    /** An operator has rebuilt the quorum from one node, so the ISR and ELR are unknown. */
+    QUORUM_WAS_RECOVERED
+  }
+
+  private final long sessionTimeoutNanos;
+  private final Set<PartitionId> leaderless = new LinkedHashSet<>();
+
+  /**
+   * The leaderless partitions that may have a candidate. The others are skipped until the metadata
+   * changes.
+   */
+  private final Set<PartitionId> undecided = new LinkedHashSet<>();
+
+  /** The metadata from which {@link #undecided} was computed. */
+  private MetadataImage examined;
+
+  private final Map<PartitionId, LogEndPoll> polls = new LinkedHashMap<>();
+
+  /**
+   * The partitions for which an operator has requested an unclean election. A request expires when
+   * the wait for the replicas times out.
+   */
+  private final Set<PartitionId> requested = new HashSet<>();
+
+  public LogComparisonElections(MetadataImage image, long sessionTimeoutNanos) {
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
+    this.examined = image;
+    image.partitions().forEach(this::track);
+  }
+
+  /** Updates the set of leaderless partitions from a record that the controller has appended. */
+  public void handleRecord(MetadataRecord record) {
+    if (record instanceof PartitionChanged changed) {
+      track(changed.partition(), changed.state());
+    } else if (record instanceof MetadataRecord.TopicDeleted deleted) {
+      for (Set<PartitionId> each : List.of(leaderless, undecided, polls.keySet(), requested)) {
+        each.removeIf(partition -> partition.topicId().equals(deleted.topicId()));
+      }
+    }
+  }
+
+  private void track(PartitionId partition, PartitionState state) {
+    if (state.leader() == PartitionState.NO_LEADER) {
+      leaderless.add(partition);
+      undecided.add(partition);
+    } else {
+      leaderless.remove(partition);
+      stopPolling(partition);
+    }
+  }
+
+  private void stopPolling(PartitionId partition) {
+    undecided.remove(partition);
+    polls.remove(partition);
+    requested.remove(partition);
+  }
+
+  /** Allows an unclean election of this leaderless partition, whatever its topic's settings are. */
+  void requestUncleanElection(PartitionId partition) {
+    requested.add(partition);
+    undecided.add(partition);
+  }
+
+  public void handleLogEnd(ReplicaLogEnd report, MetadataImage image, long now) {
+    LogEndPoll poll = polls.get(report.partition());
+    if (poll != null) {
+      poll.addReport(report, image, now);
+    }
+  }
+
+  /** Elects the leaders that can be elected now, and asks for the log ends that are missing. */
+  public void advance(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+    if (mayHaveNewCandidates(changes.image())) {
+      undecided.addAll(leaderless);
+    }
+    examined = changes.image();
+    for (PartitionId partition : List.copyOf(undecided)) {
+      tryToElect(partition, changes, now, effects);
+    }
+    // The most overdue polls go first, so that unresponsive replicas cannot hold up the others.
+    polls.values().stream()
+        .filter(poll -> poll.nextRequestAt() <= now)
+        .sorted(Comparator.comparingLong(LogEndPoll::nextRequestAt))
+        .limit(MAX_POLLS_PER_TICK)
+        .forEach(poll -> poll.sendRequests(changes.image(), now, effects));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Images share the maps that have not changed.
+  private boolean mayHaveNewCandidates(MetadataImage image) {
+    return examined.brokers() != image.brokers()
+        || examined.topicsById() != image.topicsById()
+        || examined.backups().topics() != image.backups().topics()
+        || examined.nodes().survivor() != image.nodes().survivor();
+  }
+
+  private void tryToElect(
+      PartitionId partition,
+      MetadataBatchBuilder changes,
+      long now,
+      List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    PartitionState state = image.partition(partition);
+    PartitionLeaderElection election = changes.electionOf(partition);
+    Optional<Reason> found = reasonToElect(partition, state, election);
+    if (found.isEmpty()) {
+      stopPolling(partition);
+      return;
+    }
+    Reason reason = found.get();
+    List<Integer> live = election.liveReplicas(state);
+    LogEndPoll poll = polls.computeIfAbsent(partition, id -> new LogEndPoll(id, now));
+    LogComparison logs = poll.compare(live, image);
+    boolean allResponded = logs.missing().isEmpty();
+    if (!allResponded && poll.waitedNanos(now) < maxWaitNanos(reason, logs, live)) {
+      return;
+    }
+    requested.remove(partition);
+
+    if (reason == Reason.COMPLETE_REPLICA_IS_LIVE) {
+      electCleanly(partition, logs, changes, effects);
+    } else if (reason != Reason.QUORUM_WAS_RECOVERED
+        || hasLogFromBeforeRecovery(logs, image)
+        || (allResponded && election.allowsUncleanElection())) {
+      electUncleanly(partition, reason, logs, changes, effects);
+    } else if (allResponded) {
+      // Polling resumes when a node restarts, perhaps with its old disk.
+      stopPolling(partition);
+      String message =
+          "%s stays offline, because all its replicas are empty after the forced recovery; see 'tidemark status'";
+      effects.add(new Warn(message.formatted(image.nameOf(partition))));
+    }
+  }
+
+  private Optional<Reason> reasonToElect(
+      PartitionId partition, PartitionState state, PartitionLeaderElection election) {
+    List<Integer> live = election.liveReplicas(state);
+    if (state.leader() != PartitionState.NO_LEADER || live.isEmpty()) {
+      return Optional.empty();
+    }
+    if (live.stream().anyMatch(state::isComplete)) {
+      return Optional.of(Reason.COMPLETE_REPLICA_IS_LIVE);
+    }
+    if (requested.contains(partition)) {
+      return Optional.of(Reason.LOSS_IS_ACCEPTED);
+    }
+    if (PartitionLeaderElection.awaitsRecovery(state)) {
+      return Optional.of(Reason.QUORUM_WAS_RECOVERED);
+    }
+    if (election.allowsUncleanElection()) {
+      return Optional.of(Reason.LOSS_IS_ACCEPTED);
+    }
+    if (!state.lastKnownElr().isEmpty() && live.containsAll(state.replicas())) {
+      return Optional.of(Reason.ALL_REPLICAS_HAVE_RETURNED);
+    }
+    return Optional.empty();
+  }
+
+  /** Returns how long the election waits for the next replica before it decides without it. */
+  private long maxWaitNanos(Reason reason, LogComparison logs, List<Integer> live) {
+    return switch (reason) {
+      case COMPLETE_REPLICA_IS_LIVE -> {
+        // A single log cannot reveal its own loss. A live replica is probably still recovering its
+        // log, and is worth waiting for if it is complete.
+        boolean awaitsCompleteReplica =
+            logs.missing().stream().filter(live::contains).anyMatch(logs.state()::isComplete);
+        boolean hasTooFewLogs = logs.logs().size() < 2 || awaitsCompleteReplica;
+        yield sessionTimeoutNanos * (hasTooFewLogs ? EXTENDED_WAIT_TIMEOUTS : 1);
+      }
+      case LOSS_IS_ACCEPTED -> sessionTimeoutNanos;
+      case QUORUM_WAS_RECOVERED -> sessionTimeoutNanos * RECOVERY_WAIT_TIMEOUTS;
+      // Any replica may be the only one that has flushed a record, and nobody has accepted its
+      // loss.
+      case ALL_REPLICAS_HAVE_RETURNED -> Long.MAX_VALUE;
+    };
+  }
+
+  /**
+   * Returns whether some replica has reported a log from before the forced quorum recovery. An
+   * empty log is trusted only on the recovery's surviving node, if that had kept up. On any other
+   * node, the disk may have been replaced.
+   */
+  private static boolean hasLogFromBeforeRecovery(LogComparison logs, MetadataImage image) {
+    boolean survivorHasKeptUp = !logs.state().recovering();
+    return (survivorHasKeptUp && logs.hasReported(image.nodes().survivor()))
+        || logs.logs().stream().anyMatch(log -> !log.epochs().isEmpty() || log.endOffset() > 0);
+  }
+
+  private static void electCleanly(
+      PartitionId partition,
+      LogComparison logs,
+      MetadataBatchBuilder changes,
+      List<ControllerEffect> effects) {
+    Optional<Integer> winner = logs.furthestComplete().map(ReplicaLogEnd::brokerId);
+    if (winner.isEmpty()) {
+      return;
+    }
+    changes.reelect(partition, (election, state) -> election.electCleanly(state, winner.get()));
+    // After most outages, all logs are equal. A line for each partition would hide those that
+    // differ.
+    if (!logs.haveSameEnd()) {
+      String message =
+          "%s had no in-sync replica, and broker %s leads it after a comparison of the logs. %s";
+      effects.add(
+          new Inform(
+              message.formatted(changes.image().nameOf(partition), winner.get(), logs.describe())));
+    }
+  }
+
+  private static void electUncleanly(
+      PartitionId partition,
+      Reason reason,
+      LogComparison logs,
+      MetadataBatchBuilder changes,
+      List<ControllerEffect> effects) {
+    Optional<Integer> winner = logs.furthest().map(ReplicaLogEnd::brokerId);
+    if (winner.isEmpty()) {
+      return;
+    }
+    PartitionState elected =
+        changes.electionOf(partition).electUncleanly(logs.state(), winner.get());
+    changes.add(new PartitionChanged(partition, elected));
+    String loss =
+        reason == Reason.ALL_REPLICAS_HAVE_RETURNED
+            ? "recent records may be lost, because all in-sync replicas went down with writes that may not have been flushed"
+            : "acknowledged records may be lost";
+    String message = "unclean election of %s: broker %s leads in epoch %s; %s. %s";
+    String name = changes.image().nameOf(partition);
+    effects.add(
+        new Warn(
+            message.formatted(
+                name, elected.leader(), elected.leaderEpoch(), loss, logs.describe())));
+  }
+}

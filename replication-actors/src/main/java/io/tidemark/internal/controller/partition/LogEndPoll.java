@@ -1,0 +1,80 @@
+package io.tidemark.internal.controller.partition;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.tidemark.internal.controller.decision.ControllerEffect;
+import io.tidemark.internal.controller.decision.ControllerEffect.RequestLogEnd;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Collects the log ends of one partition's replicas for {@link LogComparisonElections}, and repeats
+ * the request to those that have not responded.
+ *
+ * <p>Invariant: a report counts only while its broker epoch and partition epoch are current. After
+ * a restart, a failure of the log or another leader's epoch, the log may be shorter than reported.
+ */
+final class LogEndPoll {
+  static final long RETRY_NANOS = MILLISECONDS.toNanos(200);
+
+  private final PartitionId partition;
+  private final Map<Integer, ReplicaLogEnd> reports = new HashMap<>();
+  private List<Integer> awaited = List.of();
+  private long waitingSince;
+  private long nextRequestAt;
+
+  LogEndPoll(PartitionId partition, long now) {
+    this.partition = partition;
+    this.waitingSince = now;
+    this.nextRequestAt = now;
+  }
+
+  void addReport(ReplicaLogEnd report, MetadataImage image, long now) {
+    if (isCurrent(report, image) && reports.put(report.brokerId(), report) == null) {
+      waitingSince = now;
+    }
+  }
+
+  /** Drops the reports that are outdated or not from these replicas, and returns the others. */
+  LogComparison compare(List<Integer> liveReplicas, MetadataImage image) {
+    reports.keySet().retainAll(liveReplicas);
+    reports.values().removeIf(report -> !isCurrent(report, image));
+    awaited = liveReplicas.stream().filter(replica -> !reports.containsKey(replica)).toList();
+    return new LogComparison(
+        image.partition(partition),
+        liveReplicas.stream().map(reports::get).filter(Objects::nonNull).toList());
+  }
+
+  private boolean isCurrent(ReplicaLogEnd report, MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    RegisteredBroker broker = image.brokers().get(report.brokerId());
+    return report.partitionEpoch() == state.partitionEpoch()
+        && broker != null
+        && report.brokerEpoch() == broker.epoch();
+  }
+
+  /** Returns the time since a further replica last responded, or since the poll began. */
+  long waitedNanos(long now) {
+    return now - waitingSince;
+  }
+
+  /** Returns when the next requests are due, or {@link Long#MAX_VALUE} if nobody is left to ask. */
+  long nextRequestAt() {
+    return awaited.isEmpty() ? Long.MAX_VALUE : nextRequestAt;
+  }
+
+  /** Asks the live replicas that were missing from the last comparison. */
+  void sendRequests(MetadataImage image, long now, List<ControllerEffect> effects) {
+    nextRequestAt = now + RETRY_NANOS;
+    for (int replica : awaited) {
+      effects.add(new RequestLogEnd(partition, image.brokers().get(replica)));
+    }
+  }
+}

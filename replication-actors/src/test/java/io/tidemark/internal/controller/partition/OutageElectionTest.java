@@ -1,0 +1,258 @@
+package io.tidemark.internal.controller.partition;
+
+import static io.tidemark.internal.protocol.metadata.PartitionState.NO_LEADER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.internal.controller.ControllerFixture;
+import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests how the controller elects leaders after all in-sync replicas have failed together. */
+class OutageElectionTest {
+  private static final long SESSION_TIMEOUT = ControllerSettings.DEFAULT.sessionTimeout().toNanos();
+  private static final long EXTENDED_WAIT =
+      SESSION_TIMEOUT * LogComparisonElections.EXTENDED_WAIT_TIMEOUTS;
+  private static final long MOMENT = SESSION_TIMEOUT / 8;
+  private static final long COMMITTED_END = 150;
+
+  private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
+  private final PartitionId orders = createTopic("orders", Map.of());
+  private final PartitionId minIsrOne =
+      createTopic("min-isr-one", Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1"));
+  private int incarnation = 1;
+
+  @ParameterizedTest
+  @CsvSource({"1,2,3", "1,3,2", "2,1,3", "2,3,1", "3,1,2", "3,2,1"})
+  void a_replica_that_lost_its_last_write_is_not_elected_whatever_the_order_of_a_quick_restart(
+      int first, int second, int third) {
+    loseLastWriteOn(1);
+    reportIntactLogs(2, 3);
+    controller.failOver();
+    long outageAt = controller.now;
+
+    restart(first, second, third);
+    controller.tick();
+
+    assertThat(controller.state(orders).isr()).containsExactly(2);
+    assertThat(controller.state(minIsrOne).isr()).containsExactly(2);
+    assertThat(controller.state(orders).uncleanEpoch()).isZero();
+    assertThat(controller.now - outageAt).isLessThan(SESSION_TIMEOUT / 2);
+  }
+
+  @Test
+  void the_only_eligible_replica_loses_against_a_replica_that_continues_its_log() {
+    List.of(3, 2, 1).forEach(controller::die);
+    assertThat(controller.state(minIsrOne).elr()).containsExactly(1);
+    loseLastWriteOn(1);
+    reportIntactLogs(2, 3);
+
+    restart(1, 2, 3);
+    controller.tick();
+
+    assertThat(leaderOf(minIsrOne)).isEqualTo(2);
+    assertThat(controller.state(minIsrOne).uncleanEpoch()).isZero();
+  }
+
+  @Test
+  void two_returning_replicas_elect_a_leader_after_a_session_timeout_even_with_a_min_isr_of_one() {
+    loseLastWriteOn(1);
+    reportIntactLogs(2);
+    controller.failOver();
+
+    restart(1, 2);
+    controller.run(SESSION_TIMEOUT - MOMENT, 1, 2);
+    assertThat(leaderOf(minIsrOne)).isEqualTo(NO_LEADER);
+    controller.run(2 * MOMENT, 1, 2);
+
+    assertThat(leaderOf(orders)).isEqualTo(2);
+    assertThat(leaderOf(minIsrOne)).isEqualTo(2);
+    assertThat(controller.warnings).isEmpty();
+  }
+
+  @Test
+  void a_single_returning_replica_is_elected_only_after_the_extended_wait() {
+    reportIntactLogs(1);
+    controller.failOver();
+
+    restart(1);
+    controller.run(EXTENDED_WAIT - MOMENT, 1);
+    assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
+    controller.run(2 * MOMENT, 1);
+
+    assertThat(leaderOf(orders)).isEqualTo(1);
+  }
+
+  @Test
+  void the_election_waits_longer_for_an_eligible_replica_that_is_still_recovering_its_log() {
+    List.of(3, 2, 1).forEach(controller::die);
+    loseLastWriteOn(1);
+    controller.logEnds(3, /* lastEpoch= */ 0, COMMITTED_END / 2);
+    restart(1, 2, 3);
+    controller.run(EXTENDED_WAIT / 2, 1, 2, 3);
+
+    reportIntactLogs(2);
+    controller.run(2 * MOMENT, 1, 2, 3);
+
+    assertThat(leaderOf(orders)).isEqualTo(2);
+  }
+
+  @Test
+  void replicas_whose_sessions_expire_one_after_another_all_remain_eligible() {
+    controller.run(MOMENT, 2, 3);
+    controller.run(MOMENT, 3);
+
+    controller.run(SESSION_TIMEOUT + MOMENT);
+
+    assertThat(controller.state(minIsrOne).elr()).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void an_ordinary_failover_neither_waits_nor_requests_log_ends() {
+    controller.run(SESSION_TIMEOUT + 1, 2, 3);
+    assertThat(leaderOf(orders)).isEqualTo(2);
+
+    controller.restart(2, ++incarnation, /* clean= */ true);
+
+    assertThat(leaderOf(orders)).isEqualTo(3);
+    assertThat(controller.asked).isEmpty();
+  }
+
+  @Test
+  void a_new_controller_registers_a_restarted_broker_as_soon_as_another_replica_is_heard_from() {
+    controller.failOver();
+    assertThat(controller.register(1, ++incarnation, /* clean= */ true))
+        .isNotInstanceOf(BrokerRegistered.class);
+
+    controller.beat(2);
+
+    assertThat(controller.register(1, incarnation, /* clean= */ true))
+        .isInstanceOf(BrokerRegistered.class);
+    assertThat(leaderOf(orders)).isEqualTo(2);
+  }
+
+  @Test
+  void after_a_power_loss_without_flushes_the_furthest_log_leads_once_all_replicas_have_returned() {
+    loseLastWriteOn(1);
+    loseLastWriteOn(2);
+    controller.failOver();
+    restart(/* clean= */ false, 1, 2);
+    controller.run(2 * EXTENDED_WAIT, 1, 2);
+    restart(/* clean= */ false, 3);
+    controller.failOver();
+    controller.run(2 * EXTENDED_WAIT, 1, 2, 3);
+    assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
+    assertThat(controller.image.isLost(orders)).isFalse();
+
+    reportIntactLogs(3);
+    controller.run(2 * MOMENT, 1, 2, 3);
+
+    assertThat(leaderOf(orders)).isEqualTo(3);
+    assertThat(controller.state(orders).recovering()).isTrue();
+    assertThat(controller.warnings)
+        .hasSize(2)
+        .allMatch(warning -> warning.contains("recent records may be lost"));
+  }
+
+  @Test
+  void after_a_power_loss_without_flushes_a_replica_with_a_new_directory_prevents_the_election() {
+    reportIntactLogs(1, 2);
+    controller.logEnds(3, /* lastEpoch= */ -1, /* endOffset= */ 0);
+    controller.failOver();
+    restart(/* clean= */ false, 1, 2);
+
+    controller.register(3, incarnation, /* clean= */ true, /* directory= */ 33);
+    controller.run(2 * EXTENDED_WAIT, 1, 2, 3);
+
+    assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
+    assertThat(controller.image.isLost(orders)).isTrue();
+  }
+
+  @Test
+  void no_election_is_unclean_while_an_eligible_replica_is_live_but_has_not_responded() {
+    PartitionId unclean =
+        createTopic("unclean", Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
+    List.of(3, 2, 1).forEach(controller::die);
+    loseLastWriteOn(3);
+    restart(2, 3);
+
+    controller.ask(new ElectLeader("orders", 0, /* unclean= */ true));
+    controller.run(2 * EXTENDED_WAIT, 2, 3);
+
+    assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
+    assertThat(leaderOf(unclean)).isEqualTo(NO_LEADER);
+  }
+
+  @Test
+  void many_partitions_wait_for_a_missing_replica_at_the_same_time() {
+    int partitions = 3 * LogComparisonElections.MAX_POLLS_PER_TICK;
+    controller.ask(new CreateTopic(controller.topicId(), "wide", partitions, 3, Map.of()));
+    reportIntactLogs(1, 2);
+    controller.failOver();
+
+    restart(1, 2);
+    controller.run(SESSION_TIMEOUT + 2 * MOMENT, 1, 2);
+
+    assertThat(controller.image.partitionsOf("wide"))
+        .hasSize(partitions)
+        .allMatch(partition -> leaderOf(partition) != NO_LEADER);
+  }
+
+  /** Creates a topic with one partition, which broker 1 leads. */
+  private PartitionId createTopic(String name, Map<String, String> configs) {
+    PartitionId partition = new PartitionId(controller.topicId(), 0);
+    controller.ask(
+        new CreateTopic(
+            partition.topicId(),
+            name,
+            1,
+            3,
+            configs,
+            List.of(List.of(1, 2, 3)),
+            /* validateOnly= */ false));
+    return partition;
+  }
+
+  private int leaderOf(PartitionId partition) {
+    return controller.state(partition).leader();
+  }
+
+  private void reportIntactLogs(int... brokers) {
+    IntStream.of(brokers).forEach(id -> controller.logEnds(id, /* lastEpoch= */ 0, COMMITTED_END));
+  }
+
+  private void loseLastWriteOn(int broker) {
+    controller.logEnds(broker, /* lastEpoch= */ 0, COMMITTED_END - 1);
+  }
+
+  private void restart(int... brokers) {
+    restart(/* clean= */ true, brokers);
+  }
+
+  /** Starts new processes, which repeat their registrations until all are in service. */
+  private void restart(boolean clean, int... brokers) {
+    incarnation++;
+    long deadline = controller.now + 2 * SESSION_TIMEOUT;
+    int registered = 0;
+    while (registered < brokers.length) {
+      assertThat(controller.now).isLessThan(deadline);
+      controller.run(MOMENT);
+      registered = 0;
+      for (int id : brokers) {
+        if (controller.register(id, incarnation, clean) instanceof BrokerRegistered) {
+          controller.beat(id);
+          registered++;
+        }
+      }
+    }
+  }
+}

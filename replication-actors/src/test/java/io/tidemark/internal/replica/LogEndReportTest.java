@@ -1,0 +1,46 @@
+package io.tidemark.internal.replica;
+
+import static io.tidemark.internal.protocol.metadata.PartitionState.NO_LEADER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.common.Acks;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.replication.ReplicaScenario;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a replica reports its log end for an election only when the log cannot change. */
+class LogEndReportTest {
+  private static final int LEADER = 1;
+  private static final int FOLLOWER = 2;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
+
+  LogEndReportTest() {
+    scenario.elect(LEADER, /* leaderEpoch= */ 1, LEADER, FOLLOWER);
+    scenario.settle();
+  }
+
+  @Test
+  void replicas_that_still_lead_or_follow_report_nothing() {
+    scenario.decide(NO_LEADER, /* leaderEpoch= */ 2);
+
+    assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();
+    assertThat(scenario.replica(FOLLOWER).core.logEnd()).isEmpty();
+  }
+
+  @Test
+  void a_deposed_leader_reports_its_log_end_only_after_its_last_write_has_completed() {
+    scenario.holdDisks();
+    scenario.produce(LEADER, Acks.ALL, "last");
+    scenario.elect(NO_LEADER, /* leaderEpoch= */ 2);
+    assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();
+
+    scenario.releaseDisks();
+    scenario.pump();
+
+    ReplicaLogEnd report = scenario.replica(LEADER).core.logEnd().orElseThrow();
+    assertThat(report.endOffset()).isEqualTo(1);
+    assertThat(report.lastEpoch()).isEqualTo(1);
+    assertThat(report.partitionEpoch()).isEqualTo(scenario.state().partitionEpoch());
+  }
+}
