@@ -132,7 +132,8 @@ class DispatchTest {
               "refused with INVALID_REQUEST",
               "BackupRequest CompactRequest"
                   + " DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
-                  + " ListOffsetsRequest ProduceRequest ReadStreamRequest WriteMarkerRequest"),
+                  + " ListOffsetsRequest ProduceRequest ReadStreamRequest WriteMarkerRequest"
+                  + " ConfirmEpochRequest FetchProducerIdsRequest PushHighWatermarkRequest WakeFollowerRequest"),
           new Exemption(
               "LogAccess LogEvent",
               "no others change what the cache holds",
@@ -159,11 +160,24 @@ class DispatchTest {
               "ModelNode ReplicaRequest",
               "refused: only its network or nobody sends them",
               "BackupRequest CompactRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest"
-                  + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"),
+                  + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"
+                  + " ConfirmEpochRequest FetchProducerIdsRequest PushHighWatermarkRequest WakeFollowerRequest"),
           new Exemption(
               "PartitionLeaderCore ReplicaRequest",
-              "ReplicaCore answers the first two, and partitions have no snapshots",
-              "CompactRequest ReadStreamRequest FetchSnapshotRequest"),
+              "ReplicaCore answers the first four, and partitions have no snapshots",
+              "CompactRequest ConfirmEpochRequest ReadStreamRequest WakeFollowerRequest FetchSnapshotRequest"),
+          new Exemption(
+              "PartitionFollowerCore ReplicaResponse",
+              "a follower does not request them",
+              "BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse FetchSnapshotResponse"
+                  + " ListOffsetsResponse ProduceResponse PushHighWatermarkResponse ReadStreamResponse SessionResponse"
+                  + " Accepted Described Failed ConfirmEpochResponse WakeFollowerResponse"),
+          new Exemption(
+              "ReplicaRole ReplicaResponse",
+              "no role requests them, except for the last three, which it checks as TransactionResponse",
+              "BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse FetchSnapshotResponse"
+                  + " ListOffsetsResponse ProduceResponse PushHighWatermarkResponse ReadStreamResponse SessionResponse"
+                  + " Accepted Described Failed"),
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
@@ -172,7 +186,8 @@ class DispatchTest {
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",
               "Accepted BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
-                  + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"),
+                  + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"
+                  + " ConfirmEpochResponse FetchProducerIdsResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
               "ControllerReplicaCore ControllerRequest",
               "the controller decides the others",
@@ -206,12 +221,14 @@ class DispatchTest {
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
               "Accepted BackupResponse CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
-                  + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse SessionResponse"),
+                  + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse SessionResponse"
+                  + " ConfirmEpochResponse FetchProducerIdsResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
               "ReplicaCore ReplicaRequest",
               "the leader gets the others, and all other roles refuse them",
               "BackupRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
-                  + " ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"),
+                  + " ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"
+                  + " FetchProducerIdsRequest PushHighWatermarkRequest"),
           new Exemption(
               "ReplicaCore ReplicaRole", "it compares the idle roles by identity", "Idle"),
           new Exemption(

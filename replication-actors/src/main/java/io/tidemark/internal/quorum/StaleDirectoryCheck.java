@@ -5,6 +5,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -140,7 +141,9 @@ public class StaleDirectoryCheck {
     if (senderGeneration != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
       return greeted(senderGeneration);
     }
-    return expectationOf(fetch.directoryId())
+    UUID sender =
+        fetch.fetcher() instanceof Fetcher.Follower follower ? follower.directoryId() : null;
+    return expectationOf(sender)
         .<Verdict>map(
             expected ->
                 fetch.fetchOffset() < expected.endOffset() ? new Reject(expected) : new Accept())

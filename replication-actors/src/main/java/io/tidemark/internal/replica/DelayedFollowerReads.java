@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replication.ReplicaEffect.Answer;
 import io.tidemark.internal.replication.ReplicaEffect.ReadAndAnswer;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -22,6 +23,7 @@ final class DelayedFollowerReads {
   void fetch(
       long token,
       FetchRequest request,
+      Fetcher.Consumer consumer,
       FetchResponse emptyResponse,
       LogState log,
       ReplicaStep step) {
@@ -32,28 +34,33 @@ final class DelayedFollowerReads {
       return;
     }
     long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
-    DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
-    if (offset < limitOf(request, emptyResponse)
+    DelayedFetch<Fetcher.Consumer> fetch =
+        new DelayedFetch<>(token, request, consumer, deadline, log.bytes());
+    if (offset < limitOf(consumer, emptyResponse)
         || request.maxWaitMs() <= 0
-        || !delayed.add(fetch)) {
+        || !delayed.addConsumer(fetch)) {
       answer(fetch, emptyResponse, log, step);
     }
   }
 
   void answer(FetchResponse emptyResponse, LogState log, ReplicaStep step) {
-    for (DelayedFetch fetch :
-        delayed.take(
+    for (DelayedFetch<Fetcher.Consumer> fetch :
+        delayed.takeConsumers(
             waiting ->
-                waiting.request().fetchOffset() < limitOf(waiting.request(), emptyResponse)
-                    || waiting.deadlineNanos() <= step.now())) {
+                waiting.request().fetchOffset() < limitOf(waiting.fetcher(), emptyResponse)
+                    || waiting.isExpired(step.now()))) {
       answer(fetch, emptyResponse, log, step);
     }
   }
 
   private static void answer(
-      DelayedFetch fetch, FetchResponse emptyResponse, LogState log, ReplicaStep step) {
+      DelayedFetch<Fetcher.Consumer> fetch,
+      FetchResponse emptyResponse,
+      LogState log,
+      ReplicaStep step) {
     FetchRequest request = fetch.request();
-    long limit = limitOf(request, emptyResponse);
+    Fetcher.Consumer consumer = fetch.fetcher();
+    long limit = limitOf(consumer, emptyResponse);
     if (request.fetchOffset() < log.startOffset()) {
       // The records were deleted while the reader waited.
       step.answer(fetch.token(), outOfRange(emptyResponse));
@@ -69,14 +76,14 @@ final class DelayedFollowerReads {
                 request.maxBytes(),
                 log,
                 false,
-                request.readsCommitted(),
-                request.zeroCopy(),
-                request.untilRecord())
+                consumer.readsCommitted(),
+                consumer.zeroCopy(),
+                consumer.untilRecord())
             : new Answer(fetch.token(), emptyResponse));
   }
 
-  private static long limitOf(FetchRequest request, FetchResponse emptyResponse) {
-    return request.readsCommitted()
+  private static long limitOf(Fetcher.Consumer consumer, FetchResponse emptyResponse) {
+    return consumer.readsCommitted()
         ? emptyResponse.lastStableOffset()
         : emptyResponse.highWatermark();
   }
@@ -88,7 +95,7 @@ final class DelayedFollowerReads {
   }
 
   void end(FetchResponse failed, ReplicaStep step) {
-    delayed.take(waiting -> true).forEach(waiting -> step.answer(waiting.token(), failed));
+    delayed.takeConsumers(waiting -> true).forEach(waiting -> step.answer(waiting.token(), failed));
   }
 
   long nextDeadline() {

@@ -2,12 +2,13 @@ package io.tidemark.internal.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.LogResponses;
@@ -61,9 +62,9 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     follower.start(step);
   }
 
-  void read(long token, FetchRequest request, ReplicaStep step) {
+  void read(long token, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
     follower.readerAsked(step.now());
-    readers.fetch(token, request, emptyResponse(), writer.log(), step);
+    readers.fetch(token, request, consumer, emptyResponse(), writer.log(), step);
   }
 
   void wakeUp(ReplicaStep step) {
@@ -98,7 +99,9 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
       follower.fetchAnswered(requestId, fetched, step);
     } else if (response instanceof OffsetsForLeaderEpochResponse end) {
       follower.offsetsForLeaderEpochAnswered(requestId, end, step);
-    } else if (!(response instanceof TransactionResponse)) {
+    } else if (response instanceof FetchProducerIdsResponse producerIds) {
+      follower.producerIdsAnswered(requestId, producerIds, step);
+    } else if (!ReplicaRole.isRequestedByAnyRole(response)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
   }

@@ -6,18 +6,21 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
@@ -167,6 +170,11 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
       produce(ask, produce, step);
     } else if (request instanceof OffsetsForLeaderEpochRequest end) {
       leader.offsetsForLeaderEpoch(ask.token(), end, step);
+    } else if (request instanceof FetchProducerIdsRequest producerIds) {
+      leader.fetchProducerIds(ask.token(), producerIds, step);
+    } else if (request instanceof PushHighWatermarkRequest) {
+      pushHighWatermarkFor(ask, step);
+      step.answer(ask.token(), new PushHighWatermarkResponse(ErrorCode.NONE));
     } else if (request instanceof ListOffsetsRequest list) {
       listOffsets(ask, list, step);
     } else if (request instanceof DeleteRecordsRequest delete) {
@@ -236,14 +244,33 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   private void fetch(ReplicaInput.Asked ask, FetchRequest request, ReplicaStep step) {
-    if (!request.isFromReplica() && isCurrent(request) && leader.endsBefore(request)) {
+    if (request.fetcher() instanceof Fetcher.Follower follower) {
+      followerFetch(ask.token(), request, follower, step);
+    } else if (request.fetcher() instanceof Fetcher.Consumer consumer) {
+      consumerFetch(ask, request, consumer, step);
+    } else {
+      throw new IllegalArgumentException("unknown fetcher in " + request);
+    }
+  }
+
+  private void consumerFetch(
+      ReplicaInput.Asked ask, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
+    if (isCurrent(request) && leader.endsBefore(request)) {
       // The consumer may have read from a newer leader. A deposed leader must not tell it that
       // those records do not exist.
-      leadership.confirm(ask, later -> leader.fetch(ask.token(), request, later), step);
-    } else if (leader.fetch(ask.token(), request, step)) {
+      leadership.confirm(
+          ask, later -> leader.consumerFetch(ask.token(), request, consumer, later), step);
+    } else {
+      leader.consumerFetch(ask.token(), request, consumer, step);
+    }
+  }
+
+  private void followerFetch(
+      long token, FetchRequest request, Fetcher.Follower follower, ReplicaStep step) {
+    if (leader.followerFetch(token, request, follower, step)) {
       compareDisks(step);
-      isr.maybeExpand(request.replicaId(), leader, step);
-      leadership.fetched(request.replicaId(), step);
+      isr.maybeExpand(follower.replicaId(), leader, step);
+      leadership.fetched(follower.replicaId(), step);
       logStart.confirm(step);
       pendingProduces.advanced(step);
     }
@@ -255,26 +282,34 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
    * causes another request.
    */
   private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, ReplicaStep step) {
-    if (!ask.internal()) {
+    if (request.position() == Position.LATEST) {
       // A query on a follower may be waiting for the high watermark. Sending it now lets the
       // follower apply the records while the leadership is being confirmed.
-      leader.pushHighWatermark(step);
+      pushHighWatermarkFor(ask, step);
     }
     if (request.position() == Position.EARLIEST
         || request.position() == Position.EARLIEST_LOCAL
         || !isCurrent(request)
         || !leader.knowsLatest()) {
       leader.listOffsets(ask.token(), request, step);
-    } else if (ask.internal()) {
-      leadership.confirm(ask, later -> leader.listOffsets(ask.token(), request, later), step);
     } else {
       leadership.confirm(
           ask,
           later -> {
-            leader.pushHighWatermark(later);
+            pushHighWatermarkFor(ask, later);
             leader.listOffsets(ask.token(), request, later);
           },
           step);
+    }
+  }
+
+  /**
+   * Sends the high watermark to the followers, unless the query that needs it runs on the leader's
+   * own node.
+   */
+  private void pushHighWatermarkFor(ReplicaInput.Asked ask, ReplicaStep step) {
+    if (!ask.internal()) {
+      leader.pushHighWatermark(step);
     }
   }
 
@@ -284,15 +319,13 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
 
   @Override
   public void answered(long requestId, ReplicaResponse response, ReplicaStep step) {
-    if (response instanceof OffsetsForLeaderEpochResponse confirmation) {
+    if (response instanceof ConfirmEpochResponse confirmation) {
       leadership.answered(requestId, confirmation, step);
     } else if (response instanceof TransactionResponse verification) {
       transactions.answered(requestId, verification, step);
       leader.answerDelayed(step);
       compareDisks(step);
-    } else if (!(response instanceof FetchResponse)) {
-      // A FetchResponse is ignored: it is a late response to a fetch that this replica sent as a
-      // follower.
+    } else if (!ReplicaRole.isRequestedByAnyRole(response)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
   }
@@ -352,7 +385,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
           DeleteRecordsResponse.failed(ErrorCode.INVALID_TOPIC_EXCEPTION, leader.currentLeader()));
       return;
     }
-    boolean needsLatest = request.offset() == -1 || request.offset() > leader.highWatermark();
+    boolean needsLatest =
+        request.deletesAllCommitted() || request.offset() > leader.highWatermark();
     if (!needsLatest || !isCurrent(request)) {
       logStart.delete(ask.token(), request, step);
     } else if (leader.knowsLatest()) {

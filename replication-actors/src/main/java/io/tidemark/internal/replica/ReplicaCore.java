@@ -12,15 +12,19 @@ import io.tidemark.internal.protocol.controller.ReplicaLogEnd.EpochStart;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.replica.PartitionLeaderCore.LeaderStart;
 import io.tidemark.internal.replica.ReplicaRole.Active;
 import io.tidemark.internal.replica.ReplicaRole.Idle;
@@ -389,6 +393,14 @@ public class ReplicaCore {
           ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), diskFullReason));
       return;
     }
+    if (request instanceof ConfirmEpochRequest confirm) {
+      step.answer(ask.token(), confirmEpoch(confirm));
+      return;
+    }
+    if (request instanceof WakeFollowerRequest wakeUp) {
+      wakeFollower(ask.token(), wakeUp, step);
+      return;
+    }
     if (request instanceof CompactRequest
         && request.partition().equals(partition)
         && mayCompact()) {
@@ -414,21 +426,40 @@ public class ReplicaCore {
       leading.asked(ask, step);
       return;
     }
-    ErrorCode error = checkAsNonLeader(request.partition(), request.leaderEpoch());
-    if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER
-        && role instanceof PartitionFollowerCore following
-        && request instanceof FetchRequest fetch
-        && !fetch.isFromReplica()) {
-      following.read(ask.token(), fetch, step);
-      return;
-    }
-    if (role instanceof PartitionFollowerCore following
-        && request.equals(OffsetsForLeaderEpochRequest.wakeUp(partition, leaderEpoch()))) {
-      following.wakeUp(step);
+    // The epoch is checked before the role, because a sender with a newer epoch must wait until
+    // this replica has learned of that epoch.
+    ErrorCode error = checkPartitionAndEpoch(request);
+    if (error == ErrorCode.NONE) {
+      if (role instanceof PartitionFollowerCore following
+          && request instanceof FetchRequest fetch
+          && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
+        following.read(ask.token(), fetch, consumer, step);
+        return;
+      }
+      error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     unknownProducers.refused(request, log(), step.now());
     String reason = "broker " + self + " is not the leader of this partition; nothing was written";
     step.answer(ask.token(), request.refused(error, currentLeader(), reason));
+  }
+
+  /**
+   * Confirms a leader's epoch if it is the newest that this replica knows. The replica need not be
+   * following yet, because it cannot have led in an epoch that it does not know.
+   */
+  private ConfirmEpochResponse confirmEpoch(ConfirmEpochRequest request) {
+    ErrorCode error = checkPartitionAndEpoch(request);
+    return error == ErrorCode.NONE
+        ? new ConfirmEpochResponse(ErrorCode.NONE, self, leaderEpoch())
+        : ConfirmEpochResponse.failed(error);
+  }
+
+  private void wakeFollower(long token, WakeFollowerRequest request, ReplicaStep step) {
+    ErrorCode error = checkPartitionAndEpoch(request);
+    if (error == ErrorCode.NONE && role instanceof PartitionFollowerCore following) {
+      following.wakeUp(step);
+    }
+    step.answer(token, new WakeFollowerResponse(error));
   }
 
   /** Returns whether it is this replica's turn to read its backup. Only then may it read ahead. */
@@ -449,8 +480,8 @@ public class ReplicaCore {
 
   /**
    * Returns the response of a broker that runs no replica of the partition. If the request names an
-   * epoch, the error is UNKNOWN_LEADER_EPOCH, because a leader would take NOT_LEADER_OR_FOLLOWER as
-   * confirmation that its epoch is still current.
+   * epoch, the error is UNKNOWN_LEADER_EPOCH, because the broker may not yet have learned that it
+   * has a replica in that epoch.
    */
   public static <A extends ReplicaResponse> A refusedWithoutReplica(ReplicaRequest<A> request) {
     return request.refused(
@@ -465,19 +496,17 @@ public class ReplicaCore {
   }
 
   /**
-   * Returns the error for a request that needs the leader. The epoch is checked before the role,
-   * because a sender with a newer epoch must wait until this replica has learned of that epoch.
+   * Returns NONE if the request is for this partition, and names the current leader epoch or none.
    */
-  private ErrorCode checkAsNonLeader(PartitionId asked, int requestEpoch) {
-    if (!asked.equals(partition)) {
+  private ErrorCode checkPartitionAndEpoch(ReplicaRequest<?> request) {
+    int requestEpoch = request.leaderEpoch();
+    if (!request.partition().equals(partition)) {
       return ErrorCode.UNKNOWN_TOPIC_ID;
     }
     if (requestEpoch >= 0 && requestEpoch < leaderEpoch()) {
       return ErrorCode.FENCED_LEADER_EPOCH;
     }
-    return requestEpoch > leaderEpoch()
-        ? ErrorCode.UNKNOWN_LEADER_EPOCH
-        : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    return requestEpoch > leaderEpoch() ? ErrorCode.UNKNOWN_LEADER_EPOCH : ErrorCode.NONE;
   }
 
   private void timePassed(ReplicaStep step) {

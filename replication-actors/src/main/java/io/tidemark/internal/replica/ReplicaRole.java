@@ -1,8 +1,14 @@
 package io.tidemark.internal.replica;
 
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replication.ReplicaStep;
 
@@ -41,5 +47,19 @@ sealed interface ReplicaRole {
 
     /** Fails all waiting requests, so that their senders find the next leader. */
     void end(CurrentLeader next, String reason, ReplicaStep step);
+  }
+
+  /**
+   * Returns whether a leader or a follower sends requests with this type of response. A role
+   * ignores such a response if it has no use for it, because the request may have come from the
+   * replica's previous role.
+   */
+  static boolean isRequestedByAnyRole(ReplicaResponse response) {
+    return response instanceof FetchResponse
+        || response instanceof OffsetsForLeaderEpochResponse
+        || response instanceof FetchProducerIdsResponse
+        || response instanceof ConfirmEpochResponse
+        || response instanceof WakeFollowerResponse
+        || response instanceof TransactionResponse;
   }
 }

@@ -183,7 +183,14 @@ class LeadingTest {
     FetchRequest own = fetch(2, directory(2), 1, 0, -1);
     leader.give(
         new QuorumInput.Asked(
-            9, new FetchRequest(2, -1, own.directoryId(), 0, 1, other, 1, 0, 0, -1, 0, 1, 0, "")));
+            9,
+            FetchRequest.of(
+                own.fetcher(),
+                other,
+                /* leaderEpoch= */ 1,
+                /* offset= */ 0,
+                /* maxWaitMs= */ 0,
+                /* maxBytes= */ 1)));
     assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, leader.answers(FetchResponse.class).get(0).error());
   }
 }

@@ -12,6 +12,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.quorum.model.QuorumEffect;
@@ -129,20 +130,15 @@ public final class LoneMember {
 
   public static FetchRequest fetch(int id, UUID directory, int epoch, long offset, int lastEpoch) {
     return new FetchRequest(
-        id,
-        -1,
-        directory,
-        500,
-        1,
+        new Fetcher.Follower(
+            id, /* brokerEpoch= */ -1, directory, offset, /* logStartOffset= */ 0, offset),
         PartitionId.METADATA,
         epoch,
         offset,
-        offset,
         lastEpoch,
-        0,
-        1 << 20,
-        offset,
-        "");
+        /* maxWaitMs= */ 500,
+        /* minBytes= */ 1,
+        /* maxBytes= */ 1 << 20);
   }
 
   private void onDisk(LogEvent event) {

@@ -24,6 +24,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.replica.actor.LocalReplicas;
@@ -199,20 +200,20 @@ class ActorTrapsTest {
         new ReplicaMessage.Ask(
             nextRequest++,
             new FetchRequest(
-                PEER,
-                20,
-                null,
-                0,
-                1,
+                new Fetcher.Follower(
+                    PEER,
+                    /* brokerEpoch= */ 20,
+                    /* directoryId= */ null,
+                    offset,
+                    /* logStartOffset= */ 0,
+                    /* highWatermark= */ Long.MAX_VALUE),
                 PARTITION,
                 epoch,
                 offset,
-                offset,
                 lastEpoch,
-                0,
-                1 << 20,
-                Long.MAX_VALUE,
-                ""),
+                /* maxWaitMs= */ 0,
+                /* minBytes= */ 1,
+                /* maxBytes= */ 1 << 20),
             fetched.getRef()));
   }
 

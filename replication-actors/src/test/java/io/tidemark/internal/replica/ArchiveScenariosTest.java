@@ -29,6 +29,7 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.metadata.TieredStorageConfig;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -278,7 +279,9 @@ class ArchiveScenariosTest {
     assertEquals(5, partition.log(2).localStartOffset());
     assertEquals(partition.log(1).liveBytes(), partition.log(2).bytes());
     FetchRequest fetch = FetchRequest.reader(ReplicaScenario.PARTITION, -1, 0, 0, 1 << 20);
-    FetchResponse read = scenario.fetch(2, fetch.with(IsolationLevel.READ_COMMITTED));
+    FetchResponse read =
+        scenario.fetch(
+            2, fetch.withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED)));
     assertEquals(List.of(new FetchResponse.AbortedTransaction(7, 0)), read.abortedTransactions());
     assertEquals(
         0, partition.remote().find(partition.log(2), ScenarioBatches.TIMESTAMP, 6).join().offset());

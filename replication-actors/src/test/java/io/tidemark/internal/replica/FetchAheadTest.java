@@ -8,6 +8,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.replica.model.ReplicaInput.Answered;
 import io.tidemark.internal.replication.ReplicaScenario;
@@ -81,7 +82,7 @@ class FetchAheadTest {
     scenario.persisted(B);
 
     assertEquals(1, first.fetchOffset());
-    assertEquals(0, first.ackOffset());
+    assertEquals(0, ackOffsetOf(first));
     assertEquals(0, first.lastFetchedEpoch());
     assertEquals(0, first.maxWaitMs());
     assertTrue(scenario.network.isEmpty(), "one request at a time");
@@ -101,7 +102,7 @@ class FetchAheadTest {
     assertTrue(b.disk.isWriting());
     FetchRequest next = requestIn(fetch());
     assertEquals(2, next.fetchOffset());
-    assertEquals(1, next.ackOffset());
+    assertEquals(1, ackOffsetOf(next));
   }
 
   @Test
@@ -132,7 +133,7 @@ class FetchAheadTest {
 
     FetchRequest last = requestIn(fetch());
     assertEquals(10, last.fetchOffset());
-    assertEquals(10, last.ackOffset());
+    assertEquals(10, ackOffsetOf(last));
     assertEquals(500, last.maxWaitMs());
   }
 
@@ -180,7 +181,7 @@ class FetchAheadTest {
 
     FetchRequest again = requestIn(fetch());
     assertEquals(1, again.fetchOffset());
-    assertEquals(1, again.ackOffset());
+    assertEquals(1, ackOffsetOf(again));
   }
 
   @Test
@@ -226,7 +227,7 @@ class FetchAheadTest {
     assertEquals(1, b.end());
     assertFalse(b.disk.isWriting());
     FetchRequest repeatedFetch = requestIn(fetch());
-    assertEquals(1, repeatedFetch.ackOffset());
+    assertEquals(1, ackOffsetOf(repeatedFetch));
     assertEquals(2, repeatedFetch.leaderEpoch());
   }
 
@@ -248,5 +249,9 @@ class FetchAheadTest {
     scenario.persisted(B);
 
     assertEquals(500, requestIn(fetch()).maxWaitMs());
+  }
+
+  private static long ackOffsetOf(FetchRequest request) {
+    return ((Fetcher.Follower) request.fetcher()).ackOffset();
   }
 }

@@ -3,12 +3,17 @@ package io.tidemark.internal.replica;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.stories.Command;
@@ -118,23 +123,33 @@ public final class PartitionStory implements Story {
     if (message instanceof ReplicaInput.Asked ask) {
       return describe(ask.request());
     } else if (message instanceof ReplicaInput.Answered answer) {
-      return answer.response() instanceof OffsetsForLeaderEpochResponse end
-          ? end.epoch() < 0 ? "none" : "epoch " + end.epoch() + " ends at " + end.endOffset()
-          : describe((FetchResponse) answer.response());
+      return describe(answer.response());
     }
     throw new IllegalArgumentException("Unknown message: " + message);
   }
 
   private static String describe(ReplicaRequest<?> request) {
-    if (request.equals(
-        OffsetsForLeaderEpochRequest.wakeUp(request.partition(), request.leaderEpoch()))) {
+    if (request instanceof WakeFollowerRequest) {
       return "wake up";
+    } else if (request instanceof FetchProducerIdsRequest) {
+      return "which producers wrote before the log's start?";
+    } else if (request instanceof OffsetsForLeaderEpochRequest ask) {
+      return "where does epoch " + ask.epoch() + " end?";
     }
-    return request instanceof OffsetsForLeaderEpochRequest ask
-        ? ask.epoch() == OffsetsForLeaderEpochRequest.PRODUCERS
-            ? "which producers wrote before the log's start?"
-            : "where does epoch " + ask.epoch() + " end?"
-        : describe((FetchRequest) request);
+    return describe((FetchRequest) request);
+  }
+
+  private static String describe(ReplicaResponse response) {
+    if (response.error() != ErrorCode.NONE) {
+      return response.error().toString();
+    } else if (response instanceof WakeFollowerResponse) {
+      return "awake";
+    } else if (response instanceof FetchProducerIdsResponse found) {
+      return found.producers().areKnown() ? "producers " + found.producers().ids() : "unknown";
+    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
+      return end.epoch() < 0 ? "none" : "epoch " + end.epoch() + " ends at " + end.endOffset();
+    }
+    return describe((FetchResponse) response);
   }
 
   private static String describe(FetchRequest request) {
@@ -142,9 +157,7 @@ public final class PartitionStory implements Story {
   }
 
   private static String describe(FetchResponse response) {
-    if (response.error() != ErrorCode.NONE) {
-      return response.error().toString();
-    } else if (response.diverging() != null) {
+    if (response.diverging() != null) {
       FetchResponse.Diverging end = response.diverging();
       return "the logs diverge: epoch " + end.epoch() + " ends at " + end.endOffset();
     }

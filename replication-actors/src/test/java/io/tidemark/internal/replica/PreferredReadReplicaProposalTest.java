@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replication.ReplicaScenario;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,7 +42,8 @@ class PreferredReadReplicaProposalTest {
 
   private FetchResponse read(long offset, String rack) {
     FetchRequest request = FetchRequest.reader(ReplicaScenario.PARTITION, 1, offset, 0, 1 << 20);
-    return scenario.fetch(A, request.in(rack));
+    return scenario.fetch(
+        A, request.withFetcher(new Fetcher.Consumer(rack, IsolationLevel.READ_UNCOMMITTED)));
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import java.util.ArrayList;
@@ -102,7 +103,7 @@ class ParkedFetchTest {
     scenario.intercept(it -> it.answers(FetchResponse.class));
     scenario.pump();
     scenario.pass(SILENCE_MS);
-    scenario.intercept(it -> it.asks(OffsetsForLeaderEpochRequest.class));
+    scenario.intercept(it -> it.asks(WakeFollowerRequest.class));
     assertNull(scenario.answerTo(write));
 
     scenario.pass(2 * SILENCE_MS);
@@ -132,5 +133,18 @@ class ParkedFetchTest {
     assertEquals(1, scenario.latest(LEADER).offset());
 
     assertTrue(sent.stream().noneMatch(it -> it.asks(FetchRequest.class)));
+  }
+
+  @Test
+  void a_clients_request_for_a_negative_epoch_does_not_wake_the_follower() {
+    var request =
+        new OffsetsForLeaderEpochRequest(
+            ReplicaScenario.PARTITION, /* leaderEpoch= */ 0, /* epoch= */ -1);
+
+    scenario.input(
+        FOLLOWER,
+        new ReplicaInput.Asked(-1, request, /* internal= */ false, scenario.wallClockMs()));
+
+    assertEquals(List.of(), sent);
   }
 }

@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -64,6 +65,10 @@ public final class ReplicaScenario {
 
     public FetchRequest fetch() {
       return (FetchRequest) ((ReplicaInput.Asked) input).request();
+    }
+
+    public Fetcher.Follower follower() {
+      return (Fetcher.Follower) fetch().fetcher();
     }
 
     /** Of the request that this answers. */
@@ -503,32 +508,32 @@ public final class ReplicaScenario {
   public FetchRequest request(int follower, long offset, int lastEpoch, int maxWaitMs) {
     long brokerEpoch = replicas.get(follower).brokerEpoch;
     return new FetchRequest(
-        follower,
-        brokerEpoch,
-        null,
-        maxWaitMs,
-        1,
+        new Fetcher.Follower(
+            follower,
+            brokerEpoch,
+            /* directoryId= */ null,
+            offset,
+            replicas.get(follower).start(),
+            /* highWatermark= */ Long.MAX_VALUE),
         PARTITION,
         state.leaderEpoch(),
         offset,
-        offset,
         lastEpoch,
-        replicas.get(follower).start(),
-        1 << 20,
-        Long.MAX_VALUE,
-        "");
+        maxWaitMs,
+        /* minBytes= */ 1,
+        /* maxBytes= */ 1 << 20);
   }
 
   public FetchResponse fetch(int leader, FetchRequest request) {
     return fetchedBy(ask(leader, request));
   }
 
-  /** A fetch that may wait; {@link #fetchedBy} tells the answer. */
-  public long ask(int leader, FetchRequest request) {
+  /** Sends a request from outside the node, and returns the token of its response. */
+  public long ask(int leader, ReplicaRequest<?> request) {
     return ask(leader, request, false);
   }
 
-  private long ask(int leader, ReplicaRequest<?> request, boolean internal) {
+  public long ask(int leader, ReplicaRequest<?> request, boolean internal) {
     long token = nextToken++;
     input(leader, asked(token, request, internal));
     return token;
@@ -571,10 +576,7 @@ public final class ReplicaScenario {
 
   /** Like a leading standby that measures the round trip. {@link #listed} tells the answer. */
   public long probe(int leader, int epoch) {
-    return ask(
-        leader,
-        new ListOffsetsRequest(PARTITION, epoch, ListOffsetsRequest.Position.LATEST, -1),
-        true);
+    return ask(leader, ListOffsetsRequest.probe(PARTITION, epoch), true);
   }
 
   public long askOffset(int leader, ListOffsetsRequest.Position position, long timestamp) {

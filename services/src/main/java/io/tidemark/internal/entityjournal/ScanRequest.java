@@ -10,11 +10,17 @@ import java.nio.ByteBuffer;
  * eventsBySlices}, are a series of these requests.
  *
  * @param until the offset at which the replica stops reading
- * @param maxBytes the size limit of the response, which only the first record may exceed. It is 0
- *     in requests that need no records, such as a check that the position {@code from} exists in
- *     the replica's log
+ * @param maxBytes the size limit of the response, which only the first record may exceed
+ * @param findsLastPurge whether the request asks for the last purge of the filter's entity instead
+ *     of records
  */
-public record ScanRequest(ScanFilter filter, LogPosition from, long until, int maxBytes) {
+public record ScanRequest(
+    ScanFilter filter, LogPosition from, long until, int maxBytes, boolean findsLastPurge) {
+  public ScanRequest(ScanFilter filter, LogPosition from, long until, int maxBytes) {
+    this(filter, from, until, maxBytes, /* findsLastPurge= */ false);
+  }
+
+  /** Scans an empty range, to check that the position exists in the replica's log. */
   public static ScanRequest check(LogPosition position) {
     return new ScanRequest(ScanFilter.of(), position, position.offset(), 0);
   }
@@ -24,7 +30,12 @@ public record ScanRequest(ScanFilter filter, LogPosition from, long until, int m
    * the replica knows of no purge.
    */
   public static ScanRequest lastPurgeOf(StreamId id) {
-    return new ScanRequest(ScanFilter.of(IndexKey.entity(id)), LogPosition.START, 0, 0);
+    return new ScanRequest(
+        ScanFilter.of(IndexKey.entity(id)),
+        LogPosition.START,
+        /* until= */ 0,
+        /* maxBytes= */ 0,
+        /* findsLastPurge= */ true);
   }
 
   /**
@@ -37,7 +48,7 @@ public record ScanRequest(ScanFilter filter, LogPosition from, long until, int m
   public ByteBuffer encode() {
     FieldWriter out = new FieldWriter().number(0).list(filter.terms(), IndexKey::write);
     out.number(filter.minSlice()).number(filter.maxSlice()).number(filter.needsValues() ? 1 : 0);
-    return from.write(out).number(until).number(maxBytes).toBuffer();
+    return from.write(out).number(until).number(maxBytes).number(findsLastPurge ? 1 : 0).toBuffer();
   }
 
   /**
@@ -49,6 +60,7 @@ public record ScanRequest(ScanFilter filter, LogPosition from, long until, int m
     ScanFilter filter =
         new ScanFilter(
             in.list(IndexKey::read), (int) in.number(), (int) in.number(), in.number() == 1);
-    return new ScanRequest(filter, LogPosition.read(in), in.number(), (int) in.number());
+    return new ScanRequest(
+        filter, LogPosition.read(in), in.number(), (int) in.number(), in.number() == 1);
   }
 }

@@ -138,12 +138,13 @@ final class StandbyAppendPipeline {
         batch.append(record.timestamp(), record.key(), record.value(), record.headers());
       }
     }
-    long offset =
-        append == inFlight.peek() ? 0 : append.groups.get(0).entries().get(0).record().offset();
+    ProduceRequest request =
+        new ProduceRequest(applier.partition(), epoch, Acks.ALL, batch.build(0, -1));
+    if (append != inFlight.peek()) {
+      request = request.withExpectedOffset(append.groups.get(0).entries().get(0).record().offset());
+    }
     append.response = null;
-    sender.askLog(
-        new ProduceRequest(applier.partition(), epoch, Acks.ALL, batch.build(offset, -1)),
-        response -> answered(append, response));
+    sender.askLog(request, response -> answered(append, response));
   }
 
   private void answered(Append append, ProduceResponse response) {
@@ -171,9 +172,8 @@ final class StandbyAppendPipeline {
 
   /**
    * Measures the network round trip, to find out whether pipelining would help. Append times also
-   * depend on disks and batch sizes, so this times a leadership check instead. The request names
-   * the epoch, which marks it as a probe for which no slow follower is removed from the ISR. Call
-   * this at each tick.
+   * depend on disks and batch sizes, so this times a leadership check instead. Call this at each
+   * tick.
    */
   void probe() {
     if (hasOverlapped && !isProbing && pacer.isFar()) {
@@ -181,8 +181,7 @@ final class StandbyAppendPipeline {
       isProbing = true;
       long sentAt = sender.now;
       sender.askLog(
-          new ListOffsetsRequest(
-              applier.partition(), epoch, ListOffsetsRequest.Position.LATEST, -1),
+          ListOffsetsRequest.probe(applier.partition(), epoch),
           response -> {
             isProbing = false;
             if (response.error() == ErrorCode.NONE) {

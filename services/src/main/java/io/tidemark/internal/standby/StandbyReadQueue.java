@@ -6,6 +6,7 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
@@ -145,12 +146,16 @@ final class StandbyReadQueue {
       unconfirmed = new ArrayList<>();
       needsHighWatermark = false;
       long startedAt = sender.now;
-      // If only local reads wait, ask for the earliest offset. That also makes the leader send its
-      // high watermark, but needs no leadership check with the other followers.
-      Position position = round.isEmpty() ? Position.EARLIEST : Position.LATEST;
-      sender.ask(
-          new ListOffsetsRequest(applier.partition(), -1, position, -1),
-          response -> confirmed(round, startedAt, response));
+      if (round.isEmpty()) {
+        // Only local reads wait, and they need no leadership check.
+        sender.ask(
+            new PushHighWatermarkRequest(applier.partition()),
+            response -> pacer.dropped(startedAt));
+      } else {
+        sender.ask(
+            new ListOffsetsRequest(applier.partition(), -1, Position.LATEST, -1),
+            response -> confirmed(round, startedAt, response));
+      }
     }
     if (hasWork()) {
       timeSlice.run(this::work);
@@ -179,7 +184,7 @@ final class StandbyReadQueue {
   }
 
   private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
-    if (response.error() == ErrorCode.NONE && !round.isEmpty()) {
+    if (response.error() == ErrorCode.NONE) {
       pacer.ended(startedAt, 0, 0, sender.now);
     } else {
       pacer.dropped(startedAt);

@@ -5,12 +5,16 @@ import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaInput.Answered;
@@ -28,6 +32,9 @@ final class CoverageRecorder {
   private static final ErrorCode[] ERRORS = ErrorCode.values();
   private static final String[] FETCH = names("fetch-");
   private static final String[] EPOCH_END = names("epoch-end-");
+  private static final String[] CONFIRM_EPOCH = names("confirm-epoch-");
+  private static final String[] WAKE_FOLLOWER = names("wake-follower-");
+  private static final String[] PRODUCER_IDS = names("producer-ids-");
   private static final String[] PRODUCE = names("produce-");
   private static final String[] LIST = names("list-offsets-");
   private static final String[] DELETE = names("delete-records-");
@@ -55,11 +62,13 @@ final class CoverageRecorder {
       } else if (persist.event() instanceof LogRestarted) {
         coverage.count("truncation-restart");
       }
-    } else if (effect instanceof Send send && send.request() instanceof FetchRequest fetch) {
-      if (fetch.ackOffset() < fetch.fetchOffset()) {
+    } else if (effect instanceof Send send
+        && send.request() instanceof FetchRequest fetch
+        && fetch.fetcher() instanceof Fetcher.Follower follower) {
+      if (follower.ackOffset() < fetch.fetchOffset()) {
         coverage.count("fetch-ahead-of-disk");
       }
-      if (fetch.maxBytes() == 0) {
+      if (follower.offsetsOnly()) {
         coverage.count("fetch-of-leader-end-only");
       }
     }
@@ -104,6 +113,12 @@ final class CoverageRecorder {
       coverage.count(PRODUCE[produce.error().ordinal()]);
     } else if (response instanceof OffsetsForLeaderEpochResponse end) {
       coverage.count(EPOCH_END[end.error().ordinal()]);
+    } else if (response instanceof ConfirmEpochResponse confirmation) {
+      coverage.count(CONFIRM_EPOCH[confirmation.error().ordinal()]);
+    } else if (response instanceof WakeFollowerResponse wakeUp) {
+      coverage.count(WAKE_FOLLOWER[wakeUp.error().ordinal()]);
+    } else if (response instanceof FetchProducerIdsResponse producerIds) {
+      coverage.count(PRODUCER_IDS[producerIds.error().ordinal()]);
     } else if (response instanceof ListOffsetsResponse list) {
       coverage.count(LIST[list.error().ordinal()]);
     } else if (response instanceof DeleteRecordsResponse deletion) {

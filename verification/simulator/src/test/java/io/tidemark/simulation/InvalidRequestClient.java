@@ -16,6 +16,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -173,7 +174,7 @@ final class InvalidRequestClient {
                   epoch,
                   random.oneOf(List.of(ListOffsetsRequest.Position.values())),
                   random.below(6_000)));
-      case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(6)));
+      case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(8) - 2));
       case 6 -> fetch(node, id, FetchRequest.reader(id, epoch, random.below(400), 0, 1));
       case 7 -> ask(node, id, new DeleteRecordsRequest(id, epoch, random.below(200) - 1));
       case 8 -> clients.deleteRecords(id);
@@ -183,7 +184,13 @@ final class InvalidRequestClient {
   }
 
   private static FetchRequest stranger(PartitionId id, int epoch) {
-    return new FetchRequest(UNKNOWN_BROKER, 1, null, 0, 1, id, epoch, 0, 0, -1, 0, 1, 0, "");
+    return FetchRequest.of(
+        Fetcher.Follower.at(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* offset= */ 0),
+        id,
+        epoch,
+        /* offset= */ 0,
+        /* maxWaitMs= */ 0,
+        /* maxBytes= */ 1);
   }
 
   private void fetch(SimulatedNode node, PartitionId id, FetchRequest request) {

@@ -6,6 +6,7 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.simulation.engine.SeededRandom;
 
 /**
@@ -27,7 +28,7 @@ record ReadCommittedClient(SimulatedClients clients) {
       sim.askReplica(
           0,
           random.oneOf(state.replicas()),
-          fetch.with(IsolationLevel.READ_COMMITTED),
+          fetch.withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED)),
           answer -> {});
     }
     clients.after(random.below(100 * MS), "committed reader goes on", this::read);

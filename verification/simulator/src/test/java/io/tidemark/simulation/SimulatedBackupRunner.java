@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.function.Consumer;
@@ -122,7 +123,8 @@ final class SimulatedBackupRunner implements BackupPort {
     sim.network.hold(
         it ->
             it instanceof FetchRequest fetch
-                && fetch.replicaId() == broker
+                && fetch.fetcher() instanceof Fetcher.Follower follower
+                && follower.replicaId() == broker
                 && fetch.partition().equals(PartitionId.METADATA));
     sim.scheduler.add(
         sim.now + 50 * MS, Kind.FAULT, 0, "the metadata arrives", sim.network::release);

@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
@@ -179,7 +180,8 @@ public final class TransactionChecker implements Workload {
           "%s confirms a marker that is not committed",
           by.node);
     } else if (request instanceof FetchRequest fetch
-        && fetch.readsCommitted()
+        && fetch.fetcher() instanceof Fetcher.Consumer consumer
+        && consumer.readsCommitted()
         && response instanceof FetchResponse fetched) {
       List<RecordBatch> batches = RecordBatches.list(fetched.records());
       List<RecordBatch> shown =

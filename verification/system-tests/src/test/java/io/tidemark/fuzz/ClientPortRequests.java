@@ -3,6 +3,7 @@ package io.tidemark.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ClientMessageCodec;
@@ -75,6 +76,15 @@ record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches)
     }
   }
 
+  /** Chooses the record for a sealed component that the leaf does not determine. */
+  private Class<?> anyLeafOf(Class<?> type) {
+    if (type == Fetcher.class) {
+      // Most fetches come from consumers, because the port rejects a follower at once.
+      return values.flag() ? Fetcher.Follower.class : Fetcher.Consumer.class;
+    }
+    return leavesOf(type).get(0);
+  }
+
   private Object value(Type generic, String path) {
     if (!(generic instanceof Class<?> it && it.isPrimitive()) && values.isNull(path)) {
       return null;
@@ -98,7 +108,7 @@ record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches)
     } else if (type.isEnum()) {
       return values.oneOf(List.of(type.getEnumConstants()));
     } else if (type.isSealed()) {
-      return record(type.isAssignableFrom(leaf) ? leaf : leavesOf(type).get(0), path);
+      return record(type.isAssignableFrom(leaf) ? leaf : anyLeafOf(type), path);
     } else if (type.isRecord()) {
       boolean isOptional = path.equals("/transaction");
       return isOptional ? null : record(type, path);

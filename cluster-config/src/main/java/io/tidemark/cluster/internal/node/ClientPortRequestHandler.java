@@ -12,6 +12,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
@@ -83,24 +84,23 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
   public void ask(Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
     if (request instanceof ProduceRequest produce) {
       broker.produce(caller, produce, answer::accept);
-      return;
+    } else if (request instanceof FetchRequest fetch
+        && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
+      broker.ask(caller, limited(fetch, consumer), answer::accept);
+    } else {
+      broker.ask(caller, request, answer::accept);
     }
-    ReplicaRequest<?> limited =
-        request instanceof FetchRequest fetch && !fetch.isFromReplica() ? limited(fetch) : request;
-    broker.ask(caller, limited, answer::accept);
   }
 
-  private FetchRequest limited(FetchRequest fetch) {
-    return FetchRequest.reader(
+  private FetchRequest limited(FetchRequest fetch, Fetcher.Consumer consumer) {
+    return FetchRequest.of(
+            consumer.withZeroCopy(),
             fetch.partition(),
             fetch.leaderEpoch(),
             fetch.fetchOffset(),
             Math.min(fetch.maxWaitMs(), MAX_WAIT_MS),
-            Math.max(0, Math.min(fetch.maxBytes(), maxFetchBytes)))
-        .after(fetch.lastFetchedEpoch())
-        .in(fetch.rack())
-        .with(fetch.isolation())
-        .withZeroCopy();
+            Math.max(1, Math.min(fetch.maxBytes(), maxFetchBytes)))
+        .after(fetch.lastFetchedEpoch());
   }
 
   @Override

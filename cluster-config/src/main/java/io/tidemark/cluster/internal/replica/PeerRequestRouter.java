@@ -6,6 +6,7 @@ import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replica.ReplicaCore;
@@ -66,10 +67,11 @@ public record PeerRequestRouter(
    * The leader itself rejects brokers that it does not know yet.
    */
   static boolean isOfOtherBroker(ReplicaRequest<?> request, Address sender, MetadataImage image) {
-    if (!(request instanceof FetchRequest fetch) || !fetch.isFromReplica()) {
+    if (!(request instanceof FetchRequest fetch)
+        || !(fetch.fetcher() instanceof Fetcher.Follower fetcher)) {
       return false;
     }
-    RegisteredBroker follower = image.brokers().get(fetch.replicaId());
+    RegisteredBroker follower = image.brokers().get(fetcher.replicaId());
     return follower != null
         && !follower.address().equals(BrokerShardAllocationStrategy.hostPort(sender));
   }

@@ -8,6 +8,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,13 @@ class PeerRequestRouterTest {
   private static final UUID ID = new UUID(1, 1);
   private static final Address SECOND = new Address("akka", "shop", "second", 1);
   private static final FetchRequest OF_SECOND =
-      new FetchRequest(2, 0, null, 0, 1, new PartitionId(ID, 0), 0, 0, 0, -1, 0, 1, 0, "");
+      FetchRequest.of(
+          Fetcher.Follower.at(2, /* brokerEpoch= */ 0, /* offset= */ 0),
+          new PartitionId(ID, 0),
+          /* leaderEpoch= */ 0,
+          /* offset= */ 0,
+          /* maxWaitMs= */ 0,
+          /* maxBytes= */ 1);
 
   private static final MetadataImage IMAGE =
       MetadataImage.EMPTY.apply(

@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
@@ -304,7 +305,7 @@ public final class RequestGate {
    * times of consumers.
    */
   private static String nameOf(Request<?> request) {
-    return request instanceof FetchRequest fetch && fetch.isFromReplica()
+    return request instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Follower
         ? "FetchFollower"
         : NAMES.get(request.getClass());
   }

@@ -6,11 +6,15 @@ import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
 import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
@@ -21,11 +25,15 @@ import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
@@ -71,13 +79,38 @@ record WireCodec<T>(
               WireFormat::put,
               WireFormat::offsetsForLeaderEpochRequest),
           of(
-                  'e',
-                  OffsetsForLeaderEpochResponse.class,
+              'e',
+              OffsetsForLeaderEpochResponse.class,
+              WireFormat::put,
+              WireFormat::offsetsForLeaderEpochResponse),
+          of('A', ConfirmEpochRequest.class, WireFormat::put, WireFormat::confirmEpochRequest),
+          of('a', ConfirmEpochResponse.class, WireFormat::put, WireFormat::confirmEpochResponse),
+          of('G', WakeFollowerRequest.class, WireFormat::put, WireFormat::wakeFollowerRequest),
+          of('g', WakeFollowerResponse.class, WireFormat::put, WireFormat::wakeFollowerResponse),
+          of(
+              'I',
+              FetchProducerIdsRequest.class,
+              WireFormat::put,
+              WireFormat::fetchProducerIdsRequest),
+          of(
+                  'i',
+                  FetchProducerIdsResponse.class,
                   WireFormat::put,
-                  WireFormat::offsetsForLeaderEpochResponse)
+                  WireFormat::fetchProducerIdsResponse)
               .with(
-                  it -> it.producers().areKnown() ? it.producers().bytes() : WireFormat.NOTHING,
-                  (it, tail) -> tail.hasRemaining() ? it.with(EarlierProducers.get(tail)) : it),
+                  it -> it.producers().bytes(),
+                  (it, tail) ->
+                      new FetchProducerIdsResponse(it.error(), EarlierProducers.get(tail))),
+          of(
+              'H',
+              PushHighWatermarkRequest.class,
+              WireFormat::put,
+              WireFormat::pushHighWatermarkRequest),
+          of(
+              'h',
+              PushHighWatermarkResponse.class,
+              WireFormat::put,
+              WireFormat::pushHighWatermarkResponse),
           of('L', ListOffsetsRequest.class, WireFormat::put, WireFormat::listOffsetsRequest),
           of('l', ListOffsetsResponse.class, WireFormat::put, WireFormat::listOffsetsResponse),
           of('D', DeleteRecordsRequest.class, WireFormat::put, WireFormat::deleteRecordsRequest),
@@ -112,6 +145,9 @@ record WireCodec<T>(
       BY_TYPE.put(codec.type, codec);
       if (codec.type.isSealed()) {
         Stream.of(codec.type.getPermittedSubclasses()).forEach(it -> BY_TYPE.put(it, codec));
+      }
+      if (BY_KIND[codec.kind] != null) {
+        throw new IllegalStateException("two messages have the letter " + (char) codec.kind);
       }
       BY_KIND[codec.kind] = codec;
     }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.wire;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.StreamPage;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.format.Voter;
@@ -11,8 +12,12 @@ import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
@@ -20,16 +25,21 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -49,45 +59,79 @@ import java.util.UUID;
 final class WireFormat {
   static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
+  private static final byte CONSUMER = 0;
+  private static final byte FOLLOWER = 1;
+
   private WireFormat() {}
 
   static void put(ByteBuffer out, FetchRequest r) {
-    out.putInt(r.replicaId()).putLong(r.brokerEpoch());
-    out.put((byte) (r.directoryId() == null ? 0 : 1));
-    if (r.directoryId() != null) {
-      put(out, r.directoryId());
+    if (r.fetcher() instanceof Fetcher.Follower follower) {
+      put(out.put(FOLLOWER), follower);
+    } else if (r.fetcher() instanceof Fetcher.Consumer consumer) {
+      put(out.put(CONSUMER), consumer.rack());
+      out.put(EnumCodes.of(consumer.isolation()));
+    } else {
+      throw new IllegalArgumentException("no wire format for the fetcher " + r.fetcher());
     }
-    out.putInt(r.maxWaitMs()).putInt(r.minBytes());
     put(out, r.partition());
-    out.putInt(r.leaderEpoch()).putLong(r.fetchOffset()).putLong(r.ackOffset());
-    out.putInt(r.lastFetchedEpoch()).putLong(r.logStartOffset()).putInt(r.maxBytes());
-    out.putLong(r.highWatermark());
-    put(out, r.rack());
-    out.put(EnumCodes.of(r.isolation()));
+    out.putInt(r.leaderEpoch()).putLong(r.fetchOffset()).putInt(r.lastFetchedEpoch());
+    out.putInt(r.maxWaitMs()).putInt(r.minBytes()).putInt(r.maxBytes());
   }
 
   static FetchRequest fetchRequest(ByteBuffer in) {
-    int replicaId = in.getInt();
-    long brokerEpoch = in.getLong();
-    UUID directoryId = in.get() == 0 ? null : uuid(in);
     return new FetchRequest(
-        replicaId,
-        brokerEpoch,
-        directoryId,
-        in.getInt(),
-        in.getInt(),
+        fetcher(in),
         partition(in),
         in.getInt(),
         in.getLong(),
-        in.getLong(),
+        in.getInt(),
+        in.getInt(),
+        in.getInt(),
+        in.getInt());
+  }
+
+  private static Fetcher fetcher(ByteBuffer in) {
+    byte kind = in.get();
+    return switch (kind) {
+      case CONSUMER -> new Fetcher.Consumer(text(in), EnumCodes.isolation(in.get()));
+      case FOLLOWER -> follower(in);
+      default ->
+          throw new IllegalArgumentException("a fetch has the unknown kind of sender " + kind);
+    };
+  }
+
+  private static void put(ByteBuffer out, Fetcher.Follower follower) {
+    out.putInt(follower.replicaId()).putLong(follower.brokerEpoch());
+    putFlag(out, follower.directoryId() != null);
+    if (follower.directoryId() != null) {
+      put(out, follower.directoryId());
+    }
+    out.putLong(follower.ackOffset()).putLong(follower.logStartOffset());
+    out.putLong(follower.highWatermark());
+    putFlag(out, follower.parked());
+    putFlag(out, follower.hasWaitingConsumers());
+    putFlag(out, follower.offsetsOnly());
+  }
+
+  private static Fetcher.Follower follower(ByteBuffer in) {
+    return new Fetcher.Follower(
         in.getInt(),
         in.getLong(),
-        in.getInt(),
+        flag(in) ? uuid(in) : null,
         in.getLong(),
-        text(in),
-        EnumCodes.isolation(in.get()),
-        false,
-        false);
+        in.getLong(),
+        in.getLong(),
+        flag(in),
+        flag(in),
+        flag(in));
+  }
+
+  private static void putFlag(ByteBuffer out, boolean flag) {
+    out.put((byte) (flag ? 1 : 0));
+  }
+
+  private static boolean flag(ByteBuffer in) {
+    return in.get() != 0;
   }
 
   static void put(ByteBuffer out, FetchResponse r) {
@@ -199,6 +243,74 @@ final class WireFormat {
   static OffsetsForLeaderEpochResponse offsetsForLeaderEpochResponse(ByteBuffer in) {
     return new OffsetsForLeaderEpochResponse(
         error(in), in.getInt(), in.getLong(), in.getLong(), in.getLong());
+  }
+
+  static void put(ByteBuffer out, ConfirmEpochRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch());
+  }
+
+  static ConfirmEpochRequest confirmEpochRequest(ByteBuffer in) {
+    return new ConfirmEpochRequest(partition(in), in.getInt());
+  }
+
+  static void put(ByteBuffer out, ConfirmEpochResponse r) {
+    put(out, r.error());
+    out.putInt(r.replicaId()).putInt(r.leaderEpoch());
+  }
+
+  static ConfirmEpochResponse confirmEpochResponse(ByteBuffer in) {
+    return new ConfirmEpochResponse(error(in), in.getInt(), in.getInt());
+  }
+
+  static void put(ByteBuffer out, WakeFollowerRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch());
+  }
+
+  static WakeFollowerRequest wakeFollowerRequest(ByteBuffer in) {
+    return new WakeFollowerRequest(partition(in), in.getInt());
+  }
+
+  static void put(ByteBuffer out, WakeFollowerResponse r) {
+    put(out, r.error());
+  }
+
+  static WakeFollowerResponse wakeFollowerResponse(ByteBuffer in) {
+    return new WakeFollowerResponse(error(in));
+  }
+
+  static void put(ByteBuffer out, FetchProducerIdsRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch());
+  }
+
+  static FetchProducerIdsRequest fetchProducerIdsRequest(ByteBuffer in) {
+    return new FetchProducerIdsRequest(partition(in), in.getInt());
+  }
+
+  static void put(ByteBuffer out, FetchProducerIdsResponse r) {
+    put(out, r.error());
+  }
+
+  static FetchProducerIdsResponse fetchProducerIdsResponse(ByteBuffer in) {
+    return new FetchProducerIdsResponse(error(in), EarlierProducers.UNKNOWN);
+  }
+
+  static void put(ByteBuffer out, PushHighWatermarkRequest r) {
+    put(out, r.partition());
+  }
+
+  static PushHighWatermarkRequest pushHighWatermarkRequest(ByteBuffer in) {
+    return new PushHighWatermarkRequest(partition(in));
+  }
+
+  static void put(ByteBuffer out, PushHighWatermarkResponse r) {
+    put(out, r.error());
+  }
+
+  static PushHighWatermarkResponse pushHighWatermarkResponse(ByteBuffer in) {
+    return new PushHighWatermarkResponse(error(in));
   }
 
   static void put(ByteBuffer out, FetchSnapshotRequest r) {

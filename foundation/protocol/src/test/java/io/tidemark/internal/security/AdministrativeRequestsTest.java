@@ -97,6 +97,7 @@ class AdministrativeRequestsTest {
             "DescribeGroup",
             "DescribeTransaction",
             "OffsetsForLeaderEpochRequest",
+            "FetchRequest",
             "ListOffsetsRequest",
             "ReadStreamRequest",
             "DescribeProducersRequest",

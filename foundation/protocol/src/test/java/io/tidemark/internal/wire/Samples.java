@@ -2,6 +2,7 @@ package io.tidemark.internal.wire;
 
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -19,7 +20,19 @@ import java.util.stream.Stream;
  */
 final class Samples {
   private static final Map<String, Object> NEVER_SENT =
-      Map.of("zeroCopy", false, "untilRecord", false, "checked", false, "regions", List.of());
+      Map.of(
+          "zeroCopy",
+          false,
+          "untilRecord",
+          false,
+          "checked",
+          false,
+          "regions",
+          List.of(),
+          "latencyProbe",
+          false,
+          "expectedOffset",
+          ProduceRequest.ANY_OFFSET);
 
   private final ActorRef<?> ref;
 

@@ -1,6 +1,7 @@
 package io.tidemark.internal.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,9 +11,12 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
@@ -20,12 +24,14 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
@@ -65,7 +71,36 @@ class WireSerializerTest {
     TestProbe<ReplicaMessage.Data> probe = kit.createTestProbe();
     ByteBuffer bytes = ByteBuffer.wrap(new byte[] {1, 2, 3});
     FetchRequest follower =
-        new FetchRequest(1, 2, new UUID(3, 4), 5, 6, ID, 7, 8, 9, 10, 11, 12, 13, "rack-\u20ac");
+        new FetchRequest(
+            new Fetcher.Follower(
+                1,
+                2,
+                new UUID(3, 4),
+                5,
+                6,
+                7,
+                /* parked= */ true,
+                /* hasWaitingConsumers= */ false,
+                /* offsetsOnly= */ false),
+            ID,
+            8,
+            9,
+            10,
+            11,
+            12,
+            13);
+    Fetcher catchingUp =
+        new Fetcher.Follower(
+            1,
+            2,
+            null,
+            5,
+            6,
+            7,
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ true);
+    Fetcher consumer = new Fetcher.Consumer("rack-\u20ac", IsolationLevel.READ_COMMITTED);
     FetchResponse response =
         new FetchResponse(
             ErrorCode.NONE,
@@ -103,10 +138,14 @@ class WireSerializerTest {
         new ReplicaMessage.Reply(
             6, new ProduceResponse(ErrorCode.CORRUPT_MESSAGE, -1, -1, LEADER, "why, and \u20ac")),
         new ReplicaMessage.Ask(7, new OffsetsForLeaderEpochRequest(ID, 1, 2), probe.ref().narrow()),
+        new ReplicaMessage.Reply(8, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 1, 2, 3, 4)),
+        new ReplicaMessage.Ask(20, follower.withFetcher(catchingUp), probe.ref().narrow()),
+        new ReplicaMessage.Ask(21, follower.withFetcher(consumer), probe.ref().narrow()),
         new ReplicaMessage.Reply(
-            8,
-            new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 1, 2, 3, 4)
-                .with(EarlierProducers.of(List.of(9L, 5L)))),
+            22, new FetchProducerIdsResponse(ErrorCode.NONE, EarlierProducers.of(List.of(9L, 5L)))),
+        new ReplicaMessage.Reply(
+            23, FetchProducerIdsResponse.failed(ErrorCode.FENCED_LEADER_EPOCH)),
+        new ReplicaMessage.Reply(24, new ConfirmEpochResponse(ErrorCode.NONE, 1, 2)),
         new ReplicaMessage.Ask(
             9,
             new ListOffsetsRequest(ID, 1, ListOffsetsRequest.Position.AT_TIME, 77),
@@ -186,5 +225,20 @@ class WireSerializerTest {
       at++;
     }
     return at;
+  }
+
+  @Test
+  void a_remote_sender_cannot_set_the_fields_that_are_reserved_for_the_leaders_node() {
+    var produce = new ProduceRequest(ID, Acks.ALL, ByteBuffer.allocate(1)).withExpectedOffset(7);
+
+    assertEquals(ProduceRequest.ANY_OFFSET, ((ProduceRequest) received(produce)).expectedOffset());
+    assertFalse(((ListOffsetsRequest) received(ListOffsetsRequest.probe(ID, 1))).latencyProbe());
+  }
+
+  private ReplicaRequest<?> received(ReplicaRequest<?> request) {
+    TestProbe<ReplicaMessage.Data> probe = kit.createTestProbe();
+    var sent = new ReplicaMessage.Ask(1, request, probe.ref().narrow());
+    Object received = serializer.fromBinary(serializer.toBinary(sent), serializer.manifest(sent));
+    return ((ReplicaMessage.Ask) received).request();
   }
 }

@@ -2,7 +2,7 @@ package io.tidemark.internal.quorum.leader;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replication.leader.FetchPolicy;
 
 /**
@@ -12,15 +12,13 @@ import io.tidemark.internal.replication.leader.FetchPolicy;
 final class QuorumFetchPolicy implements FetchPolicy {
   /** Any node may follow the log, but only voters count for the majority. */
   @Override
-  public ErrorCode admit(FetchRequest request) {
-    return request.partition().equals(PartitionId.METADATA)
-        ? ErrorCode.NONE
-        : ErrorCode.UNKNOWN_TOPIC_ID;
+  public ErrorCode admit(PartitionId partition, Fetcher.Follower follower) {
+    return partition.equals(PartitionId.METADATA) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_ID;
   }
 
   /** Sends a new high watermark immediately, because the controller's answers wait for it. */
   @Override
-  public long highWatermarkIntervalNanos(FetchRequest request) {
+  public long highWatermarkIntervalNanos(Fetcher.Follower follower) {
     return 0;
   }
 }

@@ -18,6 +18,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.quorum.model.QuorumEffect;
@@ -151,20 +152,43 @@ public final class QuorumLeader {
     }
   }
 
-  /**
-   * Handles a fetch. Any fetch with this epoch proves that the voter follows, whatever its log
-   * contains.
-   */
   private void fetch(long token, FetchRequest request, QuorumStep step) {
+    if (request.fetcher() instanceof Fetcher.Follower follower) {
+      followerFetch(token, request, follower, step);
+    } else if (request.fetcher() instanceof Fetcher.Consumer consumer) {
+      consumerFetch(token, request, consumer, step);
+    } else {
+      throw new IllegalArgumentException("unknown fetcher in " + request);
+    }
+  }
+
+  /**
+   * Handles a follower's fetch. Any fetch with this epoch proves that the voter follows, whatever
+   * its log contains.
+   */
+  private void followerFetch(
+      long token, FetchRequest request, Fetcher.Follower follower, QuorumStep step) {
     if (request.leaderEpoch() == core.epoch()) {
-      recordContact(request.replicaId(), request.directoryId(), step);
+      recordContact(follower.replicaId(), follower.directoryId(), step);
     }
     if (needsSnapshot(request)) {
-      FetchResponse response = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, self, core.epoch());
-      step.answer(token, response);
-      return;
+      step.answer(token, snapshotNeeded());
+    } else {
+      step.replicate(out -> core.followerFetch(token, request, follower, out));
     }
-    step.replicate(out -> core.fetch(token, request, out));
+  }
+
+  private void consumerFetch(
+      long token, FetchRequest request, Fetcher.Consumer consumer, QuorumStep step) {
+    if (request.fetchOffset() < core.startOffset() && core.isStarted()) {
+      step.answer(token, snapshotNeeded());
+    } else {
+      step.replicate(out -> core.consumerFetch(token, request, consumer, out));
+    }
+  }
+
+  private FetchResponse snapshotNeeded() {
+    return FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, self, core.epoch());
   }
 
   /**
@@ -174,9 +198,6 @@ public final class QuorumLeader {
   private boolean needsSnapshot(FetchRequest request) {
     LogState log = writer.log();
     long start = log.startOffset();
-    if (!request.isFromReplica()) {
-      return request.fetchOffset() < start && core.isStarted();
-    }
     if (start == 0 || checkEpoch(request.leaderEpoch()) != ErrorCode.NONE) {
       return false;
     }

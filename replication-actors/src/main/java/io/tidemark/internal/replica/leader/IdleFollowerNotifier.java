@@ -1,6 +1,6 @@
 package io.tidemark.internal.replica.leader;
 
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -89,7 +89,7 @@ public final class IdleFollowerNotifier {
     for (int replica : isr.view().state().replicas()) {
       if (step.now() >= wakeUpAt(replica)) {
         leader.followers().get(replica).woken(step.now());
-        var wakeUp = OffsetsForLeaderEpochRequest.wakeUp(isr.view().partition(), leader.epoch());
+        var wakeUp = new WakeFollowerRequest(isr.view().partition(), leader.epoch());
         step.add(new ReplicaEffect.Send(NO_REQUEST, replica, wakeUp));
       }
     }

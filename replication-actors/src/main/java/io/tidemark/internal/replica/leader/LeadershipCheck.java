@@ -1,9 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.PauseAwareTimer;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
@@ -43,14 +43,9 @@ public final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
 
   private record Waiting(ReplicaInput.Asked ask, Consumer<ReplicaStep> answer) {
-    /**
-     * Returns whether this is a standby's latency probe, for which no client waits. Probes are the
-     * only internal offset lookups that carry a leader epoch.
-     */
+    /** Returns whether this is a standby's latency probe, for which no client waits. */
     boolean isProbe() {
-      return ask.internal()
-          && ask.request() instanceof ListOffsetsRequest lookup
-          && lookup.leaderEpoch() >= 0;
+      return ask.request() instanceof ListOffsetsRequest lookup && lookup.latencyProbe();
     }
   }
 
@@ -153,23 +148,22 @@ public final class LeadershipCheck {
   }
 
   private void ask(Round round, ReplicaStep step) {
-    OffsetsForLeaderEpochRequest question =
-        new OffsetsForLeaderEpochRequest(isr.view().partition(), leader.epoch(), leader.epoch());
-    round.questions().forEach((id, replica) -> step.add(new Send(id, replica, question)));
+    var request = new ConfirmEpochRequest(isr.view().partition(), leader.epoch());
+    round.questions().forEach((id, replica) -> step.add(new Send(id, replica, request)));
   }
 
   /**
-   * Handles an answer. A follower of this epoch confirms by answering that it is not the leader. A
-   * replica with a newer epoch answers that this epoch is fenced. In all other cases the question
-   * is repeated: the replica may have just started, and may have been the leader since.
+   * Handles a response. Only a positive response from the replica that was asked confirms the
+   * epoch. If the replica knows a newer epoch, all waiting requests fail. In all other cases the
+   * request is repeated: the replica may have just started, and may have been the leader since.
    */
-  public void answered(long id, OffsetsForLeaderEpochResponse response, ReplicaStep step) {
+  public void answered(long id, ConfirmEpochResponse response, ReplicaStep step) {
     Round round =
         rounds.stream().filter(it -> it.questions().containsKey(id)).findFirst().orElse(null);
     if (round == null) {
       return;
     }
-    if (response.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+    if (response.confirms(round.questions().get(id), leader.epoch())) {
       Integer replica = round.questions().remove(id);
       rounds.stream()
           .takeWhile(it -> it != round)

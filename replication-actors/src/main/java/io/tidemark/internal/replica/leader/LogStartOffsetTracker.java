@@ -173,7 +173,7 @@ public final class LogStartOffsetTracker {
 
   public void delete(long token, DeleteRecordsRequest request, ReplicaStep step) {
     long highWatermark = leader.highWatermark();
-    long offset = request.offset() == -1 ? highWatermark : request.offset();
+    long offset = request.deletesAllCommitted() ? highWatermark : request.offset();
     ErrorCode error = leader.checkEpoch(request.leaderEpoch());
     if (error == ErrorCode.NONE && (offset < 0 || offset > highWatermark)) {
       error = ErrorCode.OFFSET_OUT_OF_RANGE;

@@ -1,7 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replica.model.PartitionView.Peer;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.leader.FetchPolicy;
@@ -25,12 +26,12 @@ public final class PartitionFetchPolicy implements FetchPolicy {
   }
 
   @Override
-  public ErrorCode admit(FetchRequest request) {
-    Peer peer = isr.view().peers().get(request.replicaId());
-    if (peer == null || !isr.view().state().replicas().contains(request.replicaId())) {
+  public ErrorCode admit(PartitionId partition, Fetcher.Follower follower) {
+    Peer peer = isr.view().peers().get(follower.replicaId());
+    if (peer == null || !isr.view().state().replicas().contains(follower.replicaId())) {
       return ErrorCode.UNKNOWN_LEADER_EPOCH;
     }
-    return request.brokerEpoch() < peer.brokerEpoch()
+    return follower.brokerEpoch() < peer.brokerEpoch()
         ? ErrorCode.NOT_LEADER_OR_FOLLOWER
         : ErrorCode.NONE;
   }
@@ -51,8 +52,8 @@ public final class PartitionFetchPolicy implements FetchPolicy {
 
   /** Among several candidates, selects the one with the highest end offset. */
   @Override
-  public int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
-    String rack = request.rack();
+  public int preferredReadReplica(
+      String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
     if (rack.isEmpty() || rack.equals(isr.view().rack())) {
       return -1;
     }
@@ -62,7 +63,7 @@ public final class PartitionFetchPolicy implements FetchPolicy {
       boolean serves =
           isr.contains(replica)
               && progress != null
-              && progress.holds(request.fetchOffset())
+              && progress.holds(fetchOffset)
               && isr.isEligible(replica, progress)
               && isr.view().peers().get(replica).rack().equals(rack);
       if (serves && (closest < 0 || progress.endOffset() > followers.get(closest).endOffset())) {
@@ -73,8 +74,8 @@ public final class PartitionFetchPolicy implements FetchPolicy {
   }
 
   @Override
-  public long highWatermarkIntervalNanos(FetchRequest request) {
-    return request.hasReaders()
+  public long highWatermarkIntervalNanos(Fetcher.Follower follower) {
+    return follower.hasWaitingConsumers()
         ? ReplicaSettings.HIGH_WATERMARK_READERS_INTERVAL_NANOS
         : ReplicaSettings.HIGH_WATERMARK_INTERVAL_NANOS;
   }

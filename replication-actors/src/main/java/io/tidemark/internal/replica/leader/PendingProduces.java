@@ -142,7 +142,7 @@ public final class PendingProduces {
       unknownProducers.refused(batch, producers, step.now());
       return;
     }
-    if (ask.internal() && batch.baseOffset() > 0 && batch.baseOffset() != endOffset()) {
+    if (!write.request().mayAppendAt(endOffset())) {
       // A replicated state pipelines its appends and states their offsets. A mismatch means that an
       // earlier batch, on which this one depends, was rejected.
       String message =
@@ -150,7 +150,7 @@ public final class PendingProduces {
       fail(
           token,
           ErrorCode.NOT_ENOUGH_REPLICAS,
-          message.formatted(batch.baseOffset(), endOffset()),
+          message.formatted(write.request().expectedOffset(), endOffset()),
           step);
       return;
     }

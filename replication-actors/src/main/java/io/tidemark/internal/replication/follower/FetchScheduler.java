@@ -3,7 +3,9 @@ package io.tidemark.internal.replication.follower;
 import static io.tidemark.internal.retry.RetryState.NEVER;
 
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.replication.LogWriter;
@@ -173,7 +175,7 @@ final class FetchScheduler {
     boolean idle = !progressed && !fetchingAhead && highWatermark.missingFrom(writer.log()) <= 0;
     waitMs = idle ? Math.min(2 * waitMs, settings.idleWaitMaxMs()) : settings.fetchMaxWaitMs();
     if (idle && !awaitsUpload && mayPark()) {
-      send(writer.log(), FetchRequest.PARKED_WAIT_MS, step);
+      send(writer.log(), FetchRequest.PARKED_WAIT_MS, /* parked= */ true, step);
     } else {
       fetch(step);
     }
@@ -209,7 +211,7 @@ final class FetchScheduler {
     LogState withInFlight = writer.withInFlight();
     if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
       fetchingAhead = true;
-      send(withInFlight, 0, step);
+      send(withInFlight, 0, /* parked= */ false, step);
     }
   }
 
@@ -323,8 +325,7 @@ final class FetchScheduler {
         catchUp != null && !leaderForgotProducers && !writer.log().producers().earlier().areKnown();
     if (request.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers) {
       phase = Phase.FETCHING_PRODUCERS;
-      int producers = OffsetsForLeaderEpochRequest.PRODUCERS;
-      ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), producers), 0, step);
+      ask(new FetchProducerIdsRequest(who.partition(), who.leaderEpoch()), 0, step);
       return;
     }
     long opensAt = mayFetchAt(writer.log(), step.now());
@@ -341,7 +342,7 @@ final class FetchScheduler {
     // If pushed records were lost, fetch without a wait. The leader would otherwise hold the fetch,
     // because it assumes that those records are still in transit.
     boolean isUrgent = fetchesOffsetsOnly() || pushed.areMissing(writer.log().endOffset());
-    send(writer.log(), isUrgent ? 0 : waitMs, step);
+    send(writer.log(), isUrgent ? 0 : waitMs, /* parked= */ false, step);
   }
 
   private long mayFetchAt(LogState withInFlight, long now) {
@@ -352,25 +353,32 @@ final class FetchScheduler {
     return catchUp != null && catchUp.fetchesOffsetsOnly();
   }
 
-  private void send(LogState withInFlight, int maxWaitMs, ReplicaStep step) {
+  private void send(LogState withInFlight, int maxWaitMs, boolean parked, ReplicaStep step) {
     throttled = false;
-    int minBytes = maxWaitMs == FetchRequest.PARKED_WAIT_MS ? 1 : settings.fetchMinBytes();
-    lastFetch =
-        new FetchRequest(
+    boolean hasWaitingConsumers = readersStayUntil - step.now() > 0;
+    // Waiting for more bytes would delay those consumers, or a small write for minutes.
+    int minBytes = parked || hasWaitingConsumers ? 1 : settings.fetchMinBytes();
+    var follower =
+        new Fetcher.Follower(
             who.self(),
             who.brokerEpoch(),
             who.directoryId(),
-            maxWaitMs,
-            readersStayUntil - step.now() > 0 ? 0 : minBytes,
+            writer.log().endOffset(),
+            writer.log().startOffset(),
+            highWatermark.local(),
+            parked,
+            hasWaitingConsumers,
+            fetchesOffsetsOnly());
+    lastFetch =
+        new FetchRequest(
+            follower,
             who.partition(),
             who.leaderEpoch(),
             withInFlight.endOffset(),
-            writer.log().endOffset(),
             withInFlight.lastEpoch(),
-            writer.log().startOffset(),
-            fetchesOffsetsOnly() ? 0 : settings.fetchMaxBytes(),
-            highWatermark.local(),
-            "");
+            maxWaitMs,
+            minBytes,
+            settings.fetchMaxBytes());
     long id = ask(lastFetch, maxWaitMs, step);
     if (takesPushes) {
       pushed.fetchSent(id);

@@ -6,6 +6,7 @@ import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -226,23 +227,35 @@ public final class FollowerCore {
     }
   }
 
-  /** Handles the leader's offsets after a fetch was out of range, or its list of producers. */
+  /** Handles the leader's offsets after a fetch was out of range. */
   public void offsetsForLeaderEpochAnswered(
       long answeredId, OffsetsForLeaderEpochResponse response, ReplicaStep step) {
-    boolean forProducers = fetcher.phase() == Phase.FETCHING_PRODUCERS;
-    if (!awaits(answeredId) || !(forProducers || fetcher.phase() == Phase.FETCHING_EPOCH_OFFSETS)) {
+    if (!awaits(answeredId) || fetcher.phase() != Phase.FETCHING_EPOCH_OFFSETS) {
       return;
     }
     if (response.error() != ErrorCode.NONE) {
       failed(response.error(), step);
-    } else if (forProducers && response.producers().areKnown()) {
-      write(new LogEvent.ProducersLearned(response.producers()), step);
-    } else if (forProducers) {
-      fetcher.fetchWithoutProducers(step);
     } else if (response.logStartOffset() > response.logEndOffset()) {
       refuse("a log start offset above the log end offset", step);
     } else {
       truncate(divergence.outOfRange(response, step), step);
+    }
+  }
+
+  /**
+   * Stores the IDs of the producers that wrote before this log's start, if the leader knows them.
+   */
+  public void producerIdsAnswered(
+      long answeredId, FetchProducerIdsResponse response, ReplicaStep step) {
+    if (!awaits(answeredId) || fetcher.phase() != Phase.FETCHING_PRODUCERS) {
+      return;
+    }
+    if (response.error() != ErrorCode.NONE) {
+      failed(response.error(), step);
+    } else if (response.producers().areKnown()) {
+      write(new LogEvent.ProducersLearned(response.producers()), step);
+    } else {
+      fetcher.fetchWithoutProducers(step);
     }
   }
 

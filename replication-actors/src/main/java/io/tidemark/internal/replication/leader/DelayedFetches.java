@@ -1,6 +1,7 @@
 package io.tidemark.internal.replication.leader;
 
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -18,20 +19,26 @@ public final class DelayedFetches {
   static final int MAX_READERS = 1_000;
 
   /**
+   * @param fetcher the request's sender
+   * @param <F> the kind of sender
    * @param bytesAtStart total bytes that the log had received when the fetch began to wait
    */
-  public record DelayedFetch(
-      long token, FetchRequest request, long deadlineNanos, long bytesAtStart) {}
-
-  private final Map<Integer, DelayedFetch> replicas = new LinkedHashMap<>();
-  private final Map<Long, DelayedFetch> readers = new LinkedHashMap<>();
-
-  /** Adds a waiting fetch, or returns false if too many consumers are waiting already. */
-  public boolean add(DelayedFetch delayed) {
-    if (delayed.request().isFromReplica()) {
-      replicas.put(delayed.request().replicaId(), delayed);
-      return true;
+  public record DelayedFetch<F extends Fetcher>(
+      long token, FetchRequest request, F fetcher, long deadlineNanos, long bytesAtStart) {
+    public boolean isExpired(long now) {
+      return deadlineNanos - now <= 0;
     }
+  }
+
+  private final Map<Integer, DelayedFetch<Fetcher.Follower>> replicas = new LinkedHashMap<>();
+  private final Map<Long, DelayedFetch<Fetcher.Consumer>> readers = new LinkedHashMap<>();
+
+  void addFollower(DelayedFetch<Fetcher.Follower> delayed) {
+    replicas.put(delayed.fetcher().replicaId(), delayed);
+  }
+
+  /** Adds a consumer's fetch, or returns false if too many consumers are waiting already. */
+  public boolean addConsumer(DelayedFetch<Fetcher.Consumer> delayed) {
     if (readers.size() >= MAX_READERS) {
       return false;
     }
@@ -42,44 +49,53 @@ public final class DelayedFetches {
   /**
    * Removes and returns the older fetch of a replica that sends a new one; null when there is none.
    */
-  DelayedFetch takeOlder(int replicaId) {
+  DelayedFetch<Fetcher.Follower> takeOlder(int replicaId) {
     return replicas.remove(replicaId);
   }
 
   /** Returns the follower's waiting fetch, or null if it has none. */
-  DelayedFetch fetchOf(int replicaId) {
+  DelayedFetch<Fetcher.Follower> fetchOf(int replicaId) {
     return replicas.get(replicaId);
   }
 
-  /** Removes and returns the fetches that are ready. */
-  public List<DelayedFetch> take(Predicate<DelayedFetch> ready) {
-    List<DelayedFetch> taken = new ArrayList<>();
-    drain(replicas.values().iterator(), ready, taken);
-    drain(readers.values().iterator(), ready, taken);
-    return taken;
+  /** Removes and returns the followers' fetches that are ready. */
+  List<DelayedFetch<Fetcher.Follower>> takeFollowers(
+      Predicate<DelayedFetch<Fetcher.Follower>> ready) {
+    return take(replicas, ready);
   }
 
-  private static void drain(
-      Iterator<DelayedFetch> all, Predicate<DelayedFetch> ready, List<DelayedFetch> taken) {
-    while (all.hasNext()) {
-      DelayedFetch delayed = all.next();
+  /** Removes and returns the consumers' fetches that are ready. */
+  public List<DelayedFetch<Fetcher.Consumer>> takeConsumers(
+      Predicate<DelayedFetch<Fetcher.Consumer>> ready) {
+    return take(readers, ready);
+  }
+
+  private static <T> List<T> take(Map<?, T> waiting, Predicate<T> ready) {
+    List<T> taken = new ArrayList<>();
+    for (Iterator<T> all = waiting.values().iterator(); all.hasNext(); ) {
+      T delayed = all.next();
       if (ready.test(delayed)) {
         all.remove();
         taken.add(delayed);
       }
     }
+    return taken;
   }
 
-  Iterable<DelayedFetch> ofReplicas() {
+  boolean hasConsumers() {
+    return !readers.isEmpty();
+  }
+
+  Iterable<DelayedFetch<Fetcher.Follower>> ofReplicas() {
     return replicas.values();
   }
 
   public long nextDeadline() {
     long next = Long.MAX_VALUE;
-    for (DelayedFetch delayed : replicas.values()) {
+    for (DelayedFetch<?> delayed : replicas.values()) {
       next = Math.min(next, delayed.deadlineNanos());
     }
-    for (DelayedFetch delayed : readers.values()) {
+    for (DelayedFetch<?> delayed : readers.values()) {
       next = Math.min(next, delayed.deadlineNanos());
     }
     return next;

@@ -1,7 +1,8 @@
 package io.tidemark.internal.replication.leader;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replication.throttle.TokenBucket;
 import java.util.Map;
 
@@ -15,7 +16,7 @@ public interface FetchPolicy {
    * Returns NONE if this follower may fetch here, and otherwise the error to respond with. A
    * rejected fetch acknowledges nothing.
    */
-  ErrorCode admit(FetchRequest request);
+  ErrorCode admit(PartitionId partition, Fetcher.Follower follower);
 
   /** The limit for data that is sent to this follower (KIP-73); null for none. */
   default TokenBucket replicationQuota(int replica) {
@@ -50,10 +51,11 @@ public interface FetchPolicy {
   }
 
   /** A replica that is closer to the reader and can serve it; −1 for none (KIP-392). */
-  default int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
+  default int preferredReadReplica(
+      String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
     return -1;
   }
 
   /** Minimum interval between answers to this follower that contain only a newer high watermark. */
-  long highWatermarkIntervalNanos(FetchRequest request);
+  long highWatermarkIntervalNanos(Fetcher.Follower follower);
 }

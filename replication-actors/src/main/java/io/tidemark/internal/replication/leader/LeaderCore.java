@@ -2,13 +2,19 @@ package io.tidemark.internal.replication.leader;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs.OffsetsForLeaderEpoch;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.Fetcher;
+import io.tidemark.internal.protocol.replica.Fetcher.Consumer;
+import io.tidemark.internal.protocol.replica.Fetcher.Follower;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
@@ -21,7 +27,6 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
 import io.tidemark.internal.replication.throttle.TokenBucket;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -126,79 +131,123 @@ public final class LeaderCore {
   }
 
   /**
-   * Handles a fetch. The order of the checks is that of docs/internals/protocol.md. A fetch that
-   * fails a check acknowledges nothing.
+   * Handles a follower's fetch, which also acknowledges the records on the follower's disk. The
+   * order of the checks is that of docs/internals/protocol.md. A fetch that fails a check
+   * acknowledges nothing.
    *
    * @return whether the fetch acknowledged records
    */
-  public boolean fetch(long token, FetchRequest request, ReplicaStep step) {
-    LogState log = writer.withInFlight();
-    ErrorCode error = checkEpoch(request.leaderEpoch());
-    if (error == ErrorCode.NONE && request.isFromReplica()) {
-      error =
-          isOfOlderIncarnation(request) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : policy.admit(request);
-    }
+  public boolean followerFetch(
+      long token, FetchRequest request, Follower follower, ReplicaStep step) {
+    ErrorCode error = admit(request, follower);
     if (error != ErrorCode.NONE) {
       fail(token, error, step);
       return false;
     }
-    if (request.isFromReplica()) {
-      answerSupersededFetch(request.replicaId(), step);
-    }
-    OffsetsForLeaderEpoch end = null;
-    if (request.lastFetchedEpoch() < 0 && lacksHistory(request, log)) {
-      outOfRange(token, request, step);
+    int replica = follower.replicaId();
+    answerSupersededFetch(replica, step);
+    if (lacksHistory(request, replica) || isOutOfRange(request)) {
+      outOfRange(token, replica, step);
       return false;
     }
-    if (request.lastFetchedEpoch() >= 0) {
-      end = log.endOffsetFor(request.lastFetchedEpoch());
-      if (!end.isDefined()) {
-        outOfRange(token, request, step);
-        return false;
-      }
-    }
-    if (request.fetchOffset() < log.startOffset()) {
-      outOfRange(token, request, step);
+    if (endsBefore(request)) {
+      step.answer(token, divergence(request));
       return false;
     }
-    if (end != null && endsBefore(request)) {
-      FetchResponse diverged = emptyResponse().divergingAt(end.epoch(), end.endOffset());
-      step.answer(token, diverged);
-      return false;
+    acknowledge(token, request, follower, step);
+    int waitMs = request.maxWaitMs();
+    if (followers.get(replica).pushes.covers(request)) {
+      waitMs = Math.min(waitMs, PushWindow.RESEND_MS);
     }
-    if (request.fetchOffset() > log.endOffset()) {
-      outOfRange(token, request, step);
-      return false;
-    }
-    if (request.isFromReplica()) {
-      FollowerProgress follower =
-          followers.computeIfAbsent(
-              request.replicaId(), id -> FollowerProgress.at(step.now(), false));
-      long durable = writer.log().endOffset();
-      follower.fetched(request.ackOffset(), request.brokerEpoch(), durable, step.now());
-      follower.fetchedFrom(request.directoryId());
-      follower.startsAt(request.logStartOffset());
-      advance(step);
-      boolean takesPushes =
-          request.lastFetchedEpoch() == epoch && policy.pushesTo(request.replicaId());
-      follower.pushes.fetched(request, takesPushes, follower::caughtUpAt);
-      if (takesPushes) {
-        step.add(new ReplicaEffect.KeepFetch(request.replicaId(), token));
-      }
-    } else if (sendToPreferredReadReplica(token, request, step)) {
-      return false;
-    }
-    int waitMs =
-        Math.min(request.maxWaitMs(), isPushed(request) ? PushWindow.RESEND_MS : Integer.MAX_VALUE);
-    long deadline = step.now() + waitMs * ReplicaSettings.NANOS_PER_MS;
-    DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
-    boolean answered =
-        request.maxWaitMs() <= 0 || isReady(fetch, step.now()) || !delayed.add(fetch);
-    if (answered) {
-      answer(fetch, step);
+    DelayedFetch<Follower> fetch = delayedFetch(token, request, follower, waitMs, step.now());
+    if (waitMs <= 0 || isReadyForFollower(fetch, step.now())) {
+      answerFollower(fetch, step);
+    } else {
+      delayed.addFollower(fetch);
     }
     pushAppend(step);
-    return request.isFromReplica();
+    return true;
+  }
+
+  /** Handles a consumer's fetch, which reads only committed records. */
+  public void consumerFetch(long token, FetchRequest request, Consumer consumer, ReplicaStep step) {
+    ErrorCode error = checkEpoch(request.leaderEpoch());
+    if (error != ErrorCode.NONE) {
+      fail(token, error, step);
+      return;
+    }
+    if (isOutOfRange(request)) {
+      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+      return;
+    }
+    if (endsBefore(request)) {
+      step.answer(token, divergence(request));
+      return;
+    }
+    int preferred = policy.preferredReadReplica(consumer.rack(), request.fetchOffset(), followers);
+    if (preferred >= 0) {
+      step.answer(token, emptyResponse().preferring(preferred));
+      return;
+    }
+    DelayedFetch<Consumer> fetch =
+        delayedFetch(token, request, consumer, request.maxWaitMs(), step.now());
+    if (request.maxWaitMs() <= 0 || isReadyForConsumer(fetch) || !delayed.addConsumer(fetch)) {
+      answerConsumer(fetch, step);
+    }
+    pushAppend(step);
+  }
+
+  private ErrorCode admit(FetchRequest request, Follower follower) {
+    ErrorCode error = checkEpoch(request.leaderEpoch());
+    if (error != ErrorCode.NONE) {
+      return error;
+    }
+    return isOfOlderIncarnation(follower)
+        ? ErrorCode.NOT_LEADER_OR_FOLLOWER
+        : policy.admit(request.partition(), follower);
+  }
+
+  /** Records how much the follower has stored, which may advance the high watermark. */
+  private void acknowledge(long token, FetchRequest request, Follower follower, ReplicaStep step) {
+    int replica = follower.replicaId();
+    FollowerProgress progress =
+        followers.computeIfAbsent(replica, id -> FollowerProgress.at(step.now(), false));
+    long durable = writer.log().endOffset();
+    progress.fetched(follower.ackOffset(), follower.brokerEpoch(), durable, step.now());
+    progress.fetchedFrom(follower.directoryId());
+    progress.startsAt(follower.logStartOffset());
+    advance(step);
+    boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(replica);
+    progress.pushes.fetched(request, follower, takesPushes, progress::caughtUpAt);
+    if (takesPushes) {
+      step.add(new ReplicaEffect.KeepFetch(replica, token));
+    }
+  }
+
+  private <F extends Fetcher> DelayedFetch<F> delayedFetch(
+      long token, FetchRequest request, F fetcher, int waitMs, long now) {
+    long deadline = now + waitMs * ReplicaSettings.NANOS_PER_MS;
+    return new DelayedFetch<>(token, request, fetcher, deadline, writer.withInFlight().bytes());
+  }
+
+  /**
+   * Returns whether the sender's position cannot be found in this log. An offset beyond the log's
+   * end counts as a divergence instead if this log can tell where the sender's last epoch ends.
+   */
+  private boolean isOutOfRange(FetchRequest request) {
+    LogState log = writer.withInFlight();
+    if (request.fetchOffset() < log.startOffset()) {
+      return true;
+    }
+    if (request.lastFetchedEpoch() < 0) {
+      return request.fetchOffset() > log.endOffset();
+    }
+    return !log.endOffsetFor(request.lastFetchedEpoch()).isDefined();
+  }
+
+  private FetchResponse divergence(FetchRequest request) {
+    OffsetsForLeaderEpoch end = writer.withInFlight().endOffsetFor(request.lastFetchedEpoch());
+    return emptyResponse().divergingAt(end.epoch(), end.endOffset());
   }
 
   /**
@@ -219,39 +268,31 @@ public final class LeaderCore {
    * Its position cannot be verified without an epoch: after an unclean election, the leader may
    * have written records below the fetch offset that the follower never received.
    */
-  private boolean lacksHistory(FetchRequest request, LogState log) {
-    return request.isFromReplica()
-        && request.fetchOffset() > log.startOffset()
-        && !policy.isComplete(request.replicaId());
+  private boolean lacksHistory(FetchRequest request, int replica) {
+    return request.lastFetchedEpoch() < 0
+        && request.fetchOffset() > writer.withInFlight().startOffset()
+        && !policy.isComplete(replica);
   }
 
   /**
    * Responds with OFFSET_OUT_OF_RANGE. The follower may then empty its log, so its earlier
    * acknowledgement must no longer qualify it to join the ISR.
    */
-  private void outOfRange(long token, FetchRequest request, ReplicaStep step) {
-    FollowerProgress follower = followers.get(request.replicaId());
-    if (follower != null && !policy.isComplete(request.replicaId())) {
+  private void outOfRange(long token, int replica, ReplicaStep step) {
+    FollowerProgress follower = followers.get(replica);
+    if (follower != null && !policy.isComplete(replica)) {
       follower.forgetEndOffset();
     }
     fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
-  }
-
-  private boolean sendToPreferredReadReplica(long token, FetchRequest request, ReplicaStep step) {
-    int preferred = policy.preferredReadReplica(request, followers);
-    if (preferred >= 0) {
-      step.answer(token, emptyResponse().preferring(preferred));
-    }
-    return preferred >= 0;
   }
 
   /**
    * Returns whether the fetch has an outdated broker epoch. The follower's broker may have
    * restarted since, and lost the records that this fetch acknowledges (KIP-903).
    */
-  private boolean isOfOlderIncarnation(FetchRequest request) {
-    FollowerProgress known = followers.get(request.replicaId());
-    return known != null && request.brokerEpoch() < known.brokerEpoch();
+  private boolean isOfOlderIncarnation(Follower follower) {
+    FollowerProgress known = followers.get(follower.replicaId());
+    return known != null && follower.brokerEpoch() < known.brokerEpoch();
   }
 
   /**
@@ -259,7 +300,7 @@ public final class LeaderCore {
    * waits for that one, it asks again.
    */
   private void answerSupersededFetch(int follower, ReplicaStep step) {
-    DelayedFetch older = delayed.takeOlder(follower);
+    DelayedFetch<Follower> older = delayed.takeOlder(follower);
     if (older != null) {
       step.answer(older.token(), emptyResponse().with(archived()));
     }
@@ -293,12 +334,9 @@ public final class LeaderCore {
   /** Answers waiting followers immediately with a newer log start offset. */
   public void sendLogStart(ReplicaStep step) {
     long start = writer.log().startOffset();
-    for (DelayedFetch fetch :
-        delayed.take(
-            candidate ->
-                candidate.request().isFromReplica()
-                    && candidate.request().logStartOffset() < start)) {
-      answer(fetch, step);
+    for (DelayedFetch<Follower> fetch :
+        delayed.takeFollowers(it -> it.fetcher().logStartOffset() < start)) {
+      answerFollower(fetch, step);
     }
   }
 
@@ -306,11 +344,16 @@ public final class LeaderCore {
    * Answers the waiting fetches that have expired, or for which there are new records or offsets.
    */
   public void answerDelayed(ReplicaStep step) {
-    for (DelayedFetch fetch :
-        delayed.take(
-            candidate ->
-                isReady(candidate, step.now()) || candidate.deadlineNanos() - step.now() <= 0)) {
-      answer(fetch, step);
+    long now = step.now();
+    for (DelayedFetch<Follower> fetch :
+        delayed.takeFollowers(it -> isReadyForFollower(it, now) || it.isExpired(now))) {
+      answerFollower(fetch, step);
+    }
+    if (delayed.hasConsumers()) {
+      for (DelayedFetch<Consumer> fetch :
+          delayed.takeConsumers(it -> isReadyForConsumer(it) || it.isExpired(now))) {
+        answerConsumer(fetch, step);
+      }
     }
     pushAppend(step);
   }
@@ -332,8 +375,8 @@ public final class LeaderCore {
   }
 
   private boolean waitsForBytes(int follower) {
-    DelayedFetch waiting = delayed.fetchOf(follower);
-    return waiting != null && !isPushed(waiting.request());
+    DelayedFetch<Follower> waiting = delayed.fetchOf(follower);
+    return waiting != null && !isPushed(waiting);
   }
 
   /**
@@ -360,7 +403,7 @@ public final class LeaderCore {
     follower.pushes.highWatermarkSent(highWatermark);
     follower.highWatermarkSent(step.now());
     follower.archived = archived();
-    DelayedFetch waiting = delayed.takeOlder(id);
+    DelayedFetch<Follower> waiting = delayed.takeOlder(id);
     if (waiting == null) {
       step.add(new ReplicaEffect.Push(id, response.with(archived)));
     } else {
@@ -369,44 +412,56 @@ public final class LeaderCore {
     }
   }
 
-  private boolean isPushed(FetchRequest request) {
-    return request.isFromReplica() && followers.get(request.replicaId()).pushes.covers(request);
+  private FollowerProgress progressOf(DelayedFetch<Follower> fetch) {
+    return followers.get(fetch.fetcher().replicaId());
   }
 
-  private boolean isReady(DelayedFetch fetch, long now) {
-    FetchRequest request = fetch.request();
-    if (isPushed(request)) {
+  private boolean isPushed(DelayedFetch<Follower> fetch) {
+    return progressOf(fetch).pushes.covers(fetch.request());
+  }
+
+  private boolean isReadyForFollower(DelayedFetch<Follower> fetch, long now) {
+    if (isPushed(fetch)) {
       return false;
     }
-    LogState log = writer.withInFlight();
-    if (request.isFromReplica()
-        && !archived().equals(FetchResponse.Archived.NONE)
-        && !followers.get(request.replicaId()).archived.equals(archived)) {
+    if (!archived().equals(FetchResponse.Archived.NONE)
+        && !progressOf(fetch).archived.equals(archived)) {
       return true;
     }
-    if (mayRead(request, now)) {
-      long waitedFor = log.bytes() - fetch.bytesAtStart();
-      return waitedFor == 0 || waitedFor >= request.minBytes();
+    if (maySendRecords(fetch, now)) {
+      return hasMinBytes(fetch);
     }
-    if (request.isParked() && request.logStartOffset() < startOffset()) {
+    if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()) {
       return true;
     }
-    return lacksHighWatermark(request) && highWatermarkUpdateAt(request, now) - now <= 0;
+    return lacksHighWatermark(fetch) && highWatermarkUpdateAt(fetch, now) - now <= 0;
+  }
+
+  private boolean isReadyForConsumer(DelayedFetch<Consumer> fetch) {
+    return fetch.request().fetchOffset() < readableUpTo(fetch.fetcher().isolation())
+        && hasMinBytes(fetch);
+  }
+
+  /**
+   * Returns whether enough bytes were appended while the fetch waited. Records that were already in
+   * the log are sent whatever their size.
+   */
+  private boolean hasMinBytes(DelayedFetch<?> fetch) {
+    long appended = writer.withInFlight().bytes() - fetch.bytesAtStart();
+    return appended == 0 || appended >= fetch.request().minBytes();
   }
 
   /**
    * Returns whether a waiting follower must learn a newer high watermark, even if it gets no
    * records.
    */
-  private boolean lacksHighWatermark(FetchRequest request) {
-    return request.isFromReplica()
-        && request.highWatermark() < Math.min(highWatermark, request.fetchOffset());
+  private boolean lacksHighWatermark(DelayedFetch<Follower> fetch) {
+    return fetch.fetcher().highWatermark() < Math.min(highWatermark, fetch.request().fetchOffset());
   }
 
-  private long highWatermarkUpdateAt(FetchRequest request, long now) {
-    return followers
-        .get(request.replicaId())
-        .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(request), now);
+  private long highWatermarkUpdateAt(DelayedFetch<Follower> fetch, long now) {
+    return progressOf(fetch)
+        .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(fetch.fetcher()), now);
   }
 
   private long readableUpTo(IsolationLevel isolation) {
@@ -415,93 +470,110 @@ public final class LeaderCore {
         : highWatermark;
   }
 
-  private long limitFor(FetchRequest request) {
-    if (!request.isFromReplica()) {
-      return readableUpTo(request.isolation());
-    }
-    boolean inSync = replicationQuota(request) == null;
-    return (inSync ? writer.withInFlight() : writer.log()).endOffset();
+  /**
+   * Returns the end of the records that a follower may get. Only followers that are not throttled
+   * get the append in flight.
+   */
+  private long limitFor(Follower follower) {
+    return (isThrottled(follower) ? writer.log() : writer.withInFlight()).endOffset();
+  }
+
+  private boolean isThrottled(Follower follower) {
+    return policy.replicationQuota(follower.replicaId()) != null;
   }
 
   /**
    * Returns whether records can be sent now. Records that are held back by the throttle do not end
    * a fetch's wait.
    */
-  private boolean mayRead(FetchRequest request, long now) {
-    boolean wantsRecords = request.maxBytes() > 0;
-    return wantsRecords
-        && request.fetchOffset() < limitFor(request)
-        && maySendAt(request, now) <= now;
+  private boolean maySendRecords(DelayedFetch<Follower> fetch, long now) {
+    Follower follower = fetch.fetcher();
+    return !follower.offsetsOnly()
+        && fetch.request().fetchOffset() < limitFor(follower)
+        && maySendAt(follower.replicaId(), now) <= now;
   }
 
-  private long maySendAt(FetchRequest request, long now) {
-    TokenBucket throttle = replicationQuota(request);
+  private long maySendAt(int replica, long now) {
+    TokenBucket throttle = policy.replicationQuota(replica);
     if (throttle == null) {
       return now;
     }
-    FollowerProgress progress = followers.get(request.replicaId());
     long end = writer.log().endOffset();
-    return policy.waitsFor(request.replicaId(), progress, end, now) ? now : throttle.opensAt(now);
+    return policy.waitsFor(replica, followers.get(replica), end, now) ? now : throttle.opensAt(now);
   }
 
-  private TokenBucket replicationQuota(FetchRequest request) {
-    return request.isFromReplica() ? policy.replicationQuota(request.replicaId()) : null;
+  private void answerFollower(DelayedFetch<Follower> fetch, ReplicaStep step) {
+    FollowerProgress progress = progressOf(fetch);
+    progress.answered(step.now());
+    progress.archived = archived();
+    progress.pushes.highWatermarkSent(highWatermark);
+    FetchResponse head = emptyResponse().with(archived);
+    if (writer.log().hasRemotePart()
+        && fetch.request().fetchOffset() < writer.log().localStartOffset()) {
+      // These records are in the object store. The follower refers to them there instead of
+      // copying them.
+      step.answer(fetch.token(), head);
+    } else if (maySendRecords(fetch, step.now())) {
+      sendRecords(fetch, head, step);
+    } else {
+      progress.highWatermarkSent(step.now());
+      step.answer(fetch.token(), head);
+    }
   }
 
-  private void answer(DelayedFetch fetch, ReplicaStep step) {
-    FetchRequest request = fetch.request();
-    if (!request.isFromReplica() && request.fetchOffset() < writer.log().startOffset()) {
-      // The records were deleted while the reader waited.
-      fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
-      return;
-    }
-    FetchResponse head = emptyResponse();
-    if (request.isFromReplica()) {
-      followers.get(request.replicaId()).answered(step.now());
-      followers.get(request.replicaId()).archived = archived();
-      followers.get(request.replicaId()).pushes.highWatermarkSent(highWatermark);
-      head = head.with(archived());
-      if (writer.log().hasRemotePart() && request.fetchOffset() < writer.log().localStartOffset()) {
-        // These records are in the object store. The follower refers to them there instead of
-        // copying them.
-        step.answer(fetch.token(), head);
-        return;
-      }
-    }
-    if (lacksHighWatermark(request) && !request.hasReaders()) {
+  private void sendRecords(DelayedFetch<Follower> fetch, FetchResponse head, ReplicaStep step) {
+    FollowerProgress progress = progressOf(fetch);
+    if (lacksHighWatermark(fetch) && !fetch.fetcher().hasWaitingConsumers()) {
       // Responses with records carry the high watermark too, so postpone the next empty update. A
       // follower that serves consumers is exempt, because they are waiting for that update.
-      followers.get(request.replicaId()).highWatermarkSent(step.now());
+      progress.highWatermarkSent(step.now());
     }
-    if (request.isFromReplica() && mayRead(request, step.now())) {
-      long durable = writer.log().endOffset();
-      long limit = request.fetchOffset() < durable ? durable : limitFor(request);
-      followers.get(request.replicaId()).pushes.answered(request.fetchOffset(), limit);
-    }
-    if (mayRead(request, step.now()) && request.fetchOffset() >= writer.log().endOffset()) {
-      ByteBuffer records = writer.inFlight(request.fetchOffset(), request.maxBytes());
-      step.answer(fetch.token(), head.withRecords(records));
+    long from = fetch.request().fetchOffset();
+    int maxBytes = fetch.request().maxBytes();
+    long durable = writer.log().endOffset();
+    if (from >= durable) {
+      progress.pushes.answered(from, limitFor(fetch.fetcher()));
+      step.answer(fetch.token(), head.withRecords(writer.inFlight(from, maxBytes)));
       return;
     }
-    if (mayRead(request, step.now())) {
+    progress.pushes.answered(from, durable);
+    step.add(
+        new ReplicaEffect.ReadAndAnswer(
+            fetch.token(),
+            head,
+            from,
+            durable,
+            maxBytes,
+            writer.log(),
+            isThrottled(fetch.fetcher()),
+            /* readsCommitted= */ false,
+            /* zeroCopy= */ false,
+            /* untilRecord= */ false));
+  }
+
+  private void answerConsumer(DelayedFetch<Consumer> fetch, ReplicaStep step) {
+    Consumer consumer = fetch.fetcher();
+    long from = fetch.request().fetchOffset();
+    long limit = readableUpTo(consumer.isolation());
+    if (from < startOffset()) {
+      // The records were deleted while the consumer waited.
+      fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
+    } else if (from < limit) {
       step.add(
           new ReplicaEffect.ReadAndAnswer(
               fetch.token(),
-              head,
-              request.fetchOffset(),
-              Math.min(limitFor(request), writer.log().endOffset()),
-              request.maxBytes(),
+              emptyResponse(),
+              from,
+              limit,
+              fetch.request().maxBytes(),
               writer.log(),
-              replicationQuota(request) != null,
-              request.readsCommitted(),
-              request.zeroCopy(),
-              request.untilRecord()));
-      return;
+              /* throttled= */ false,
+              consumer.readsCommitted(),
+              consumer.zeroCopy(),
+              consumer.untilRecord()));
+    } else {
+      step.answer(fetch.token(), emptyResponse());
     }
-    if (request.isFromReplica()) {
-      followers.get(request.replicaId()).highWatermarkSent(step.now());
-    }
-    step.answer(fetch.token(), head);
   }
 
   /**
@@ -510,9 +582,8 @@ public final class LeaderCore {
    */
   public void end(ErrorCode error, ReplicaStep step) {
     FetchResponse over = FetchResponse.failed(error, PartitionState.NO_LEADER, epoch);
-    for (DelayedFetch fetch : delayed.take(candidate -> true)) {
-      step.answer(fetch.token(), over);
-    }
+    delayed.takeFollowers(fetch -> true).forEach(fetch -> step.answer(fetch.token(), over));
+    delayed.takeConsumers(fetch -> true).forEach(fetch -> step.answer(fetch.token(), over));
   }
 
   public void offsetsForLeaderEpoch(
@@ -525,10 +596,17 @@ public final class LeaderCore {
             ? OffsetsForLeaderEpochResponse.failed(error)
             : new OffsetsForLeaderEpochResponse(
                 error, end.epoch(), end.endOffset(), log.startOffset(), log.endOffset());
-    boolean namesProducers =
-        error == ErrorCode.NONE && request.epoch() == OffsetsForLeaderEpochRequest.PRODUCERS;
-    step.answer(
-        token, namesProducers ? response.with(log.producers().committed(highWatermark)) : response);
+    step.answer(token, response);
+  }
+
+  public void fetchProducerIds(long token, FetchProducerIdsRequest request, ReplicaStep step) {
+    ErrorCode error = checkEpoch(request.leaderEpoch());
+    if (error != ErrorCode.NONE) {
+      step.answer(token, FetchProducerIdsResponse.failed(error));
+      return;
+    }
+    EarlierProducers producers = writer.withInFlight().producers().committed(highWatermark);
+    step.answer(token, new FetchProducerIdsResponse(ErrorCode.NONE, producers));
   }
 
   /**
@@ -591,12 +669,12 @@ public final class LeaderCore {
   /** When the next action is due without any input. */
   public long nextDeadline(long now) {
     long next = delayed.nextDeadline();
-    for (DelayedFetch fetch : delayed.ofReplicas()) {
-      if (lacksHighWatermark(fetch.request()) && !isPushed(fetch.request())) {
-        next = Math.min(next, highWatermarkUpdateAt(fetch.request(), now));
+    for (DelayedFetch<Follower> fetch : delayed.ofReplicas()) {
+      if (lacksHighWatermark(fetch) && !isPushed(fetch)) {
+        next = Math.min(next, highWatermarkUpdateAt(fetch, now));
       }
-      long maySendAt = maySendAt(fetch.request(), now);
-      if (maySendAt > now && fetch.request().fetchOffset() < limitFor(fetch.request())) {
+      long maySendAt = maySendAt(fetch.fetcher().replicaId(), now);
+      if (maySendAt > now && fetch.request().fetchOffset() < limitFor(fetch.fetcher())) {
         next = Math.min(next, maySendAt);
       }
     }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.replication.leader;
 
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.LongConsumer;
@@ -37,9 +38,13 @@ final class PushWindow {
    * Processes a fetch's acknowledgement. Under steady writes, a distant follower never reaches the
    * leader's log end, so it counts as caught up as of the time when the acknowledged push was sent.
    */
-  void fetched(FetchRequest request, boolean takesPushes, LongConsumer caughtUpAt) {
-    maxBytes = takesPushes ? request.maxBytes() : 0;
-    while (!unacknowledged.isEmpty() && unacknowledged.peek().endOffset() <= request.ackOffset()) {
+  void fetched(
+      FetchRequest request,
+      Fetcher.Follower follower,
+      boolean takesPushes,
+      LongConsumer caughtUpAt) {
+    maxBytes = takesPushes && !follower.offsetsOnly() ? request.maxBytes() : 0;
+    while (!unacknowledged.isEmpty() && unacknowledged.peek().endOffset() <= follower.ackOffset()) {
       Push push = unacknowledged.remove();
       bytes -= push.bytes();
       caughtUpAt.accept(push.sentAt());

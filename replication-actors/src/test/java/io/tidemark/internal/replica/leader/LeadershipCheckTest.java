@@ -6,11 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
@@ -18,6 +24,8 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A leader tells the latest offset only when nobody else can have committed more. */
 class LeadershipCheckTest {
@@ -41,7 +49,7 @@ class LeadershipCheckTest {
 
   private List<Packet> questions() {
     return scenario.network.stream()
-        .filter(packet -> packet.asks(OffsetsForLeaderEpochRequest.class))
+        .filter(packet -> packet.asks(ConfirmEpochRequest.class))
         .toList();
   }
 
@@ -184,5 +192,73 @@ class LeadershipCheckTest {
     assertThrows(
         IllegalArgumentException.class,
         () -> scenario.replica(A).core.on(new ReplicaInput.Answered(1, unknown), 0));
+  }
+
+  /** Lets B confirm the leadership, and gives the leader this response in place of C's. */
+  private ListOffsetsResponse latestOffsetIfCResponds(ReplicaResponse response) {
+    long asked = askLatest();
+    scenario.deliver(scenario.intercept(it -> it.asks(ConfirmEpochRequest.class) && it.to() == C));
+    long requestId = scenario.intercept(it -> it.answers(ConfirmEpochResponse.class)).requestId();
+    scenario.pump();
+    scenario.input(A, new ReplicaInput.Answered(requestId, response));
+    return scenario.listed(asked);
+  }
+
+  @Test
+  void a_positive_response_from_the_asked_replica_confirms_the_leadership() {
+    assertEquals(
+        1, latestOffsetIfCResponds(new ConfirmEpochResponse(ErrorCode.NONE, C, 1)).offset());
+  }
+
+  @ParameterizedTest
+  @EnumSource(value = ErrorCode.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void no_error_code_confirms_the_leadership(ErrorCode error) {
+    ListOffsetsResponse latest = latestOffsetIfCResponds(new ConfirmEpochResponse(error, C, 1));
+
+    if (error == ErrorCode.FENCED_LEADER_EPOCH) {
+      assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, latest.error());
+    } else {
+      assertNull(latest);
+    }
+  }
+
+  @Test
+  void the_rejection_by_a_stopped_replica_does_not_confirm_the_leadership() {
+    assertNull(
+        latestOffsetIfCResponds(ConfirmEpochResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER)));
+  }
+
+  @Test
+  void a_response_from_another_replica_does_not_confirm_the_leadership() {
+    assertNull(latestOffsetIfCResponds(new ConfirmEpochResponse(ErrorCode.NONE, B, 1)));
+  }
+
+  @Test
+  void a_response_for_another_epoch_does_not_confirm_the_leadership() {
+    assertNull(latestOffsetIfCResponds(new ConfirmEpochResponse(ErrorCode.NONE, C, 2)));
+  }
+
+  @Test
+  void a_replica_does_not_confirm_an_epoch_that_it_does_not_know_yet() {
+    long asked = scenario.ask(B, new ConfirmEpochRequest(ReplicaScenario.PARTITION, 2));
+
+    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.errorOf(asked));
+  }
+
+  @Test
+  void a_replica_ignores_late_responses_to_the_requests_of_its_previous_role() {
+    ErrorCode error = ErrorCode.FENCED_LEADER_EPOCH;
+    for (ReplicaResponse late :
+        List.of(
+            ConfirmEpochResponse.failed(error),
+            new WakeFollowerResponse(error),
+            FetchProducerIdsResponse.failed(error),
+            OffsetsForLeaderEpochResponse.failed(error))) {
+      for (int replica : List.of(A, B)) {
+        assertEquals(
+            List.of(),
+            scenario.replica(replica).core.on(new ReplicaInput.Answered(1, late), scenario.now()));
+      }
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaInput.Answered;
@@ -74,7 +75,7 @@ class CatchUpThrottleTest {
     lead();
 
     FetchRequest first = fetchAndAnswer();
-    assertEquals(0, first.maxBytes());
+    assertTrue(isOffsetsOnly(first));
     assertEquals(0, first.maxWaitMs());
     assertFalse(b.disk.isWriting());
     FetchRequest second = fetchAndAnswer();
@@ -97,7 +98,7 @@ class CatchUpThrottleTest {
     turns.leave(OTHER);
     scenario.pass(100);
 
-    assertEquals(ReplicaSettings.DEFAULT.fetchMaxBytes(), fetched().maxBytes());
+    assertFalse(isOffsetsOnly(fetched()));
   }
 
   @Test
@@ -186,7 +187,7 @@ class CatchUpThrottleTest {
     lead();
     fetchAndAnswer();
 
-    assertEquals(ReplicaSettings.DEFAULT.fetchMaxBytes(), fetched().maxBytes());
+    assertFalse(isOffsetsOnly(fetched()));
   }
 
   @Test
@@ -254,7 +255,7 @@ class CatchUpThrottleTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.pass(0);
 
-    assertEquals(ReplicaSettings.DEFAULT.fetchMaxBytes(), fetched().maxBytes());
+    assertFalse(isOffsetsOnly(fetched()));
     turns.leave(OTHER);
     assertTrue(otherGetsTurn(), "it does not wait in the queue either");
   }
@@ -341,5 +342,9 @@ class CatchUpThrottleTest {
         cleaner,
         new TokenBucket(0),
         new FetchRetryPacer());
+  }
+
+  private static boolean isOffsetsOnly(FetchRequest request) {
+    return ((Fetcher.Follower) request.fetcher()).offsetsOnly();
   }
 }

@@ -10,6 +10,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.replication.ReplicaScenario;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,24 +35,34 @@ class DelayedFetchesTest {
   }
 
   private long fetch(int follower, long offset, long highWatermark, int minBytes) {
+    return fetch(follower, offset, highWatermark, minBytes, /* hasWaitingConsumers= */ false);
+  }
+
+  private long fetch(
+      int follower, long offset, long highWatermark, int minBytes, boolean hasWaitingConsumers) {
     FetchRequest any = scenario.request(follower, offset, /* lastEpoch= */ 0, /* maxWaitMs= */ 500);
+    var fetcher =
+        new Fetcher.Follower(
+            follower,
+            ((Fetcher.Follower) any.fetcher()).brokerEpoch(),
+            /* directoryId= */ null,
+            offset,
+            /* logStartOffset= */ 0,
+            highWatermark,
+            /* parked= */ false,
+            hasWaitingConsumers,
+            /* offsetsOnly= */ false);
     return scenario.ask(
         A,
         new FetchRequest(
-            follower,
-            any.brokerEpoch(),
-            null,
-            any.maxWaitMs(),
-            minBytes,
+            fetcher,
             any.partition(),
             any.leaderEpoch(),
             offset,
-            offset,
-            0,
-            0,
-            any.maxBytes(),
-            highWatermark,
-            ""));
+            any.lastFetchedEpoch(),
+            any.maxWaitMs(),
+            minBytes,
+            any.maxBytes()));
   }
 
   private void append(String value) {
@@ -103,19 +114,18 @@ class DelayedFetchesTest {
     assertTrue(scenario.fetchedBy(newer).records().hasRemaining());
   }
 
-  /** With minBytes 0 readers wait at the follower. */
   @ParameterizedTest
-  @CsvSource({"0, 5", "1, 100"})
+  @CsvSource({"true, 1, 5", "false, 1, 100", "false, 0, 100"})
   void a_new_high_watermark_is_sent_at_once_and_further_updates_are_rate_limited(
-      int minBytes, int millis) {
+      boolean hasWaitingConsumers, int minBytes, int millis) {
     append("m0");
     append("m1");
-    long first = fetch(B, 2, 0, minBytes);
+    long first = fetch(B, 2, 0, minBytes, hasWaitingConsumers);
     assertNull(scenario.fetchedBy(first));
     fetch(C, 1, 0, 1);
     assertEquals(1, scenario.fetchedBy(first).highWatermark());
 
-    long second = fetch(B, 2, 1, minBytes);
+    long second = fetch(B, 2, 1, minBytes, hasWaitingConsumers);
     fetch(C, 2, 1, 1);
     assertNull(scenario.fetchedBy(second));
     assertThat(scenario.replica(A).core.nextDeadline(scenario.now()))
@@ -168,12 +178,13 @@ class DelayedFetchesTest {
   @Test
   void records_do_not_delay_the_high_watermark_for_a_follower_with_readers() {
     append("m0");
-    fetch(B, 1, 1, 0);
+    fetch(B, 1, 1, 1, /* hasWaitingConsumers= */ true);
     fetch(C, 1, 1, 1);
     scenario.pass(5);
     append("m1");
-    assertEquals(1, scenario.fetchedBy(fetch(B, 1, 0, 0)).highWatermark());
-    long waiting = fetch(B, 2, 1, 0);
+    assertEquals(
+        1, scenario.fetchedBy(fetch(B, 1, 0, 1, /* hasWaitingConsumers= */ true)).highWatermark());
+    long waiting = fetch(B, 2, 1, 1, /* hasWaitingConsumers= */ true);
 
     fetch(C, 2, 2, 1);
 
@@ -231,5 +242,22 @@ class DelayedFetchesTest {
 
     assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.fetch(A, newer).error());
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, scenario.fetch(A, older).error());
+  }
+
+  @Test
+  void a_consumer_that_asks_for_zero_bytes_gets_the_first_batch() {
+    append("m");
+    fetch(B, 1, 0, 1);
+    fetch(C, 1, 0, 1);
+
+    FetchRequest request =
+        FetchRequest.reader(
+            ReplicaScenario.PARTITION,
+            /* leaderEpoch= */ 0,
+            /* offset= */ 0,
+            /* maxWaitMs= */ 0,
+            /* maxBytes= */ 0);
+
+    assertTrue(scenario.fetch(A, request).records().hasRemaining());
   }
 }

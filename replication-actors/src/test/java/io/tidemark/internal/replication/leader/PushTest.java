@@ -7,12 +7,13 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.replica.ScenarioBatches;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -87,9 +88,9 @@ class PushTest {
       cluster.deliver(push);
     }
     cluster.persisted(2);
-    assertEquals(2, cluster.network.peekLast().fetch().ackOffset());
+    assertEquals(2, cluster.network.peekLast().follower().ackOffset());
     cluster.persisted(2);
-    assertEquals(4, cluster.network.peekLast().fetch().ackOffset());
+    assertEquals(4, cluster.network.peekLast().follower().ackOffset());
   }
 
   @Test
@@ -159,12 +160,15 @@ class PushTest {
   }
 
   @Test
-  void a_batch_that_names_its_offset_is_written_only_there() {
-    ByteBuffer second = ScenarioBatches.batch("b").putLong(0, 2);
+  void a_batch_with_an_expected_offset_is_written_only_there() {
+    ProduceRequest second =
+        new ProduceRequest(ReplicaScenario.PARTITION, Acks.ALL, ScenarioBatches.batch("b"))
+            .withExpectedOffset(2);
     assertEquals(
-        ErrorCode.NOT_ENOUGH_REPLICAS, cluster.errorOf(cluster.produce(1, Acks.ALL, second, true)));
+        ErrorCode.NOT_ENOUGH_REPLICAS,
+        cluster.errorOf(cluster.ask(1, second, /* internal= */ true)));
     append("a");
-    long retry = cluster.produce(1, Acks.ALL, second, true);
+    long retry = cluster.ask(1, second, /* internal= */ true);
     cluster.pump();
     assertEquals(2, cluster.answerTo(retry).baseOffset());
   }
@@ -187,5 +191,22 @@ class PushTest {
     cluster.pass(5);
     cluster.latest(1);
     assertEquals(ErrorCode.NONE, cluster.errorOf(second));
+  }
+
+  @Test
+  void the_high_watermark_is_pushed_on_request_but_not_for_a_lookup_of_the_earliest_offset() {
+    append("second");
+    cluster.pump();
+    // The follower has just received a high watermark, so the next update is not due yet.
+    append("third");
+    cluster.pump();
+
+    cluster.askOffset(1, ListOffsetsRequest.Position.EARLIEST, -1);
+    cluster.pump();
+    assertEquals(2, cluster.replica(2).highWatermark());
+
+    cluster.ask(1, new PushHighWatermarkRequest(ReplicaScenario.PARTITION));
+    cluster.pump();
+    assertEquals(3, cluster.replica(2).highWatermark());
   }
 }

@@ -128,7 +128,7 @@ final class ScanExecutor {
                   List.of())
               .encode());
     } else if (range.start() >= limit) {
-      answer.accept(page(false, limit, 0, scan.maxBytes() == 0 ? lastPurges(scan) : List.of()));
+      answer.accept(page(false, limit, 0, scan.findsLastPurge() ? lastPurges(scan) : List.of()));
     } else if (!hasRoomAt(range.start())) {
       answer.accept(null);
     } else {

@@ -8,6 +8,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatchBuilder;
@@ -117,20 +118,14 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
 
   private static FetchRequest fetch(int replica, long offset) {
     return new FetchRequest(
-        replica,
-        BROKER_EPOCH,
-        null,
-        500,
-        1,
+        Fetcher.Follower.at(replica, BROKER_EPOCH, offset),
         PARTITION,
         EPOCH,
         offset,
-        offset,
         EPOCH,
-        0,
-        1 << 20,
-        offset,
-        "");
+        /* maxWaitMs= */ 500,
+        /* minBytes= */ 1,
+        /* maxBytes= */ 1 << 20);
   }
 
   /** Handles a follower's fetch that advances the high watermark by one record. */

@@ -10,6 +10,7 @@ import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import io.tidemark.internal.wire.ReplicaMessage.Data;
 import io.tidemark.internal.wire.ReplicaMessage.Reply;
@@ -44,7 +45,15 @@ public class WireBenchmark extends MicroBenchmark {
     request =
         new Ask(
             1,
-            new FetchRequest(2, 7, null, 500, 1, partition, 1, 100, 100, 1, 0, 1 << 20, 100, ""),
+            new FetchRequest(
+                Fetcher.Follower.at(2, /* brokerEpoch= */ 7, /* offset= */ 100),
+                partition,
+                /* leaderEpoch= */ 1,
+                /* fetchOffset= */ 100,
+                /* lastFetchedEpoch= */ 1,
+                /* maxWaitMs= */ 500,
+                /* minBytes= */ 1,
+                /* maxBytes= */ 1 << 20),
             requester);
     response =
         new Reply(1, FetchResponse.of(100, 0, 1, 1).withRecords(ByteBuffer.allocate(64 * 1024)));

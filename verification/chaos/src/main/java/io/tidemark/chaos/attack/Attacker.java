@@ -6,6 +6,7 @@ import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -213,8 +214,13 @@ public final class Attacker implements AutoCloseable {
     for (FetchRequest fetch :
         List.of(
             FetchRequest.reader(forbidden, -1, 0, 0, 1),
-            new FetchRequest(
-                anyNode(), Long.MAX_VALUE, null, 0, 1, forbidden, -1, 0, 0, -1, 0, 1, 0, ""),
+            FetchRequest.of(
+                Fetcher.Follower.at(anyNode(), /* brokerEpoch= */ Long.MAX_VALUE, /* offset= */ 0),
+                forbidden,
+                /* leaderEpoch= */ -1,
+                /* offset= */ 0,
+                /* maxWaitMs= */ 0,
+                /* maxBytes= */ 1),
             FetchRequest.reader(filled(), -1, 0, 0, 1))) {
       session(node).send(ExtremeRequestGenerator.frameOf(fetch));
     }

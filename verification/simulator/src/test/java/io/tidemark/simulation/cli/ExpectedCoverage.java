@@ -40,6 +40,7 @@ final class ExpectedCoverage {
     "election-after-unflushed-outage",
     "epoch-end-FENCED_LEADER_EPOCH epoch-end-NONE epoch-end-NOT_LEADER_OR_FOLLOWER",
     "epoch-end-UNKNOWN_LEADER_EPOCH epoch-end-UNKNOWN_TOPIC_ID",
+    "confirm-epoch-NONE wake-follower-NONE producer-ids-NONE",
     "fetch-FENCED_LEADER_EPOCH fetch-NONE fetch-NOT_LEADER_OR_FOLLOWER fetch-diverging",
     "fetch-OFFSET_OUT_OF_RANGE fetch-UNKNOWN_LEADER_EPOCH fetch-UNKNOWN_TOPIC_ID",
     "fetch-ahead-of-disk fetch-of-leader-end-only push-of-records push-of-high-watermark",

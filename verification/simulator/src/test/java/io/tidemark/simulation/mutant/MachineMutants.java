@@ -95,7 +95,7 @@ public final class MachineMutants {
   private static ProduceRequest with(ProduceRequest request, List<Record> records) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     records.forEach(it -> batch.append(it.timestamp(), it.key(), it.value(), it.headers()));
-    return request.withBatches(batch.build(RecordBatch.at(request.batches(), 0).baseOffset(), -1));
+    return request.withBatches(batch.build(0, -1));
   }
 
   static List<Record> recordsOf(ProduceRequest request) {
@@ -219,7 +219,7 @@ public final class MachineMutants {
         SimulatedStandby standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
       next.send(
           request instanceof ProduceRequest it
-              ? it.withBatches(LengthPrefixedList.copyOf(it.batches()).putLong(0, 0))
+              ? it.withExpectedOffset(ProduceRequest.ANY_OFFSET)
               : request,
           answer);
     }

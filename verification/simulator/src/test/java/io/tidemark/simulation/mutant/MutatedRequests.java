@@ -1,11 +1,14 @@
 package io.tidemark.simulation.mutant;
 
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 
 /**
  * Copies requests to replicas with another partition or without the last fetched epoch. The
@@ -25,6 +28,12 @@ final class MutatedRequests {
       return new ProduceRequest(partition, r.leaderEpoch(), r.acks(), r.batches());
     } else if (request instanceof OffsetsForLeaderEpochRequest r) {
       return new OffsetsForLeaderEpochRequest(partition, r.leaderEpoch(), r.epoch());
+    } else if (request instanceof ConfirmEpochRequest r) {
+      return new ConfirmEpochRequest(partition, r.leaderEpoch());
+    } else if (request instanceof WakeFollowerRequest r) {
+      return new WakeFollowerRequest(partition, r.leaderEpoch());
+    } else if (request instanceof FetchProducerIdsRequest r) {
+      return new FetchProducerIdsRequest(partition, r.leaderEpoch());
     } else if (request instanceof ListOffsetsRequest r) {
       return new ListOffsetsRequest(partition, r.leaderEpoch(), r.position(), r.timestamp());
     }
@@ -33,19 +42,13 @@ final class MutatedRequests {
 
   private static FetchRequest copy(FetchRequest r, PartitionId partition, int lastFetchedEpoch) {
     return new FetchRequest(
-        r.replicaId(),
-        r.brokerEpoch(),
-        r.directoryId(),
-        r.maxWaitMs(),
-        r.minBytes(),
+        r.fetcher(),
         partition,
         r.leaderEpoch(),
         r.fetchOffset(),
-        r.ackOffset(),
         lastFetchedEpoch,
-        r.logStartOffset(),
-        r.maxBytes(),
-        r.highWatermark(),
-        r.rack());
+        r.maxWaitMs(),
+        r.minBytes(),
+        r.maxBytes());
   }
 }

@@ -16,6 +16,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
@@ -121,7 +122,8 @@ class MachineScenariosTest {
 
   /** The replicas go on, but their standbys get no more than the answer to their last fetch. */
   private void holdStandbysBack() {
-    sim.network.hold(it -> it instanceof FetchRequest fetch && !fetch.isFromReplica());
+    sim.network.hold(
+        it -> it instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Consumer);
   }
 
   private void loseReplies() {

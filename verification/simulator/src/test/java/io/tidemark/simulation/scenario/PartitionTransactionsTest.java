@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -240,7 +241,7 @@ class PartitionTransactionsTest {
     s.sim.network.hold(
         it ->
             it instanceof FetchRequest fetch
-                && fetch.isFromReplica()
+                && fetch.fetcher() instanceof Fetcher.Follower
                 && fetch.partition().equals(s.partition(0)));
     s.send(s.leader(), s.plain(-1, "later"));
     s.settle();

@@ -8,7 +8,7 @@ import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
@@ -278,7 +278,7 @@ class RoundTripCountTest {
 
     timeOfPairs(new Caller(leader % 3 + 1), Kind.READ_LOCAL);
 
-    long questions = sent.stream().filter(OffsetsForLeaderEpochRequest.class::isInstance).count();
+    long questions = sent.stream().filter(ConfirmEpochRequest.class::isInstance).count();
     assertThat(questions).as(questions + " questions").isEqualTo(0);
   }
 

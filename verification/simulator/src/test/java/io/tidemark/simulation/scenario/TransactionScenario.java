@@ -22,6 +22,7 @@ import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
@@ -224,7 +225,7 @@ final class TransactionScenario {
 
   FetchRequest fetch(int partition, long offset, int maxWaitMs) {
     return FetchRequest.reader(partition(partition), -1, offset, maxWaitMs, 1 << 20)
-        .with(IsolationLevel.READ_COMMITTED);
+        .withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED));
   }
 
   /** The committed values of a partition, a moment later. */

@@ -5,6 +5,7 @@ import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.security.Caller;
@@ -200,23 +201,18 @@ final class FetchOperation {
     broker.ask(
         caller,
         new FetchRequest(
-            FetchRequest.CONSUMER,
-            -1,
-            null,
-            maxWaitMs,
-            minBytes,
+            new Fetcher.Consumer(
+                request.rackId(),
+                isolation,
+                /* zeroCopy= */ !mustSeeBatches() && version > NEEDS_RECORDS_VERSION,
+                /* untilRecord= */ true),
             fetch.id(),
             fetch.asked().currentLeaderEpoch(),
             from,
-            -1,
             fetch.asked().lastFetchedEpoch(),
-            -1,
-            Math.max(1, largest),
-            -1,
-            request.rackId(),
-            isolation,
-            !mustSeeBatches() && version > NEEDS_RECORDS_VERSION,
-            true),
+            maxWaitMs,
+            minBytes,
+            Math.max(1, largest)),
         fetched -> {
           long next = version > NEEDS_RECORDS_VERSION ? from : afterEmptyBatches(fetched, from);
           if (next > from) {

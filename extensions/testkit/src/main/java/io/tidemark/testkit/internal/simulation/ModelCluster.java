@@ -10,6 +10,8 @@ import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
@@ -238,6 +240,9 @@ public final class ModelCluster {
             }
             if (request instanceof ListOffsetsRequest) {
               answer.accept(partition.latest(to));
+            } else if (request instanceof PushHighWatermarkRequest) {
+              // The model's followers learn of every commit without a push.
+              answer.accept(new PushHighWatermarkResponse(ErrorCode.NONE));
             } else {
               receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
             }

@@ -9,10 +9,18 @@ import io.tidemark.internal.protocol.RequiredPermission;
  * Deletes the records below an offset (KIP-107).
  *
  * @param leaderEpoch the leader epoch that the client knows; −1 for none
- * @param offset the new log start offset, not above the high watermark; −1 for the high watermark
+ * @param offset the new log start offset, not above the high watermark, or {@link #HIGH_WATERMARK}
  */
 public record DeleteRecordsRequest(PartitionId partition, int leaderEpoch, long offset)
     implements ReplicaRequest<DeleteRecordsResponse> {
+
+  /** The offset that deletes all committed records, as in Kafka's request of the same name. */
+  public static final long HIGH_WATERMARK = -1;
+
+  public boolean deletesAllCommitted() {
+    return offset == HIGH_WATERMARK;
+  }
+
   @Override
   public RequiredPermission access(String topic) {
     return RequiredPermission.topic(Operation.DELETE, topic);

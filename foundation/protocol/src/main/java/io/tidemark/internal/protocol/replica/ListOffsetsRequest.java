@@ -11,18 +11,43 @@ import io.tidemark.internal.protocol.RequiredPermission;
  *
  * @param leaderEpoch the leader epoch that the client knows; −1 for none
  * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
+ * @param latencyProbe whether the sender only measures how long the leadership check takes. No
+ *     client waits for a probe, so the leader removes no slow follower from the ISR because of it.
+ *     Probes come from the leader's own node, and this flag is not part of the wire format
  */
 public record ListOffsetsRequest(
     PartitionId partition,
     int leaderEpoch,
     Position position,
     long timestamp,
-    IsolationLevel isolation)
+    IsolationLevel isolation,
+    boolean latencyProbe)
     implements ReplicaRequest<ListOffsetsResponse> {
+
+  public ListOffsetsRequest(
+      PartitionId partition,
+      int leaderEpoch,
+      Position position,
+      long timestamp,
+      IsolationLevel isolation) {
+    this(partition, leaderEpoch, position, timestamp, isolation, /* latencyProbe= */ false);
+  }
+
   /** A request that ignores transactions. */
   public ListOffsetsRequest(
       PartitionId partition, int leaderEpoch, Position position, long timestamp) {
     this(partition, leaderEpoch, position, timestamp, IsolationLevel.READ_UNCOMMITTED);
+  }
+
+  /** Creates a request for the latest offset that is marked as a latency probe. */
+  public static ListOffsetsRequest probe(PartitionId partition, int leaderEpoch) {
+    return new ListOffsetsRequest(
+        partition,
+        leaderEpoch,
+        Position.LATEST,
+        /* timestamp= */ -1,
+        IsolationLevel.READ_UNCOMMITTED,
+        /* latencyProbe= */ true);
   }
 
   /** A position in the log. */

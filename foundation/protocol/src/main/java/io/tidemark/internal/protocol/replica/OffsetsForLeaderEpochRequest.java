@@ -7,32 +7,17 @@ import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
  * Asks where {@code epoch} ends in the leader's log, so that a follower or consumer can find the
- * offset at which its own history diverges (KIP-101, KIP-279). Two negative values of {@code epoch}
- * have other meanings: see {@link #PRODUCERS} and {@link #wakeUp}.
+ * offset at which its own history diverges (KIP-101, KIP-279).
  *
  * @param leaderEpoch the leader epoch that the sender knows
+ * @param epoch the epoch whose end is requested
  */
 public record OffsetsForLeaderEpochRequest(PartitionId partition, int leaderEpoch, int epoch)
     implements ReplicaRequest<OffsetsForLeaderEpochResponse> {
-  /**
-   * A special epoch with which a follower asks for the producer IDs of the batches that it never
-   * received.
-   */
-  public static final int PRODUCERS = -2;
-
-  /**
-   * Creates a leader's request that tells an idle follower to fetch again, instead of waiting
-   * minutes for the response to its last fetch.
-   */
-  public static OffsetsForLeaderEpochRequest wakeUp(PartitionId partition, int leaderEpoch) {
-    return new OffsetsForLeaderEpochRequest(partition, leaderEpoch, -1);
-  }
 
   @Override
   public RequiredPermission access(String topic) {
-    return epoch == PRODUCERS
-        ? RequiredPermission.CLUSTER_ACTION
-        : RequiredPermission.topic(Operation.DESCRIBE, topic);
+    return RequiredPermission.topic(Operation.DESCRIBE, topic);
   }
 
   @Override

@@ -22,6 +22,9 @@ import java.nio.ByteBuffer;
  *     of the wire format
  * @param received whether the batches are in a network buffer that only this request uses, so that
  *     the leader may modify and keep the buffer
+ * @param expectedOffset the only offset at which the batch may be appended, or {@link #ANY_OFFSET}.
+ *     A writer on the leader's own node sets it if the batch depends on an earlier one that may
+ *     still be rejected. It is not part of the wire format
  */
 public record ProduceRequest(
     PartitionId partition,
@@ -30,8 +33,11 @@ public record ProduceRequest(
     ByteBuffer batches,
     TransactionalProducer transaction,
     boolean checked,
-    boolean received)
+    boolean received,
+    long expectedOffset)
     implements ReplicaRequest<ProduceResponse> {
+
+  public static final long ANY_OFFSET = -1;
 
   public ProduceRequest(
       PartitionId partition,
@@ -39,7 +45,7 @@ public record ProduceRequest(
       Acks acks,
       ByteBuffer batches,
       TransactionalProducer transaction) {
-    this(partition, leaderEpoch, acks, batches, transaction, false, false);
+    this(partition, leaderEpoch, acks, batches, transaction, false, false, ANY_OFFSET);
   }
 
   /** A request outside of transactions. */
@@ -53,15 +59,27 @@ public record ProduceRequest(
   }
 
   public ProduceRequest withChecked(ByteBuffer batch) {
-    return new ProduceRequest(partition, leaderEpoch, acks, batch, transaction, true, false);
+    return new ProduceRequest(
+        partition, leaderEpoch, acks, batch, transaction, true, false, expectedOffset);
   }
 
   public ProduceRequest withBatches(ByteBuffer others) {
-    return new ProduceRequest(partition, leaderEpoch, acks, others, transaction);
+    return new ProduceRequest(
+        partition, leaderEpoch, acks, others, transaction, false, false, expectedOffset);
   }
 
   public ProduceRequest withReceived(ByteBuffer frame) {
-    return new ProduceRequest(partition, leaderEpoch, acks, frame, transaction, false, true);
+    return new ProduceRequest(
+        partition, leaderEpoch, acks, frame, transaction, false, true, expectedOffset);
+  }
+
+  public ProduceRequest withExpectedOffset(long offset) {
+    return new ProduceRequest(
+        partition, leaderEpoch, acks, batches, transaction, checked, received, offset);
+  }
+
+  public boolean mayAppendAt(long offset) {
+    return expectedOffset == ANY_OFFSET || expectedOffset == offset;
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
@@ -239,10 +240,10 @@ public class ReaderCore {
     PartitionId id = new PartitionId(topicId, partition);
     int epoch = state.leaderEpoch();
     if (pendingRead instanceof PendingRead.Records records) {
-      return FetchRequest.reader(id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
-          .after(broker == state.leader() ? records.lastEpoch() : -1)
-          .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "")
-          .with(isolation);
+      boolean acceptsRedirect = now >= leaderOnlyUntil && broker == state.leader();
+      var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
+      return FetchRequest.of(consumer, id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
+          .after(broker == state.leader() ? records.lastEpoch() : -1);
     } else if (pendingRead instanceof PendingRead.Offset offset) {
       return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
     } else if (pendingRead instanceof PendingRead.Deletion deletion) {

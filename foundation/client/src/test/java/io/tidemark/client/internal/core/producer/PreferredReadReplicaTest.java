@@ -9,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import java.util.List;
 import java.util.UUID;
@@ -65,7 +66,7 @@ class PreferredReadReplicaTest {
     reader.described(new UUID(7, 7), led(LEADER, 3), now);
     read(12);
     assertEquals(LEADER, asked.broker());
-    assertEquals("here", fetch.rack());
+    assertEquals("here", requestedRack());
   }
 
   private void theLeaderNamesAPreferredReadReplica() {
@@ -82,7 +83,7 @@ class PreferredReadReplicaTest {
     read(13);
 
     assertEquals(CLOSER, asked.broker());
-    assertEquals("", fetch.rack());
+    assertEquals("", requestedRack());
   }
 
   @Test
@@ -95,7 +96,7 @@ class PreferredReadReplicaTest {
         after.stream().noneMatch(ReaderEffect.OutOfRange.class::isInstance), after::toString);
     assertEquals(LEADER, asked.broker());
     assertEquals(12, fetch.fetchOffset());
-    assertEquals("", fetch.rack());
+    assertEquals("", requestedRack());
     assertEquals(List.of(new ReaderEffect.Deliver(served(), LEADER)), answer(served()));
   }
 
@@ -174,7 +175,7 @@ class PreferredReadReplicaTest {
     read(13);
 
     assertEquals(LEADER, asked.broker());
-    assertEquals("here", fetch.rack());
+    assertEquals("here", requestedRack());
   }
 
   @Test
@@ -195,7 +196,7 @@ class PreferredReadReplicaTest {
     takeFetch(reader.described(new UUID(7, 7), led(3, 4), now));
 
     assertEquals(3, asked.broker());
-    assertEquals("here", fetch.rack());
+    assertEquals("here", requestedRack());
   }
 
   @Test
@@ -206,5 +207,9 @@ class PreferredReadReplicaTest {
     List<ReaderEffect> sent = reader.find(Position.LATEST, -1, now);
 
     assertEquals(LEADER, ((ReaderEffect.Send) sent.get(0)).broker());
+  }
+
+  private String requestedRack() {
+    return ((Fetcher.Consumer) fetch.fetcher()).rack();
   }
 }
