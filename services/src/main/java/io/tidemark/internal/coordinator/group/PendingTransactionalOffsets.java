@@ -5,6 +5,8 @@ import io.tidemark.internal.coordinator.group.record.GroupRecord.Pending;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,48 +18,53 @@ import java.util.stream.Collectors;
 /**
  * Holds the consumer offsets that open transactions have written for one group. They become the
  * group's committed offsets if their transaction commits, and are dropped if it aborts. If two open
- * transactions have an offset for the same partition and both commit, the transaction that last
- * sent offsets to this group wins, regardless of which commits first.
+ * transactions have an offset for the same partition and both commit, the offset that was sent last
+ * wins, regardless of which transaction commits first.
  */
 final class PendingTransactionalOffsets {
   /**
-   * The pending offsets by producer ID. The producer that sent offsets most recently comes last.
+   * The pending offsets. Of two offsets for the same partition, the one that was sent later is in
+   * the later entry. A transaction can therefore have several entries, if it was overtaken in one
+   * partition and has then sent an offset for another. The log stores this list as it is, so the
+   * order survives a failover.
    */
-  private final Map<Long, Pending> byProducer = new LinkedHashMap<>();
+  private final List<Pending> entries = new ArrayList<>();
 
   /** Offsets that transactions have committed since the last record. */
   private final Map<PartitionId, CommittedOffset> unwritten = new LinkedHashMap<>();
 
   void restore(List<Pending> all) {
-    byProducer.clear();
-    all.forEach(each -> byProducer.put(each.producerId(), each));
+    entries.clear();
+    entries.addAll(all);
   }
 
   boolean isEmpty() {
-    return byProducer.isEmpty();
+    return entries.isEmpty();
   }
 
+  /** Returns the newest entry of each open transaction, which has its current epochs. */
   List<Pending> all() {
-    return List.copyOf(byProducer.values());
+    Map<Long, Pending> newest = new LinkedHashMap<>();
+    entries.forEach(entry -> newest.put(entry.producerId(), entry));
+    return List.copyOf(newest.values());
   }
 
-  /** Null when that producer has no offsets here. */
+  /** Returns the producer's newest entry, or null if it has no open transaction in this group. */
   Pending of(long producerId) {
-    return byProducer.get(producerId);
+    return entries.stream()
+        .filter(entry -> entry.producerId() == producerId)
+        .reduce((older, newer) -> newer)
+        .orElse(null);
   }
 
   /** The size of the next record, if these offsets are added. */
   int bytesWith(Pending more) {
-    return more.estimatedBytes()
-        + GroupRecord.bytesOf(unwritten.values())
-        + byProducer.values().stream()
-            .map(it -> it.producerId() == more.producerId() ? without(it, more.offsets()) : it)
-            .mapToInt(Pending::estimatedBytes)
-            .sum();
+    return GroupRecord.bytesOf(unwritten.values())
+        + entriesWith(more).stream().mapToInt(Pending::estimatedBytes).sum();
   }
 
   List<CommittedOffset> offsets() {
-    return byProducer.values().stream().flatMap(it -> it.offsets().stream()).toList();
+    return entries.stream().flatMap(it -> it.offsets().stream()).toList();
   }
 
   Set<PartitionId> partitions() {
@@ -67,33 +74,73 @@ final class PendingTransactionalOffsets {
   }
 
   void add(Pending more) {
-    Pending before = byProducer.remove(more.producerId());
-    List<CommittedOffset> all = new ArrayList<>(more.offsets());
-    if (before != null) {
-      all.addAll(without(before, more.offsets()).offsets());
+    restore(entriesWith(more));
+  }
+
+  /**
+   * Returns the entries with new offsets at the end. To keep the record small, the producer's
+   * earlier offsets move into the new entry, unless they would pass another transaction's offset
+   * for the same partition.
+   */
+  private List<Pending> entriesWith(Pending more) {
+    List<Pending> result = new ArrayList<>();
+    List<CommittedOffset> newest = new ArrayList<>(more.offsets());
+    Set<PartitionId> resent = partitionsOf(more.offsets());
+    Set<PartitionId> overtaken = new HashSet<>();
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      Pending entry = entries.get(i);
+      if (entry.producerId() != more.producerId()) {
+        overtaken.addAll(partitionsOf(entry.offsets()));
+        result.add(entry);
+        continue;
+      }
+      List<CommittedOffset> staying = new ArrayList<>();
+      for (CommittedOffset offset : without(entry, resent).offsets()) {
+        if (overtaken.contains(offset.partition())) {
+          staying.add(offset);
+        } else {
+          newest.add(offset);
+        }
+      }
+      if (!staying.isEmpty()) {
+        result.add(entry.with(staying));
+      }
     }
-    byProducer.put(more.producerId(), more.with(all));
+    Collections.reverse(result);
+    result.add(more.with(newest));
+    return result;
   }
 
   /** Drops the pending offsets that a later non-transactional commit has superseded. */
   void replaced(List<CommittedOffset> later) {
-    byProducer.replaceAll((id, each) -> without(each, later));
+    Set<PartitionId> superseded = partitionsOf(later);
+    entries.replaceAll(entry -> without(entry, superseded));
   }
 
   /** Ends a producer's transaction, and returns the offsets that it commits; none if it aborts. */
   List<CommittedOffset> end(long producerId, boolean commit) {
-    List<CommittedOffset> committed = commit ? of(producerId).offsets() : List.of();
-    byProducer.entrySet().stream()
-        .takeWhile(each -> each.getKey() != producerId)
-        .forEach(earlier -> earlier.setValue(without(earlier.getValue(), committed)));
-    byProducer.remove(producerId);
+    List<CommittedOffset> committed = new ArrayList<>();
+    Set<PartitionId> superseded = new HashSet<>();
+    // A committed offset supersedes only those that other transactions have sent before it.
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      Pending entry = entries.get(i);
+      if (entry.producerId() != producerId) {
+        entries.set(i, without(entry, superseded));
+      } else if (commit) {
+        committed.addAll(entry.offsets());
+        superseded.addAll(partitionsOf(entry.offsets()));
+      }
+    }
+    entries.removeIf(entry -> entry.producerId() == producerId);
     committed.forEach(offset -> unwritten.put(offset.partition(), offset));
     return committed;
   }
 
-  private static Pending without(Pending pending, List<CommittedOffset> later) {
-    Set<PartitionId> gone =
-        later.stream().map(CommittedOffset::partition).collect(Collectors.toSet());
+  private static Set<PartitionId> partitionsOf(List<CommittedOffset> offsets) {
+    return offsets.stream().map(CommittedOffset::partition).collect(Collectors.toSet());
+  }
+
+  private static Pending without(Pending pending, Set<PartitionId> gone) {
     return pending.with(
         pending.offsets().stream().filter(it -> !gone.contains(it.partition())).toList());
   }
@@ -102,6 +149,6 @@ final class PendingTransactionalOffsets {
     List<CommittedOffset> committed =
         unwritten.keySet().stream().map(offsets::get).filter(Objects::nonNull).toList();
     unwritten.clear();
-    return new GroupRecord.OffsetsPending(epoch, groupId, all(), committed);
+    return new GroupRecord.OffsetsPending(epoch, groupId, List.copyOf(entries), committed);
   }
 }

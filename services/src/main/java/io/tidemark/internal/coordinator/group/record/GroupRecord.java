@@ -192,6 +192,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   /**
    * All offsets of a group that wait for their transactions.
    *
+   * @param pending ordered so that, of two offsets for one partition, the one that was sent later
+   *     comes later. A transaction can have several entries
    * @param committed offsets that transactions have committed since the last such record. They are
    *     in the same record, so that a crash cannot leave an offset neither pending nor committed
    */
@@ -208,7 +210,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /**
-   * The offsets of one open transaction.
+   * Offsets of one open transaction.
    *
    * @param coordinatorEpoch the epoch of the transaction coordinator that added the partition
    *     storing this group to the transaction
