@@ -195,7 +195,8 @@ class DispatchTest {
                   + " BrokerDied ConfirmForeignEpoch ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls ReportReplicas RevokeLease"
-                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"),
+                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"
+                  + " CheckMachineTypeRemoval"),
           new Exemption(
               "StateTopicGuard ControllerRequest",
               "the others are no topic requests, or concern only replicas",
@@ -205,7 +206,7 @@ class DispatchTest {
                   + " FinishRestore Heartbeat HostState InitProducerId ListAcls RaiseLevel"
                   + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"
                   + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
-                  + " UnregisterBroker"),
+                  + " UnregisterBroker CheckMachineTypeRemoval"),
           new Exemption(
               "QuorumMessageFilter QuorumEffect",
               "ControllerReplicaCore does the others",

@@ -12,31 +12,28 @@ import java.util.concurrent.CompletionStage;
  * Refuses the removal of a state machine type that has {@link UnfinishedMessages}, because other
  * state machines would wait for their outcome forever. A type can only be removed when no node runs
  * it, so no leader knows about its messages. This class therefore reads the type's log, one
- * partition at a time. An instance serves one removal.
+ * partition at a time. The controller checks that no node runs the type from before this search
+ * until the deletion, so no message can be added meanwhile.
  */
 final class MachineTypeRemovalCheck {
   private final PartitionReaderFactory readers;
   private final String type;
   private final String topic;
-
-  /** For each partition, the offset up to which it has been read. */
-  private final long[] positions;
+  private final int partitions;
 
   MachineTypeRemovalCheck(PartitionReaderFactory readers, String type, TopicDescription topic) {
     this.readers = readers;
     this.type = type;
     this.topic = topic.topic();
-    this.positions = new long[topic.partitions().size()];
+    this.partitions = topic.partitions().size();
   }
 
   CompletionStage<Done> run() {
-    // The type may still have been running when the first pass began, which can take long. The
-    // second pass reads only what has been appended since.
-    return checkFrom(0).thenCompose(done -> checkFrom(0));
+    return checkFrom(0);
   }
 
   private CompletionStage<Done> checkFrom(int partition) {
-    if (partition == positions.length) {
+    if (partition == partitions) {
       return CompletableFuture.completedFuture(Done.getInstance());
     }
     return readers
@@ -53,14 +50,16 @@ final class MachineTypeRemovalCheck {
   private CompletionStage<Optional<String>> findObstacle(PartitionReader reader, int partition) {
     return reader
         .earliest()
-        .thenAccept(start -> positions[partition] = Math.max(positions[partition], start))
-        .thenCompose(done -> reader.latest())
-        .thenCompose(end -> read(reader, partition, end, new UnfinishedMessages(type)));
+        .thenCompose(
+            start ->
+                reader
+                    .latest()
+                    .thenCompose(
+                        end -> read(reader, partition, start, end, new UnfinishedMessages(type))));
   }
 
   private CompletionStage<Optional<String>> read(
-      PartitionReader reader, int partition, long end, UnfinishedMessages messages) {
-    long from = positions[partition];
+      PartitionReader reader, int partition, long from, long end, UnfinishedMessages messages) {
     if (from >= end) {
       return CompletableFuture.completedFuture(messages.obstacle());
     }
@@ -68,14 +67,15 @@ final class MachineTypeRemovalCheck {
         .fetch(from)
         .thenCompose(
             fetched -> {
+              long next = from;
               for (RecordBatch batch : RecordBatches.list(fetched.records())) {
                 if (!batch.isControl()) {
                   batch.records().forEach(messages::apply);
                 }
-                positions[partition] = batch.nextOffset();
+                next = batch.nextOffset();
               }
-              return positions[partition] > from
-                  ? read(reader, partition, end, messages)
+              return next > from
+                  ? read(reader, partition, next, end, messages)
                   : refuse(
                       ErrorCode.REQUEST_TIMED_OUT,
                       "partition %s returned no records during the search for unfinished messages. Try again"

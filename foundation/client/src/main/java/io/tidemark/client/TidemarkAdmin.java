@@ -28,6 +28,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
+import io.tidemark.internal.protocol.controller.ControllerResponse.RemovalAllowed;
 import io.tidemark.internal.protocol.controller.ControllerResponse.TopicConfigs;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.AskController;
@@ -150,15 +151,23 @@ public final class TidemarkAdmin {
    * @param type the type's name, or {@code map.NAME} for a replicated map
    */
   public CompletionStage<Done> removeMachineType(String type) {
-    String topic = TopicName.MACHINES + type;
     return pool.deliver(
-        describeTopic(topic)
-            .thenCompose(
-                found ->
-                    new MachineTypeRemovalCheck(readers, type, found).run().thenApply(it -> found))
-            .thenCompose(
-                found ->
-                    change(topic, new ControllerRequest.RemoveMachineType(type, found.topicId()))));
+        describeTopic(TopicName.MACHINES + type).thenCompose(topic -> checkAndRemove(type, topic)));
+  }
+
+  private CompletionStage<Done> checkAndRemove(String type, TopicDescription topic) {
+    return metadata
+        .require(
+            topic.topic(), new ControllerRequest.CheckMachineTypeRemoval(type, topic.topicId()))
+        .thenCompose(
+            allowed -> {
+              var removal =
+                  new ControllerRequest.RemoveMachineType(
+                      type, topic.topicId(), ((RemovalAllowed) allowed).formerHosts());
+              return new MachineTypeRemovalCheck(readers, type, topic)
+                  .run()
+                  .thenCompose(done -> change(topic.topic(), removal));
+            });
   }
 
   /**

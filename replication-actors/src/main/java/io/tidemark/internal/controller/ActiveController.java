@@ -310,6 +310,9 @@ final class ActiveController {
     if (request instanceof ControllerRequest.HostState r) {
       return StateTopicChanges.host(r, changes);
     }
+    if (request instanceof ControllerRequest.CheckMachineTypeRemoval r) {
+      return StateTopicChanges.checkRemoval(r.type(), r.topicId(), changes.image());
+    }
     if (request instanceof ControllerRequest.RemoveMachineType r) {
       return StateTopicChanges.remove(r, changes);
     }

@@ -10,6 +10,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Decides which {@code Standby} instances run on a node. A standby maintains the in-memory state of
@@ -31,6 +33,7 @@ public final class StandbySet {
   public record Changes(List<PartitionId> stopped, List<PartitionId> told) {}
 
   private final int self;
+  private final UUID incarnation;
   private final Set<String> topics = new LinkedHashSet<>();
 
   /** The running standbys, each with the last metadata that it got. */
@@ -40,8 +43,9 @@ public final class StandbySet {
   private final Set<PartitionId> calling = new LinkedHashSet<>();
   private MetadataImage image = MetadataImage.EMPTY;
 
-  public StandbySet(int self) {
+  public StandbySet(int self, UUID incarnation) {
     this.self = self;
+    this.incarnation = incarnation;
   }
 
   public Changes host(String topic) {
@@ -61,7 +65,7 @@ public final class StandbySet {
     stopped.forEach(calling::remove);
     List<PartitionId> told =
         topics.stream()
-            .flatMap(topic -> image.partitionsOf(topic).stream())
+            .flatMap(this::runnablePartitions)
             .filter(
                 partitionId ->
                     isHere(partitionId)
@@ -69,6 +73,19 @@ public final class StandbySet {
             .toList();
     told.forEach(partitionId -> running.put(partitionId, image));
     return new Changes(stopped, told);
+  }
+
+  /**
+   * Returns the partitions of a topic for which a standby may run. A state machine type starts only
+   * once the metadata lists this process as its host. The controller could otherwise remove the
+   * type as unused while it accepts messages, whose senders would never get an outcome.
+   */
+  private Stream<PartitionId> runnablePartitions(String topic) {
+    boolean mayStart =
+        !TopicName.isOfMachines(topic)
+            || image.hostsOf(topic).stream()
+                .anyMatch(host -> host.incarnation().equals(incarnation));
+    return image.partitionsOf(topic).stream().filter(id -> mayStart || running.containsKey(id));
   }
 
   /** The leader epoch of each partition to which machines can send messages. */

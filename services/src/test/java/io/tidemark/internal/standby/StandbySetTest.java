@@ -6,6 +6,7 @@ import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
@@ -17,7 +18,8 @@ class StandbySetTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
   private final MetadataImage before = cluster.image;
   private final PartitionId partition = cluster.create("hosted", 1, Map.of());
-  private final StandbySet set = new StandbySet(1);
+  private final UUID incarnation = cluster.image.brokers().get(1).incarnation();
+  private final StandbySet set = new StandbySet(1, incarnation);
 
   @Test
   void a_standby_gets_only_the_metadata_that_concerns_it() {
@@ -40,7 +42,22 @@ class StandbySetTest {
     assertEquals(orders, set.imageChanged(withMachines(withOne, "stock")).told());
   }
 
+  @Test
+  void a_type_does_not_run_before_the_metadata_lists_this_process_as_its_host() {
+    set.host(TopicName.MACHINES + "order");
+
+    assertEquals(
+        List.of(),
+        set.imageChanged(withMachines(cluster.image, "order", UUID.randomUUID())).told());
+    assertEquals(1, set.imageChanged(withMachines(cluster.image, "order")).told().size());
+  }
+
   private MetadataImage withMachines(MetadataImage image, String type) {
+    return withMachines(image, type, incarnation);
+  }
+
+  private MetadataImage withMachines(MetadataImage image, String type, UUID process) {
+    var host = new StateMachineHosts.Host(1, process, DeclaredRetention.NONE);
     PartitionId id = new PartitionId(UUID.randomUUID(), 0);
     long next = image.nextOffset();
     return image
@@ -50,7 +67,9 @@ class StandbySetTest {
         .apply(next + 1, new MetadataRecord.PartitionChanged(id, image.partition(partition)))
         .apply(
             next + 2,
-            new MetadataRecord.HostingChanged(TopicName.MACHINES + type, StateMachineHosts.NONE));
+            new MetadataRecord.HostingChanged(
+                TopicName.MACHINES + type,
+                new StateMachineHosts(0, DeclaredRetention.NONE, List.of(host))));
   }
 
   @Test

@@ -75,10 +75,6 @@ public final class SimulatedBroker {
   SimulatedBroker(SimulatedNode node, boolean clean, List<PartitionId> lost) {
     this.node = node;
     this.sim = node.sim;
-    this.standbySet = new StandbySet(node.id);
-    standbySet.host(MachineChecker.TOPIC);
-    TransferChecker.TOPICS.forEach(standbySet::host);
-    standbySet.host(TopicName.JOURNAL);
     this.repairs = new SimulatedLogRepair(this);
     long bytes = sim.shape.throttleBytes();
     this.throttle =
@@ -113,6 +109,10 @@ public final class SimulatedBroker {
                 sim.shape.voters(),
                 sim.shape.replication().flushTimeMaxMs(),
                 sim.random::uuid));
+    this.standbySet = new StandbySet(node.id, core.incarnation());
+    standbySet.host(MachineChecker.TOPIC);
+    TransferChecker.TOPICS.forEach(standbySet::host);
+    standbySet.host(TopicName.JOURNAL);
     this.coordinators = new SimulatedCoordinatorRuntime(this);
     this.sessions = sim.leases.sessionOf(this);
   }

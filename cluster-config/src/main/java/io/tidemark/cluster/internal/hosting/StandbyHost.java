@@ -86,7 +86,7 @@ public final class StandbyHost implements NodeObserver {
     this.system = system;
     this.node = node;
     this.nodes = new ClusterNodes(system, List.of(node.address()));
-    this.standbySet = new StandbySet(node.self());
+    this.standbySet = new StandbySet(node.self(), node.incarnation());
     this.firstLoad =
         new InitialLoadTracker(
             node.self(), it -> node.replicas().status(it, null, false).endOffset(), this::applied);

@@ -30,6 +30,7 @@ import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
+import io.tidemark.machine.internal.core.MachinesStatus;
 import io.tidemark.management.TidemarkDashboard;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
@@ -265,6 +266,12 @@ class MachineTopicsTest {
         .until(() -> join(set.refFor(id).ask(new Count())) == count);
   }
 
+  private static boolean hasDeliveredAll(MachineType<?, ?> type) {
+    return Node.of(TIDEMARK.node(1)).standbys().status().stream()
+        .filter(standby -> standby.leads() && standby.topic().equals(type.topic()))
+        .anyMatch(standby -> ((MachinesStatus) standby.state()).messages().pending() == 0);
+  }
+
   private static void assertRemovalRefused(String reason) {
     TIDEMARK.awaitReady(1);
     assertThatThrownBy(() -> join(TIDEMARK.client().admin().removeMachineType("receiver")))
@@ -285,12 +292,13 @@ class MachineTopicsTest {
     assertNotEquals(0, run("remove-machine-type", "receiver"));
 
     awaitCount(machines().init(receiver(false)), "parks", 1);
+    assertRemovalRefused("have started it");
+    restart();
     assertRemovalRefused("undelivered messages or results for type 'sender'");
 
+    machines().init(receiver(false));
     awaitCount(machines().init(sender), "s", 2);
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .untilAsserted(() -> assertRemovalRefused("have started it"));
+    await().atMost(Duration.ofMinutes(1)).until(() -> hasDeliveredAll(receiver(false)));
     join(TIDEMARK.client().admin().compact(receiver(false).topic()));
     restart();
     TIDEMARK.awaitReady(1);

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /**
  * Manages the topics that store replicated state machines and the entity journal, on the active
@@ -126,25 +127,43 @@ public final class StateTopicChanges {
     if (image.deletedTopics().contains(request.topicId())) {
       return DONE;
     }
-    TopicImage topic = image.topicsByName().get(TopicName.MACHINES + request.type());
-    if (topic == null || !topic.id().equals(request.topicId())) {
-      return refuse(
-          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", request.type());
+    ControllerResponse checked = checkRemoval(request.type(), request.topicId(), image);
+    if (!(checked instanceof ControllerResponse.RemovalAllowed allowed)) {
+      return checked;
     }
-    String obstacle = obstacle(topic.name(), image);
-    if (obstacle != null) {
-      return refuse(
-          ErrorCode.INVALID_REQUEST,
-          "machine type '%s' cannot be removed: %s",
-          request.type(),
-          obstacle);
+    // Each start of the type adds a new incarnation to its hosts. If there was one, the client's
+    // search may have missed a message, even if that process has exited again.
+    if (!allowed.formerHosts().equals(request.formerHosts())) {
+      return rejectRemoval(
+          request.type(), "a node ran it during the search for its unfinished messages. Try again");
     }
+    TopicImage topic = image.topicsById().get(request.topicId());
     int removals = image.hosting(topic.name()).removals() + 1;
     changes.add(new MetadataRecord.TopicDeleted(topic.id()));
     changes.add(
         new MetadataRecord.HostingChanged(
             topic.name(), new StateMachineHosts(removals, DeclaredRetention.NONE, List.of())));
     return DONE;
+  }
+
+  /** Checks that the metadata allows the removal of a state machine type, and changes nothing. */
+  public static ControllerResponse checkRemoval(String type, UUID topicId, MetadataImage image) {
+    TopicImage topic = image.topicsByName().get(TopicName.MACHINES + type);
+    if (topic == null || !topic.id().equals(topicId)) {
+      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", type);
+    }
+    String obstacle = obstacle(topic.name(), image);
+    if (obstacle != null) {
+      return rejectRemoval(type, obstacle);
+    }
+    List<UUID> formerHosts =
+        image.hosting(topic.name()).hosts().stream().map(Host::incarnation).toList();
+    return new ControllerResponse.RemovalAllowed(ErrorCode.NONE, formerHosts);
+  }
+
+  private static ControllerResponse rejectRemoval(String type, String reason) {
+    return refuse(
+        ErrorCode.INVALID_REQUEST, "machine type '%s' cannot be removed: %s", type, reason);
   }
 
   /** Returns why the state machine type's topic cannot be removed, or null if it can. */

@@ -14,11 +14,13 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CheckMachineTypeRemoval;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveMachineType;
+import io.tidemark.internal.protocol.controller.ControllerResponse.RemovalAllowed;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
@@ -144,7 +146,8 @@ class StateTopicChangesTest {
   @Test
   void a_type_is_removed_only_without_hosts_and_late_requests_change_nothing() {
     HostState first = host(1, TOPIC, DeclaredRetention.NONE);
-    RemoveMachineType remove = new RemoveMachineType("cart", topic(TOPIC).id());
+    RemoveMachineType remove =
+        new RemoveMachineType("cart", topic(TOPIC).id(), List.of(first.host().incarnation()));
     refuses(remove);
     cluster.die(1);
     refuses(remove);
@@ -163,8 +166,30 @@ class StateTopicChangesTest {
 
   @Test
   void the_locks_are_never_removed() {
-    host(1, TopicName.LOCKS, DeclaredRetention.NONE);
+    HostState locks = host(1, TopicName.LOCKS, DeclaredRetention.NONE);
     restart(1);
-    refuses(new RemoveMachineType("locks", topic(TopicName.LOCKS).id()));
+    refuses(
+        new RemoveMachineType(
+            "locks", topic(TopicName.LOCKS).id(), List.of(locks.host().incarnation())));
+  }
+
+  @Test
+  void a_type_that_has_run_since_the_check_is_not_removed() {
+    host(1, TOPIC, DeclaredRetention.NONE);
+    var check = new CheckMachineTypeRemoval("cart", topic(TOPIC).id());
+    refuses(check);
+    restart(1);
+    RemoveMachineType delayed = removalAfter(check);
+
+    host(1, TOPIC, DeclaredRetention.NONE);
+    restart(1);
+
+    refuses(delayed);
+    assertEquals(ErrorCode.NONE, cluster.error(removalAfter(check)));
+  }
+
+  private RemoveMachineType removalAfter(CheckMachineTypeRemoval check) {
+    var allowed = (RemovalAllowed) cluster.ask(check);
+    return new RemoveMachineType(check.type(), check.topicId(), allowed.formerHosts());
   }
 }

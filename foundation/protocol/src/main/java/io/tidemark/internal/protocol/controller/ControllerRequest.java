@@ -79,6 +79,9 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.FinishRestore.class, name = "finish-restore"),
   @JsonSubTypes.Type(value = ControllerRequest.HostState.class, name = "host-state"),
   @JsonSubTypes.Type(
+      value = ControllerRequest.CheckMachineTypeRemoval.class,
+      name = "check-machine-type-removal"),
+  @JsonSubTypes.Type(
       value = ControllerRequest.RemoveMachineType.class,
       name = "remove-machine-type")
 })
@@ -709,10 +712,25 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
+   * Checks that no node runs a state machine type, before a client searches the type's log for
+   * unfinished messages and then sends {@link RemoveMachineType}.
+   */
+  record CheckMachineTypeRemoval(String type, UUID topicId) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.topic(Operation.DELETE, TopicName.MACHINES + type);
+    }
+  }
+
+  /**
    * Deletes the topic of a state machine type that no node runs. The topic ID keeps a late retry
    * from deleting a newer type of the same name.
+   *
+   * @param formerHosts from the response to {@link CheckMachineTypeRemoval}. The controller rejects
+   *     the request if another process has started the type since that check
    */
-  record RemoveMachineType(String type, UUID topicId) implements ControllerRequest {
+  record RemoveMachineType(String type, UUID topicId, List<UUID> formerHosts)
+      implements ControllerRequest {
     public RemoveMachineType {
       Objects.requireNonNull(topicId, "topicId");
     }
