@@ -9,7 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,6 +29,15 @@ import org.junit.jupiter.api.Test;
 class DispatchTest {
   /** A class that checks for this many kinds counts as a dispatch. */
   private static final int MANY = 3;
+
+  /** Each of these counts as one kind of its supertype, because it is passed on as a whole. */
+  private static final Set<Class<?>> FAMILIES =
+      Set.of(
+          ForwardedRequest.class,
+          SessionRequest.class,
+          SessionResponse.class,
+          BackupRequest.class,
+          BackupResponse.class);
 
   /**
    * A class that handles only some kinds of a sealed type.
@@ -300,7 +313,8 @@ class DispatchTest {
         origin.getInstanceofChecks().stream()
             .map(check -> check.getRawType().getName())
             .collect(toSet());
-    Set<Class<?>> kinds = kindsOf(sealed).collect(toSet());
+    Set<Class<?>> kinds =
+        Stream.of(sealed.getPermittedSubclasses()).flatMap(DispatchTest::kindsOf).collect(toSet());
     List<Class<?>> others = kinds.stream().filter(it -> !checked.contains(it.getName())).toList();
     String dispatch = origin.getSimpleName() + " " + sealed.getSimpleName();
     return kinds.size() - others.size() >= MANY
@@ -308,9 +322,8 @@ class DispatchTest {
         : Stream.empty();
   }
 
-  /** All forwarded requests are one kind: the coordinators' runtime refuses an unknown one. */
   private static Stream<Class<?>> kindsOf(Class<?> type) {
-    return type.isSealed() && type != ForwardedRequest.class
+    return type.isSealed() && !FAMILIES.contains(type)
         ? Stream.of(type.getPermittedSubclasses()).flatMap(DispatchTest::kindsOf)
         : Stream.of(type);
   }

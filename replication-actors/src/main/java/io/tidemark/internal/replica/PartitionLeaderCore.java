@@ -7,6 +7,14 @@ import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeRestore;
+import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.ResumeCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
+import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
@@ -50,6 +58,7 @@ import io.tidemark.internal.replication.leader.LeaderCore;
 import io.tidemark.internal.replication.leader.SlowLeaderDiskDetector;
 import io.tidemark.internal.replication.throttle.TokenBucket;
 import io.tidemark.internal.retry.RequestIdGenerator;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
@@ -200,23 +209,53 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     if (!requireStarted(ask, step)) {
       return;
     }
-    String failure = "";
-    long end = pendingProduces.endOffset();
-    if (request.kind() == BackupRequest.Kind.UPLOAD) {
+    if (request instanceof UploadRecords upload) {
       if (uploads != null) {
-        uploads.onMissingUpTo(request.value(), step.now());
+        uploads.onMissingUpTo(upload.endOffset(), step.now());
       }
-      uploadUpTo(request.value(), step);
-      end = uploads == null ? 0 : uploads.archivedOffset();
-      failure =
-          uploads == null
-              ? "broker %s has no store; set tidemark.backup.url on all nodes"
-                  .formatted(leader.self())
-              : Objects.requireNonNullElse(uploads.failure(), "");
+      uploadUpTo(upload.endOffset(), step);
     }
-    boolean sealed = isr.view().restore().sealed();
-    step.answer(ask.token(), backupPause.answer(request, end, sealed, failure, step.now()));
+    step.answer(ask.token(), respondTo(request, step.now()));
     advance(step);
+  }
+
+  private BackupResponse respondTo(BackupRequest request, long now) {
+    if (request instanceof DescribeRestore) {
+      return request.refused(ErrorCode.INVALID_REQUEST, "this replica leads, and reads no backup");
+    } else if (!leader.knowsLatest()) {
+      return request.refused(
+          ErrorCode.OFFSET_NOT_AVAILABLE, "its new leader does not know yet what is committed");
+    } else if (request instanceof DescribeLog) {
+      return logOffsets();
+    } else if (request instanceof PauseCommits pause) {
+      backupPause.start(pause.maxPauseMs(), now);
+      return logOffsets();
+    } else if (request instanceof ResumeCommits) {
+      return backupPause.end(logOffsets());
+    } else if (request instanceof UploadRecords) {
+      return uploadProgress();
+    }
+    throw new IllegalArgumentException("unknown backup request " + request);
+  }
+
+  private LogOffsets logOffsets() {
+    return new LogOffsets(
+        writer.log().startOffset(),
+        writer.log().lastStableOffset(leader.highWatermark()),
+        leader.highWatermark(),
+        pendingProduces.endOffset(),
+        isr.view().restore().sealed(),
+        ByteBuffer.allocate(0));
+  }
+
+  private UploadProgress uploadProgress() {
+    long localStart = writer.log().localStartOffset();
+    if (uploads == null) {
+      String failure = "broker %s has no store; set tidemark.backup.url on all nodes";
+      return new UploadProgress(localStart, 0, failure.formatted(leader.self()));
+    }
+    return new UploadProgress(
+        localStart, uploads.archivedOffset(), Objects.requireNonNullElse(uploads.failure(), ""));
   }
 
   private void produce(ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {

@@ -415,8 +415,7 @@ public class ReplicaCore {
     // still replace its log.
     if (role instanceof RestoringCore restoring
         && !view.state().offline().contains(self)
-        && request.equals(
-            new BackupRequest(partition, leaderEpoch(), BackupRequest.Kind.RESTORED, 0))) {
+        && request.equals(new BackupRequest.DescribeRestore(partition, leaderEpoch()))) {
       step.answer(ask.token(), restoring.progress());
       return;
     }

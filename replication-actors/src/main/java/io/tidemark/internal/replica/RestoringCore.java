@@ -2,10 +2,9 @@ package io.tidemark.internal.replica;
 
 import static io.tidemark.internal.retry.RetryState.NEVER;
 
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.metadata.RestoreState;
-import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.RestoreProgress;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replica.model.PartitionView;
@@ -82,15 +81,13 @@ final class RestoringCore implements ReplicaRole.Active {
     timePassed(step);
   }
 
-  BackupResponse progress() {
+  RestoreProgress progress() {
     long end = writer.log().endOffset();
-    if (failed != null && failed.lost()) {
-      return BackupResponse.of(ErrorCode.KAFKA_STORAGE_ERROR, failed.failure(), end);
+    boolean isWritten = complete && !writer.isBusy();
+    if (failed != null) {
+      return new RestoreProgress(end, isWritten && !failed.lost(), failed.lost(), failed.failure());
     }
-    return BackupResponse.of(
-        complete && !writer.isBusy() ? ErrorCode.NONE : ErrorCode.OFFSET_NOT_AVAILABLE,
-        failed == null ? "" : failed.failure(),
-        end);
+    return isWritten ? RestoreProgress.completeAt(end) : RestoreProgress.copyingAt(end);
   }
 
   @Override

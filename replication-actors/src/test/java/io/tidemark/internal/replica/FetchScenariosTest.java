@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.replica.model.ReplicaInput.Answered;
@@ -309,7 +310,7 @@ class FetchScenariosTest {
     assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.holdForBackup(A, 1).error());
     scenario.settle();
 
-    assertEquals(5, scenario.holdForBackup(A, 1).highWatermark());
+    assertEquals(5, ((LogOffsets) scenario.holdForBackup(A, 1)).highWatermark());
   }
 
   @Test

@@ -589,7 +589,7 @@ public final class ReplicaScenario {
   }
 
   public BackupResponse holdForBackup(int leader, int epoch) {
-    var request = new BackupRequest(PARTITION, epoch, BackupRequest.Kind.HOLD, 1_000);
+    var request = new BackupRequest.PauseCommits(PARTITION, epoch, 1_000);
     return (BackupResponse) answers.get(ask(leader, request, true));
   }
 }

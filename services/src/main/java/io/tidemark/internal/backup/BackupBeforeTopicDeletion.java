@@ -11,7 +11,11 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
+import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
+import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -65,6 +69,13 @@ final class BackupBeforeTopicDeletion {
 
     /** When the uploads last showed a sign of progress. */
     long progressAt;
+
+    BackupRequest nextRequest(PartitionId partition, int leaderEpoch) {
+      Long end = ends.get(partition);
+      return end == null
+          ? new DescribeLog(partition, leaderEpoch)
+          : new UploadRecords(partition, leaderEpoch, end);
+    }
   }
 
   private final BackupPort port;
@@ -136,12 +147,7 @@ final class BackupBeforeTopicDeletion {
             .map(
                 partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
-                        partition,
-                        image,
-                        state.ends.containsKey(partition)
-                            ? BackupRequest.Kind.UPLOAD
-                            : BackupRequest.Kind.DESCRIBE,
-                        state.ends.getOrDefault(partition, 0L)))
+                        partition, image, state::nextRequest))
             .toList(),
         BackupResponse.class,
         settings.timeoutMs(),
@@ -149,8 +155,10 @@ final class BackupBeforeTopicDeletion {
           state.busy = false;
           state.failure = null;
           for (int i = 0; i < asked.size(); i++) {
-            if (answers.get(i).error() == ErrorCode.NONE) {
-              answered(asked.get(i), answers.get(i), state);
+            if (answers.get(i) instanceof LogOffsets log) {
+              onOffsets(asked.get(i), log, state);
+            } else if (answers.get(i) instanceof UploadProgress upload) {
+              onUploadProgress(asked.get(i), upload, state);
             } else if (answers.get(i).error() == ErrorCode.REQUEST_TIMED_OUT) {
               // A timeout does not count as a failure, because the leader will either answer a
               // retry or be replaced.
@@ -166,22 +174,28 @@ final class BackupBeforeTopicDeletion {
         });
   }
 
-  private void answered(PartitionId id, BackupResponse answer, PendingDeletion state) {
-    Long end = state.ends.putIfAbsent(id, answer.stableOffset());
-    if (end == null ? isBackedUp(id, answer) : answer.endOffset() >= end) {
+  private void onOffsets(PartitionId id, LogOffsets log, PendingDeletion state) {
+    state.ends.put(id, log.stableOffset());
+    state.progressAt = port.nowMs();
+    if (isBackedUp(id, log)) {
       state.uploaded.add(id);
-      state.progressAt = port.nowMs();
-    } else if (end == null) {
-      state.backup = takeBackup.get();
-      state.progressAt = port.nowMs();
-    } else if (answer.message().isEmpty()) {
-      state.progressAt = port.nowMs();
     } else {
-      state.failure = answer.message();
+      state.backup = takeBackup.get();
     }
   }
 
-  private boolean isBackedUp(PartitionId id, BackupResponse log) {
+  private void onUploadProgress(PartitionId id, UploadProgress upload, PendingDeletion state) {
+    if (upload.uploadedOffset() >= state.ends.get(id)) {
+      state.uploaded.add(id);
+      state.progressAt = port.nowMs();
+    } else if (upload.failure().isEmpty()) {
+      state.progressAt = port.nowMs();
+    } else {
+      state.failure = upload.failure();
+    }
+  }
+
+  private boolean isBackedUp(PartitionId id, LogOffsets log) {
     BackupManifest last = lastBackup.get();
     BackupManifest.PartitionRange part = last == null ? null : last.partitions().get(id);
     return log.highWatermark() == (part == null ? 0 : part.range().end());

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
@@ -21,7 +20,10 @@ import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
+import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -34,6 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** The topic has ten records that no backup has. A broker repeats its deletion every 100 ms. */
 class BackupBeforeTopicDeletionTest extends QuietPort {
+  private static final long RECORDS = 10;
   private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
 
   private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
@@ -41,7 +44,7 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   private final BackupBeforeTopicDeletion deletions =
       new BackupBeforeTopicDeletion(
           this, rounds, BackupSchedules.EVERY_SECOND, () -> null, () -> () -> backup);
-  private final Deque<Long> questions = new ArrayDeque<>();
+  private final Deque<Runnable> responses = new ArrayDeque<>();
   private long uploaded;
   private String failure = "";
 
@@ -64,7 +67,11 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
 
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
-    questions.add(requestId);
+    BackupResponse response =
+        request instanceof UploadRecords
+            ? new UploadProgress(0, uploaded, failure)
+            : new LogOffsets(0, RECORDS, RECORDS, RECORDS, false, ByteBuffer.allocate(0));
+    responses.add(() -> rounds.answered(requestId, response));
   }
 
   @Override
@@ -84,11 +91,8 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
       if (!answer.error().isRetriable()) {
         return ((ControllerResponse.Failed) answer).message();
       }
-      while (!questions.isEmpty()) {
-        rounds.answered(
-            questions.remove(),
-            new BackupResponse(
-                ErrorCode.NONE, failure, 0, 10, 10, uploaded, false, ByteBuffer.allocate(0)));
+      while (!responses.isEmpty()) {
+        responses.remove().run();
       }
     }
     return image.isDeleted(ID) ? "deleted" : "waits";

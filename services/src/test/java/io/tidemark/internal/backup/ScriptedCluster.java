@@ -3,7 +3,6 @@ package io.tidemark.internal.backup;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupSettings;
@@ -21,8 +20,13 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeRestore;
+import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
+import io.tidemark.internal.protocol.replica.BackupResponse.RestoreProgress;
+import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -172,26 +176,22 @@ public final class ScriptedCluster extends QuietPort {
   /** No replica ever completes a restore. */
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
-    BackupRequest asked = (BackupRequest) request;
-    if (asked.kind() == BackupRequest.Kind.HOLD) {
-      longestHold.merge(broker, asked.value(), Math::max);
-    } else if (asked.kind() == BackupRequest.Kind.UPLOAD) {
+    BackupResponse response = respond(broker, request);
+    after(delays.getOrDefault(broker, 0L), () -> core.answered(requestId, response));
+  }
+
+  private BackupResponse respond(int broker, ReplicaRequest<?> request) {
+    long end = ends.getOrDefault(request.partition(), 0L);
+    if (request instanceof UploadRecords) {
       uploadRequests++;
+      return new UploadProgress(localStart, end, "");
+    } else if (request instanceof DescribeRestore) {
+      return RestoreProgress.copyingAt(end);
+    } else if (request instanceof PauseCommits pause) {
+      longestHold.merge(broker, pause.maxPauseMs(), Math::max);
     }
-    long end = ends.getOrDefault(asked.partition(), 0L);
-    var answer =
-        new BackupResponse(
-            asked.kind() == BackupRequest.Kind.RESTORED
-                ? ErrorCode.OFFSET_NOT_AVAILABLE
-                : ErrorCode.NONE,
-            "",
-            asked.kind() == BackupRequest.Kind.UPLOAD ? localStart : 0,
-            end,
-            end,
-            end,
-            true,
-            BackupManifest.encode(LeaderEpochs.EMPTY.assign(0, 0)));
-    after(delays.getOrDefault(broker, 0L), () -> core.answered(requestId, answer));
+    return new LogOffsets(
+        0, end, end, end, true, BackupManifest.encode(LeaderEpochs.EMPTY.assign(0, 0)));
   }
 
   @Override

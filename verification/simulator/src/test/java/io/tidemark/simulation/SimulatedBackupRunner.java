@@ -13,7 +13,8 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.ResumeCommits;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
@@ -101,10 +102,9 @@ final class SimulatedBackupRunner implements BackupPort {
 
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
-    if (request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.RELEASE) {
+    if (request instanceof ResumeCommits) {
       sim.backups.instant();
-    } else if (request instanceof BackupRequest it
-        && it.kind() == BackupRequest.Kind.HOLD
+    } else if (request instanceof PauseCommits
         && broker != node.id
         && !sim.faults.isHealed()
         && sim.random.happens(0.02)) {

@@ -130,9 +130,17 @@ record WireCodec<T>(
           cbor('M', WriteMarkerRequest.class),
           of('K', CompactRequest.class, WireFormat::put, WireFormat::compactRequest),
           of('k', CompactResponse.class, WireFormat::put, WireFormat::compactResponse),
-          of('B', BackupRequest.class, WireFormat::put, WireFormat::backupRequest),
-          of('b', BackupResponse.class, WireFormat::put, WireFormat::backupResponse)
-              .with(BackupResponse::epochs, BackupResponse::withEpochs),
+          of(
+              'B',
+              BackupRequest.class,
+              BackupWireFormat::writeRequest,
+              BackupWireFormat::readRequest),
+          of(
+                  'b',
+                  BackupResponse.class,
+                  BackupWireFormat::writeResponse,
+                  BackupWireFormat::readResponse)
+              .with(BackupWireFormat::payloadOf, BackupWireFormat::withPayload),
           cbor('R', DescribeProducersRequest.class),
           cbor('r', DescribeProducersResponse.class));
 

@@ -8,8 +8,6 @@ import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
-import io.tidemark.internal.protocol.replica.BackupRequest;
-import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
@@ -468,33 +466,8 @@ final class WireFormat {
     return new CompactResponse(error(in), text(in), in.getLong(), in.getLong(), leader(in));
   }
 
-  static void put(ByteBuffer out, BackupRequest r) {
-    put(out, r.partition());
-    out.putInt(r.leaderEpoch()).put(r.kind().code()).putLong(r.value());
-  }
-
-  static BackupRequest backupRequest(ByteBuffer in) {
-    return new BackupRequest(
-        partition(in), in.getInt(), BackupRequest.Kind.of(in.get()), in.getLong());
-  }
-
-  static void put(ByteBuffer out, BackupResponse r) {
-    put(out, r.error());
-    put(out, r.message());
-    out.putLong(r.startOffset()).putLong(r.stableOffset()).putLong(r.highWatermark());
-    out.putLong(r.endOffset()).put((byte) (r.sealed() ? 1 : 0));
-  }
-
-  static BackupResponse backupResponse(ByteBuffer in) {
-    return new BackupResponse(
-        error(in),
-        text(in),
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        in.get() != 0,
-        NOTHING);
+  static void put(ByteBuffer out, boolean flag) {
+    out.put((byte) (flag ? 1 : 0));
   }
 
   static void put(ByteBuffer out, String text) {
@@ -529,12 +502,12 @@ final class WireFormat {
     return length;
   }
 
-  private static void put(ByteBuffer out, PartitionId id) {
+  static void put(ByteBuffer out, PartitionId id) {
     put(out, id.topicId());
     out.putInt(id.partition());
   }
 
-  private static PartitionId partition(ByteBuffer in) {
+  static PartitionId partition(ByteBuffer in) {
     return new PartitionId(uuid(in), in.getInt());
   }
 
@@ -554,11 +527,11 @@ final class WireFormat {
     return new CurrentLeader(in.getInt(), in.getInt());
   }
 
-  private static void put(ByteBuffer out, ErrorCode error) {
+  static void put(ByteBuffer out, ErrorCode error) {
     out.putShort(error.code());
   }
 
-  private static ErrorCode error(ByteBuffer in) {
+  static ErrorCode error(ByteBuffer in) {
     return ErrorCode.of(in.getShort());
   }
 }

@@ -1,11 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.catalog.BackupManifest;
-import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.protocol.replica.BackupRequest;
-import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.leader.LeaderCore;
@@ -34,39 +31,19 @@ public final class HighWatermarkPause {
     this.writer = writer;
   }
 
-  /**
-   * @param endOffset see {@link BackupResponse}
-   * @param uploadFailure empty for none
-   */
-  public BackupResponse answer(
-      BackupRequest request, long endOffset, boolean sealed, String uploadFailure, long now) {
-    if (request.kind() == BackupRequest.Kind.RESTORED) {
-      return request.refused(ErrorCode.INVALID_REQUEST, "this replica leads, and reads no backup");
-    }
-    if (!leader.knowsLatest()) {
-      return request.refused(
-          ErrorCode.OFFSET_NOT_AVAILABLE, "its new leader does not know yet what is committed");
-    }
-    LogState log = writer.log();
-    long end = leader.highWatermark();
-    ByteBuffer epochs = ByteBuffer.allocate(0);
-    if (request.kind() == BackupRequest.Kind.HOLD) {
-      long limit = Math.max(0, Math.min(request.value(), MAX_HOLD_MS));
-      endsAt = Math.min(endsAt, now + limit * ReplicaSettings.NANOS_PER_MS);
-      leader.holdHighWatermark(true);
-    } else if (request.kind() == BackupRequest.Kind.RELEASE) {
-      epochs = BackupManifest.encode(LogRange.of(log, end).epochs());
-      release();
-    }
-    return new BackupResponse(
-        ErrorCode.NONE,
-        uploadFailure,
-        request.kind() == BackupRequest.Kind.UPLOAD ? log.localStartOffset() : log.startOffset(),
-        log.lastStableOffset(end),
-        end,
-        endOffset,
-        sealed,
-        epochs);
+  /** Pauses the high watermark. A repeated request does not extend the pause. */
+  public void start(long maxPauseMs, long now) {
+    long limit = Math.max(0, Math.min(maxPauseMs, MAX_HOLD_MS));
+    endsAt = Math.min(endsAt, now + limit * ReplicaSettings.NANOS_PER_MS);
+    leader.holdHighWatermark(true);
+  }
+
+  /** Ends the pause, and returns the given offsets with the leader epochs that belong to them. */
+  public LogOffsets end(LogOffsets paused) {
+    ByteBuffer epochs =
+        BackupManifest.encode(LogRange.of(writer.log(), paused.highWatermark()).epochs());
+    release();
+    return paused.withEpochs(epochs);
   }
 
   public void timePassed(long now) {

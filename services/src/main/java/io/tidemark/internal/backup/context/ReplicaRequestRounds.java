@@ -27,16 +27,21 @@ public final class ReplicaRequestRounds {
   private static final int ATTEMPTS = 25;
   private static final int TIMED_ATTEMPTS = 8;
 
+  /** Creates the request for a partition's current leader. */
+  @FunctionalInterface
+  public interface RequestFactory {
+    BackupRequest create(PartitionId partition, int leaderEpoch);
+  }
+
   /**
    * @param broker −1 for a partition without a leader
    */
   public record AddressedRequest(int broker, ReplicaRequest<?> request) {
 
     public static AddressedRequest toLeader(
-        PartitionId id, MetadataImage image, BackupRequest.Kind kind, long value) {
+        PartitionId id, MetadataImage image, RequestFactory factory) {
       PartitionState state = image.partition(id);
-      return new AddressedRequest(
-          state.leader(), new BackupRequest(id, state.leaderEpoch(), kind, value));
+      return new AddressedRequest(state.leader(), factory.create(id, state.leaderEpoch()));
     }
   }
 
@@ -192,8 +197,7 @@ public final class ReplicaRequestRounds {
   public static String problemOf(
       List<PartitionId> asked, List<BackupResponse> answers, MetadataImage image) {
     for (int i = 0; i < asked.size(); i++) {
-      BackupResponse answer = answers.get(i);
-      if (answer.error() != ErrorCode.NONE) {
+      if (answers.get(i) instanceof BackupResponse.Failed answer) {
         return "%s: %s"
             .formatted(
                 image.nameOf(asked.get(i)),

@@ -6,13 +6,17 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.backup.context.ReplicaRequestRounds.RequestFactory;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.protocol.replica.BackupRequest.Kind;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
+import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.ResumeCommits;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -127,9 +131,9 @@ final class ManifestCaptureAttempt {
         };
     if (history.failures >= 2 || history.hadSlowLeaders || hasLongUnavailable()) {
       rounds.askTimed(
-          requestsFor(partitions, Kind.DESCRIBE, 0), settings.timeoutMs() + roundMs, delays, next);
+          requestsFor(partitions, DescribeLog::new), settings.timeoutMs() + roundMs, delays, next);
     } else {
-      ask(requestsFor(partitions, Kind.DESCRIBE, 0), next);
+      ask(requestsFor(partitions, DescribeLog::new), next);
     }
   }
 
@@ -172,11 +176,11 @@ final class ManifestCaptureAttempt {
     slowMs = slow == 0 ? 0 : 2 * Collections.max(delays.values());
     heldAt = port.nowMs();
     ask(
-        requestsFor(partitions.subList(0, slow), Kind.HOLD, roundMs + slowMs),
+        requestsFor(partitions.subList(0, slow), pauseFor(roundMs + slowMs)),
         first -> {
           held.addAll(first);
           ask(
-              requestsFor(partitions.subList(slow, partitions.size()), Kind.HOLD, roundMs),
+              requestsFor(partitions.subList(slow, partitions.size()), pauseFor(roundMs)),
               others -> {
                 held.addAll(others);
                 next.run();
@@ -184,10 +188,14 @@ final class ManifestCaptureAttempt {
         });
   }
 
+  private static RequestFactory pauseFor(long maxPauseMs) {
+    return (partition, leaderEpoch) -> new PauseCommits(partition, leaderEpoch, maxPauseMs);
+  }
+
   private void release(long id, BiConsumer<BackupManifest, Long> taken) {
     Backup backup = new Backup(image.clusterId(), id, port.wallClockMs());
     ask(
-        requestsFor(partitions, Kind.RELEASE, 0),
+        requestsFor(partitions, ResumeCommits::new),
         released -> {
           Map<PartitionId, BackupManifest.PartitionRange> parts =
               fails(held) || fails(released) ? null : partsOf(released);
@@ -210,8 +218,9 @@ final class ManifestCaptureAttempt {
   private Map<PartitionId, BackupManifest.PartitionRange> partsOf(List<BackupResponse> released) {
     Map<PartitionId, BackupManifest.PartitionRange> parts = new LinkedHashMap<>();
     for (int i = 0; i < partitions.size(); i++) {
-      BackupResponse last = released.get(i);
-      if (last.highWatermark() != held.get(i).highWatermark()) {
+      LogOffsets first = (LogOffsets) held.get(i);
+      LogOffsets last = (LogOffsets) released.get(i);
+      if (last.highWatermark() != first.highWatermark()) {
         failed.accept(
             "the leaders have not all answered within %s ms; a node or the network is slow"
                 .formatted(roundMs));
@@ -226,9 +235,9 @@ final class ManifestCaptureAttempt {
   }
 
   private List<ReplicaRequestRounds.AddressedRequest> requestsFor(
-      List<PartitionId> asked, Kind kind, long holdMs) {
+      List<PartitionId> asked, RequestFactory factory) {
     return asked.stream()
-        .map(it -> ReplicaRequestRounds.AddressedRequest.toLeader(it, image, kind, holdMs))
+        .map(it -> ReplicaRequestRounds.AddressedRequest.toLeader(it, image, factory))
         .toList();
   }
 

@@ -2,7 +2,6 @@ package io.tidemark.internal.backup.continuous;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
 import io.tidemark.internal.backup.context.BackupPort;
@@ -14,8 +13,9 @@ import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.DamagedObjects;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -260,8 +260,9 @@ final class PendingManifestWriter {
                     ReplicaRequestRounds.AddressedRequest.toLeader(
                         partition,
                         port.image(),
-                        BackupRequest.Kind.UPLOAD,
-                        manifest.partitions().get(partition).range().end()))
+                        (id, epoch) ->
+                            new UploadRecords(
+                                id, epoch, manifest.partitions().get(id).range().end())))
             .toList();
     Consumer<List<BackupResponse>> done = answers -> answered(missing, answers, losses);
     if (losses.isEmpty()) {
@@ -277,22 +278,24 @@ final class PendingManifestWriter {
    */
   private void answered(
       List<PartitionId> partitions, List<BackupResponse> answers, List<LostRecords> losses) {
-    answers.stream()
-        .filter(it -> it.error() == ErrorCode.NONE && !it.message().isEmpty())
-        .findFirst()
-        .ifPresent(it -> health.fail(ProblemSource.STORE, it.message()));
+    for (BackupResponse answer : answers) {
+      if (answer instanceof UploadProgress upload && !upload.failure().isEmpty()) {
+        health.fail(ProblemSource.STORE, upload.failure());
+        break;
+      }
+    }
     List<String> replaceable = new ArrayList<>();
     for (LostRecords loss : losses) {
       int index = partitions.indexOf(loss.partition());
-      if (index < 0 || answers.get(index).error() != ErrorCode.NONE) {
+      if (index < 0 || !(answers.get(index) instanceof UploadProgress upload)) {
         continue;
       }
-      if (answers.get(index).startOffset() > loss.offset()) {
+      if (upload.localStartOffset() > loss.offset()) {
         health.fail(
             ProblemSource.STORE,
             loss.text()
                 + ", and its records are on no disk. Put a copy back, or delete those records");
-      } else if (loss.damaged() != null && answers.get(index).message().isEmpty()) {
+      } else if (loss.damaged() != null && upload.failure().isEmpty()) {
         replaceable.add(loss.damaged());
       }
     }

@@ -6,8 +6,9 @@ import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -46,14 +47,16 @@ public record EmptyClusterCheck(
             .map(
                 partition ->
                     ReplicaRequestRounds.AddressedRequest.toLeader(
-                        partition, image, BackupRequest.Kind.DESCRIBE, 0))
+                        partition, image, DescribeLog::new))
             .toList(),
         BackupResponse.class,
         timeoutMs,
         answers -> {
           Map<PartitionId, Long> ends = new LinkedHashMap<>();
           for (int i = 0; i < all.size(); i++) {
-            BackupResponse answer = answers.get(i);
+            if (!(answers.get(i) instanceof LogOffsets answer)) {
+              continue;
+            }
             if (answer.startOffset() > 0
                 || answer.endOffset() > 0 && !TopicName.isInternal(topicOf(all.get(i)))) {
               found.accept(hasRecords(all.get(i)));
@@ -65,6 +68,7 @@ public record EmptyClusterCheck(
           String problem = ReplicaRequestRounds.problemOf(all, answers, image);
           if (problem == null
               && answers.stream()
+                  .map(LogOffsets.class::cast)
                   .allMatch(
                       it -> (it.sealed() || !sealed) && it.highWatermark() == it.endOffset())) {
             read(ends, rounds, timeoutMs);

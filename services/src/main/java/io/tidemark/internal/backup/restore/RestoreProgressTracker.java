@@ -1,7 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
 import io.tidemark.common.BackupProgress;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
@@ -14,7 +13,9 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeRestore;
 import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupResponse.RestoreProgress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -90,9 +91,7 @@ final class RestoreProgressTracker {
     List<ReplicaRequestRounds.AddressedRequest> questions = new ArrayList<>();
     for (TopicImage topic : topics) {
       for (PartitionId id : image.partitionsOf(topic.name())) {
-        BackupRequest request =
-            new BackupRequest(
-                id, image.partition(id).leaderEpoch(), BackupRequest.Kind.RESTORED, 0);
+        BackupRequest request = new DescribeRestore(id, image.partition(id).leaderEpoch());
         BackupChanges.liveReplicas(id, image)
             .forEach(it -> questions.add(new ReplicaRequestRounds.AddressedRequest(it, request)));
       }
@@ -127,16 +126,18 @@ final class RestoreProgressTracker {
           retrying = false;
         }
         for (int broker : live) {
-          BackupResponse answer = answers.next();
-          complete &= answer.error() == ErrorCode.NONE;
+          RestoreProgress answer =
+              answers.next() instanceof RestoreProgress reported
+                  ? reported
+                  : RestoreProgress.copyingAt(0);
+          complete &= answer.complete();
           slowest = Math.min(slowest, answer.endOffset());
-          if (answer.error() == ErrorCode.KAFKA_STORAGE_ERROR) {
+          if (answer.lost()) {
             lost =
                 "broker %s cannot restore %s: %s"
-                    .formatted(broker, image.nameOf(id), answer.message());
-          } else if (answer.error() == ErrorCode.OFFSET_NOT_AVAILABLE
-              && !answer.message().isEmpty()) {
-            step = "broker %s retries, because %s".formatted(broker, answer.message());
+                    .formatted(broker, image.nameOf(id), answer.failure());
+          } else if (!answer.complete() && !answer.failure().isEmpty()) {
+            step = "broker %s retries, because %s".formatted(broker, answer.failure());
             retrying = true;
           }
         }

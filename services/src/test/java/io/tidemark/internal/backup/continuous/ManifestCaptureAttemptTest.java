@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.QuietPort;
@@ -20,8 +19,10 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
-import io.tidemark.internal.protocol.replica.BackupRequest.Kind;
-import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
+import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.ResumeCommits;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -66,15 +67,13 @@ class ManifestCaptureAttemptTest extends QuietPort {
   }
 
   /** The leaders without a high watermark here stay silent until their time is up. */
-  private void answer(Kind kind, long... highWatermarks) {
-    assertEquals(List.of(kind, kind), asked.values().stream().map(BackupRequest::kind).toList());
+  private void answer(Class<? extends BackupRequest> kind, long... highWatermarks) {
+    assertEquals(List.of(kind, kind), asked.values().stream().map(Object::getClass).toList());
     List<Long> ids = List.copyOf(asked.keySet());
     asked.clear();
     for (int i = 0; i < highWatermarks.length; i++) {
       long end = highWatermarks[i];
-      rounds.answered(
-          ids.get(i),
-          new BackupResponse(ErrorCode.NONE, "", 0, end, end, end, false, ByteBuffer.allocate(0)));
+      rounds.answered(ids.get(i), new LogOffsets(0, end, end, end, false, ByteBuffer.allocate(0)));
     }
     if (highWatermarks.length < ids.size()) {
       nowMs += 10_000;
@@ -89,9 +88,9 @@ class ManifestCaptureAttemptTest extends QuietPort {
 
   @Test
   void a_cut_has_the_high_watermarks_that_were_held() {
-    answer(Kind.DESCRIBE, 1, 2);
-    answer(Kind.HOLD, 3, 4);
-    answer(Kind.RELEASE, 3, 4);
+    answer(DescribeLog.class, 1, 2);
+    answer(PauseCommits.class, 3, 4);
+    answer(ResumeCommits.class, 3, 4);
 
     assertEquals(
         List.of(3L, 4L), cut.partitions().values().stream().map(it -> it.range().end()).toList());
@@ -99,7 +98,7 @@ class ManifestCaptureAttemptTest extends QuietPort {
 
   @Test
   void a_dead_leader_makes_no_other_leader_hold() {
-    answer(Kind.DESCRIBE, 1);
+    answer(DescribeLog.class, 1);
 
     assertFailed("partition 1 of topic 'orders': broker 1 does not answer");
     assertEquals(Map.of(), asked);
@@ -107,28 +106,28 @@ class ManifestCaptureAttemptTest extends QuietPort {
 
   @Test
   void a03_a_leader_that_is_cut_off_during_a_hold_fails_the_cut_and_the_others_are_released() {
-    answer(Kind.DESCRIBE, 1, 2);
-    answer(Kind.HOLD, 3);
-    answer(Kind.RELEASE, 3, 4);
+    answer(DescribeLog.class, 1, 2);
+    answer(PauseCommits.class, 3);
+    answer(ResumeCommits.class, 3, 4);
 
     assertFailed("does not answer");
   }
 
   @Test
   void a03_a_leader_that_has_released_itself_and_committed_more_fails_the_cut() {
-    answer(Kind.DESCRIBE, 1, 2);
-    answer(Kind.HOLD, 3, 4);
-    answer(Kind.RELEASE, 3, 5);
+    answer(DescribeLog.class, 1, 2);
+    answer(PauseCommits.class, 3, 4);
+    answer(ResumeCommits.class, 3, 5);
 
     assertFailed("within 200 ms");
   }
 
   @Test
   void a03_a_leader_that_is_replaced_during_a_hold_fails_the_cut() {
-    answer(Kind.DESCRIBE, 1, 2);
-    answer(Kind.HOLD, 3, 4);
+    answer(DescribeLog.class, 1, 2);
+    answer(PauseCommits.class, 3, 4);
     lead(1, 1);
-    answer(Kind.RELEASE, 3, 4);
+    answer(ResumeCommits.class, 3, 4);
 
     assertFailed("has just changed");
   }
@@ -169,9 +168,9 @@ class ManifestCaptureAttemptTest extends QuietPort {
     List<String> results = new ArrayList<>();
     new EmptyClusterCheck(image, false, results::add, results::add).start(rounds, 1_000);
 
-    answer(Kind.DESCRIBE);
+    answer(DescribeLog.class);
     assertEquals(List.of(), results);
-    answer(Kind.DESCRIBE, 1, 2);
+    answer(DescribeLog.class, 1, 2);
 
     assertEquals(List.of("topic 'orders' has records"), results);
   }

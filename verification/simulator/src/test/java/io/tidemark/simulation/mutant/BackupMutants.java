@@ -9,7 +9,12 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import io.tidemark.internal.protocol.replica.BackupRequest;
-import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
+import io.tidemark.internal.protocol.replica.BackupRequest.DescribeRestore;
+import io.tidemark.internal.protocol.replica.BackupRequest.PauseCommits;
+import io.tidemark.internal.protocol.replica.BackupRequest.ResumeCommits;
+import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
+import io.tidemark.internal.protocol.replica.BackupResponse.RestoreProgress;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.simulation.MutationPoints;
@@ -33,17 +38,15 @@ final class BackupMutants {
 
     @Override
     public ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
-      if (!(request instanceof BackupRequest asked && response instanceof BackupResponse it)) {
+      if (!(request instanceof BackupRequest asked && response instanceof LogOffsets it)) {
         return response;
       }
-      if (asked.kind() == BackupRequest.Kind.HOLD) {
+      if (asked instanceof PauseCommits) {
         held.put(asked.partition(), it.highWatermark());
       }
       long end = held.getOrDefault(asked.partition(), 0L);
-      return asked.kind() == BackupRequest.Kind.RELEASE && it.startOffset() <= end
-          ? new BackupResponse(
-              it.error(),
-              it.message(),
+      return asked instanceof ResumeCommits && it.startOffset() <= end
+          ? new LogOffsets(
               it.startOffset(),
               Math.min(end, it.stableOffset()),
               end,
@@ -58,8 +61,8 @@ final class BackupMutants {
   static final class BackupWithoutPause extends ExpiredPauseCounts {
     @Override
     public ReplicaRequest<?> backupRequest(ReplicaRequest<?> request) {
-      return request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.HOLD
-          ? new BackupRequest(it.partition(), it.leaderEpoch(), BackupRequest.Kind.DESCRIBE, 0)
+      return request instanceof PauseCommits
+          ? new DescribeLog(request.partition(), request.leaderEpoch())
           : request;
     }
   }
@@ -81,9 +84,7 @@ final class BackupMutants {
   static final class OpenedEarly extends MutationPoints {
     @Override
     public ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
-      return request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.RESTORED
-          ? BackupResponse.of(ErrorCode.NONE, "", 0)
-          : response;
+      return request instanceof DescribeRestore ? RestoreProgress.completeAt(0) : response;
     }
   }
 

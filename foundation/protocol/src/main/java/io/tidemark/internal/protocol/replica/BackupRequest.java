@@ -4,62 +4,47 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 
 /**
- * An action that the controller asks a replica to perform during a backup or a restore. For
- * example, the controller briefly pauses the leaders' high watermarks to get offsets that are
- * consistent across partitions, and then has the leaders upload their records up to those offsets.
- *
- * @param value the maximum duration in ms if the request pauses the high watermark ({@code HOLD}),
- *     or the offset up to which to upload ({@code UPLOAD})
+ * The requests that the controller sends to a replica during a backup or a restore. For example,
+ * the controller briefly pauses the leaders' high watermarks to get offsets that are consistent
+ * across partitions, and then has the leaders upload their records up to those offsets. Only nodes
+ * may send these requests.
  */
-public record BackupRequest(PartitionId partition, int leaderEpoch, Kind kind, long value)
-    implements ReplicaRequest<BackupResponse> {
+public sealed interface BackupRequest extends ReplicaRequest<BackupResponse> {
 
-  /** What the replica does before it answers with its offsets. */
-  public enum Kind {
-    /** The leader does nothing. */
-    DESCRIBE('d'),
-    /** The leader pauses its high watermark. Appends and replication continue. */
-    HOLD('h'),
-    /** The leader also responds with its leader epochs, and then resumes its high watermark. */
-    RELEASE('r'),
-    /** The leader uploads its records below an offset as soon as it may. */
-    UPLOAD('u'),
-    /**
-     * A replica that is being restored responds without an error once it has copied its whole
-     * backup.
-     */
-    RESTORED('f');
+  /** Asks a leader for its {@link BackupResponse.LogOffsets}. */
+  record DescribeLog(PartitionId partition, int leaderEpoch) implements BackupRequest {}
 
-    private final byte code;
+  /**
+   * Makes a leader pause its high watermark and respond with its offsets. Appends and replication
+   * continue.
+   *
+   * @param maxPauseMs the time after which the leader resumes by itself
+   */
+  record PauseCommits(PartitionId partition, int leaderEpoch, long maxPauseMs)
+      implements BackupRequest {}
 
-    Kind(char code) {
-      this.code = (byte) code;
-    }
+  /** Makes a leader respond with its offsets and leader epochs, and then end its pause. */
+  record ResumeCommits(PartitionId partition, int leaderEpoch) implements BackupRequest {}
 
-    public byte code() {
-      return code;
-    }
+  /**
+   * Makes a leader upload its records below {@code endOffset} as soon as it may. It responds at
+   * once with its {@link BackupResponse.UploadProgress}.
+   */
+  record UploadRecords(PartitionId partition, int leaderEpoch, long endOffset)
+      implements BackupRequest {}
 
-    public static Kind of(byte code) {
-      for (Kind kind : values()) {
-        if (kind.code == code) {
-          return kind;
-        }
-      }
-      throw NewerFormatException.ofKind("backup request", code);
-    }
-  }
+  /** Asks a replica that is being restored for its {@link BackupResponse.RestoreProgress}. */
+  record DescribeRestore(PartitionId partition, int leaderEpoch) implements BackupRequest {}
 
   @Override
-  public RequiredPermission access(String topic) {
+  default RequiredPermission access(String topic) {
     return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
-  public BackupResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
-    return BackupResponse.of(error, reason, 0);
+  default BackupResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+    return new BackupResponse.Failed(error, reason);
   }
 }

@@ -3,43 +3,83 @@ package io.tidemark.internal.protocol.replica;
 import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 
-/**
- * A replica's response to a {@link BackupRequest}, with which the controller coordinates a backup
- * or a restore. A leader's response contains the current offsets of its log.
- *
- * @param message the reason for an error, or for a failed upload; otherwise empty
- * @param startOffset the log start offset or, in response to an upload request, the first offset on
- *     the leader's disk
- * @param endOffset the log end offset, including records that are still being written to disk. In
- *     response to an upload request, it is the end of the uploaded records
- * @param sealed whether the leader rejects writes because of a restore
- * @param epochs the encoded leader epochs below the high watermark. They are sent only when the
- *     controller ends the brief pause of commits during which it collects a backup's offsets
- */
-public record BackupResponse(
-    ErrorCode error,
-    String message,
-    long startOffset,
-    long stableOffset,
-    long highWatermark,
-    long endOffset,
-    boolean sealed,
-    ByteBuffer epochs)
-    implements ReplicaResponse {
+/** A replica's responses to a {@link BackupRequest}. */
+public sealed interface BackupResponse extends ReplicaResponse {
+  /** Longer texts are truncated, so that a response always fits into a frame. */
+  int MAX_TEXT_LENGTH = 1_000;
 
-  private static final int MAX_MESSAGE = 1_000;
-
-  public BackupResponse {
-    message = message.substring(0, Math.min(message.length(), MAX_MESSAGE));
+  @Override
+  default ErrorCode error() {
+    return ErrorCode.NONE;
   }
 
-  /** The answer of a replica that does not lead. */
-  public static BackupResponse of(ErrorCode error, String message, long endOffset) {
-    return new BackupResponse(error, message, 0, 0, 0, endOffset, false, ByteBuffer.allocate(0));
+  /** The request was rejected, or got no response. */
+  record Failed(ErrorCode error, String message) implements BackupResponse {
+    public Failed {
+      message = truncate(message);
+    }
   }
 
-  public BackupResponse withEpochs(ByteBuffer others) {
-    return new BackupResponse(
-        error, message, startOffset, stableOffset, highWatermark, endOffset, sealed, others);
+  /**
+   * The current offsets of a leader's log.
+   *
+   * @param endOffset the log end offset, including records that are still being written to disk
+   * @param sealed whether the leader rejects writes because of a restore
+   * @param epochs the encoded leader epochs below the high watermark. They are empty unless the
+   *     request was {@link BackupRequest.ResumeCommits}
+   */
+  record LogOffsets(
+      long startOffset,
+      long stableOffset,
+      long highWatermark,
+      long endOffset,
+      boolean sealed,
+      ByteBuffer epochs)
+      implements BackupResponse {
+    public LogOffsets withEpochs(ByteBuffer others) {
+      return new LogOffsets(startOffset, stableOffset, highWatermark, endOffset, sealed, others);
+    }
+  }
+
+  /**
+   * How far a leader has uploaded its log.
+   *
+   * @param localStartOffset the first offset on the leader's disk. It cannot upload earlier records
+   *     again
+   * @param uploadedOffset the end of the uploaded records
+   * @param failure why uploads fail, or empty if they work
+   */
+  record UploadProgress(long localStartOffset, long uploadedOffset, String failure)
+      implements BackupResponse {
+    public UploadProgress {
+      failure = truncate(failure);
+    }
+  }
+
+  /**
+   * How far a replica has copied its backup.
+   *
+   * @param endOffset the end of the restored records
+   * @param lost whether records are missing or corrupt in the backup, so that retrying alone does
+   *     not help
+   * @param failure why the last read of the backup failed, or empty if it succeeded
+   */
+  record RestoreProgress(long endOffset, boolean complete, boolean lost, String failure)
+      implements BackupResponse {
+    public RestoreProgress {
+      failure = truncate(failure);
+    }
+
+    public static RestoreProgress completeAt(long endOffset) {
+      return new RestoreProgress(endOffset, /* complete= */ true, /* lost= */ false, "");
+    }
+
+    public static RestoreProgress copyingAt(long endOffset) {
+      return new RestoreProgress(endOffset, /* complete= */ false, /* lost= */ false, "");
+    }
+  }
+
+  private static String truncate(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH));
   }
 }
