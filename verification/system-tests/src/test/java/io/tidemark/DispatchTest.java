@@ -251,6 +251,14 @@ class DispatchTest {
               "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets Leave ListGroups WithPrincipal"
                   + " DescribeProducers RemoveMember ReserveMemberId SyncGroup WriteMarker"),
           new Exemption(
+              "Standby SessionRequest",
+              "StandbyLeader gets the others",
+              "DeliverMessages OpenSession ReportVersion"),
+          new Exemption(
+              "Requests SessionRequest",
+              "refused: Standby and StandbyLeader handle the others before",
+              "QueryPeer ReportVersion RunQueries WatchQuery"),
+          new Exemption(
               "StandbyLeader CoordinatorEffect",
               "refused: its state machine does not cause them",
               "Ask DeleteBefore Warn"),

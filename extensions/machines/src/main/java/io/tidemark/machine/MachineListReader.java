@@ -8,7 +8,7 @@ import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.StartedMachineType;
 import io.tidemark.machine.internal.core.lists.ListPage;
 import java.time.Duration;
@@ -89,7 +89,7 @@ record MachineListReader(StartedMachineType type, String list, String prefix, St
     return type.calls()
         .call(
             "Reading the list '%s' of type '%s'".formatted(list, type.logic().name()),
-            SessionRequest.Kind.READ,
+            OperationKind.READ,
             new ListPage.Request(list, prefix, last, limit).call(),
             route)
         .thenApply(ListPage::decode)

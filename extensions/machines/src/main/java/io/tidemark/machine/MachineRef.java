@@ -7,7 +7,7 @@ import akka.pattern.StatusReply;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.core.session.SessionOperation.Delivery;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -76,7 +76,7 @@ public final class MachineRef<S> {
    * @param <R> the type of the reply
    */
   public <R> CompletionStage<R> ask(Command<? super S, R> command) {
-    return call(Kind.COMMANDS, "", command, 0);
+    return call(OperationKind.COMMAND, "", command, 0);
   }
 
   /**
@@ -93,7 +93,8 @@ public final class MachineRef<S> {
    * @throws IllegalArgumentException if the key is invalid
    */
   public <R> CompletionStage<R> ask(Command<? super S, R> command, String idempotencyKey) {
-    return call(Kind.COMMANDS, MachineCall.checked("idempotency key", idempotencyKey), command, 0);
+    return call(
+        OperationKind.COMMAND, MachineCall.checked("idempotency key", idempotencyKey), command, 0);
   }
 
   /**
@@ -104,7 +105,7 @@ public final class MachineRef<S> {
    * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> ask(Query<? super S, R> query) {
-    return call(Kind.READ, "", query, 0);
+    return call(OperationKind.READ, "", query, 0);
   }
 
   /**
@@ -124,7 +125,8 @@ public final class MachineRef<S> {
                     ? StatusReply.success(reply.value())
                     : StatusReply.error(failure == null ? calls.nullReply(id) : failure)));
     calls.start(
-        new MachineRequestSender.OutgoingRequest(Kind.COMMANDS, id, "", command, 0, timeout),
+        new MachineRequestSender.OutgoingRequest(
+            OperationKind.COMMAND, id, "", command, 0, timeout),
         Delivery.ORDERED,
         result);
   }
@@ -162,7 +164,7 @@ public final class MachineRef<S> {
    * @param <R> the type of the answer
    */
   public <R> CompletionStage<R> askLocal(Query<? super S, R> query, long position) {
-    return call(Kind.READ_LOCAL, "", query, position);
+    return call(OperationKind.READ_LOCAL, "", query, position);
   }
 
   /**
@@ -207,7 +209,8 @@ public final class MachineRef<S> {
             });
   }
 
-  private <R> CompletionStage<R> call(Kind kind, String key, Object message, long position) {
+  private <R> CompletionStage<R> call(
+      OperationKind kind, String key, Object message, long position) {
     CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();
     CompletableFuture<R> value = result.thenApply(MachineRequestSender.Reply::value);
     calls.start(

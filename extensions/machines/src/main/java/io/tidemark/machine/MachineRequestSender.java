@@ -4,7 +4,7 @@ import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.client.internal.session.SessionClient;
 import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
@@ -32,7 +32,7 @@ final class MachineRequestSender {
    * @param key the idempotency key; empty for none
    */
   record OutgoingRequest(
-      Kind kind, String id, String key, Object message, long position, Duration timeout) {}
+      OperationKind kind, String id, String key, Object message, long position, Duration timeout) {}
 
   /** A reply, with its bytes and the position that it reflects. */
   record Reply<R>(R value, ByteBuffer bytes, long position) {}
@@ -150,7 +150,7 @@ final class MachineRequestSender {
                 .initCause(SerializedThrowable.toException(reply.thrown())));
       }
     } catch (Throwable e) {
-      boolean hasRun = call.kind() == Kind.COMMANDS;
+      boolean hasRun = call.kind() == OperationKind.COMMAND;
       result.completeExceptionally(
           failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
               .initCause(e));
@@ -171,7 +171,7 @@ final class MachineRequestSender {
   <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<?, R> query, long position) {
     CompletableFuture<Reply<R>> result = new CompletableFuture<>();
     start(
-        new OutgoingRequest(Kind.WATCH, id, "", query, position, WATCH_TIMEOUT),
+        new OutgoingRequest(OperationKind.WATCH, id, "", query, position, WATCH_TIMEOUT),
         SessionOperation.Delivery.POOLED,
         result);
     return result.handle(

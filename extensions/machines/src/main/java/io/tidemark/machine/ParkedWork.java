@@ -3,7 +3,7 @@ package io.tidemark.machine;
 import akka.annotation.ApiMayChange;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.protocol.MachineOperation;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.RuntimeRequestSender;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
@@ -137,7 +137,8 @@ public final class ParkedWork {
 
   private CompletionStage<Payload> call(
       MachineOperation operation, String id, String key, IntUnaryOperator route) {
-    Kind kind = operation == MachineOperation.LIST_PARKED ? Kind.READ : Kind.COMMANDS;
+    OperationKind kind =
+        operation == MachineOperation.LIST_PARKED ? OperationKind.READ : OperationKind.COMMAND;
     String what = "A request for the parked work of type '%s'".formatted(type);
     return calls.call(what, kind, new MachineCall(operation, id, key, Payload.NONE), route);
   }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.internal.CodecContext;
 import io.tidemark.machine.internal.MachineTypeAccess;
@@ -240,7 +240,7 @@ class LockSimulationTest {
 
       private void call(Command<LockMachine.Queue, ?> command, Consumer<Object> then) {
         caller.call(
-            Kind.COMMANDS,
+            OperationKind.COMMAND,
             new MachineCall("lock", "", LOGIC.encodeCall(command)),
             (reply, position) ->
                 input(

@@ -1,8 +1,8 @@
 package io.tidemark.internal.entityjournal;
 
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -39,7 +39,7 @@ public interface JournalPartitions {
    *
    * @param kind READ, READ_LOCAL, or WATCH, which waits some seconds for a record at the position
    */
-  CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan);
+  CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan);
 
   /**
    * Reads a page of an entity's records, newest first, from any replica that has committed the

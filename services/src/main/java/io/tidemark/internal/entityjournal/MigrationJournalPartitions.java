@@ -2,8 +2,8 @@ package io.tidemark.internal.entityjournal;
 
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -60,7 +60,7 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan) {
+  public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan) {
     return streams.scan(kind, partition, scan);
   }
 

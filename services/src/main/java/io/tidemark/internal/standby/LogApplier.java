@@ -13,7 +13,8 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
+import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.Record;
@@ -443,10 +444,9 @@ final class LogApplier
 
   @Override
   public void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer) {
-    ByteBuffer one = LengthPrefixedList.join(List.of(question));
     sender.askOnce(
         broker,
-        new SessionRequest(partition, SessionRequest.Kind.PEER, 0, 0, 0, applied, one),
+        new QueryPeer(partition, applied, question),
         whileInUse(response -> LengthPrefixedList.split(response.replies()).forEach(answer)));
   }
 
@@ -457,9 +457,7 @@ final class LogApplier
 
   @Override
   public void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer) {
-    ByteBuffer one = LengthPrefixedList.join(List.of(delivery));
-    sender.ask(
-        new SessionRequest(to, SessionRequest.Kind.DELIVER, 0, 0, 0, 0, one), whileInUse(answer));
+    sender.ask(new DeliverMessages(to, delivery), whileInUse(answer));
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.tidemark.internal.standby;
 
 import io.tidemark.internal.protocol.LengthPrefixedList;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 final class PendingCommandRequest {
   private static final long EARLY_ANSWER_NANOS = 100_000_000;
 
-  final SessionRequest request;
+  final RunCommands request;
   final List<ByteBuffer> commands;
 
   /**
@@ -33,9 +33,9 @@ final class PendingCommandRequest {
   private final long arrivedAt;
   private boolean isAnswered;
 
-  PendingCommandRequest(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+  PendingCommandRequest(RunCommands request, Consumer<SessionResponse> answer, long now) {
     this.request = request;
-    this.commands = LengthPrefixedList.split(request.calls());
+    this.commands = LengthPrefixedList.split(request.payload());
     this.answer = answer;
     this.arrivedAt = now;
   }
@@ -56,10 +56,11 @@ final class PendingCommandRequest {
    * first unacknowledged command and no longer waits for its earlier requests.
    */
   boolean replaces(PendingCommandRequest older) {
-    long acknowledged = older.request.position();
+    long acknowledged = older.request.acknowledgedBelow();
     return request.secret() == older.request.secret()
-        && request.first() == request.position()
-        && (request.first() > acknowledged || older.isAnswered && request.first() == acknowledged);
+        && request.firstSequence() == request.acknowledgedBelow()
+        && (request.firstSequence() > acknowledged
+            || older.isAnswered && request.firstSequence() == acknowledged);
   }
 
   /** Sends the response, unless the request has already been answered. */

@@ -5,7 +5,10 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Opened;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -81,16 +84,12 @@ final class SessionCommandProcessor {
     applier.runtime.sessions.keySet().forEach(id -> heardAt.put(id, applier.now()));
   }
 
-  void on(SessionRequest request, Consumer<SessionResponse> answer) {
-    if (request.kind() == SessionRequest.Kind.OPEN) {
-      answer.accept(open(request.secret()));
-      return;
-    }
+  void on(RunCommands request, Consumer<SessionResponse> answer) {
     timeSlice.run(() -> add(new PendingCommandRequest(request, answer, applier.now())));
   }
 
   private void add(PendingCommandRequest pending) {
-    SessionRequest request = pending.request;
+    RunCommands request = pending.request;
     Deque<PendingCommandRequest> before = waiting.get(request.session());
     if (before == null) {
       if (!serve(pending)) {
@@ -108,7 +107,7 @@ final class SessionCommandProcessor {
     }
   }
 
-  private SessionResponse open(long secret) {
+  SessionResponse open(long secret) {
     if (sessions.size() >= MAX_SESSIONS) {
       return retry("the partition already has %s sessions".formatted(MAX_SESSIONS));
     }
@@ -120,7 +119,7 @@ final class SessionCommandProcessor {
     long id = log.nextOffset();
     write(null, id, ReplicatedSession.Replies.of(id, secret, 0, 0, List.of()));
     heardAt.put(id, applier.now());
-    return SessionResponse.of(id, List.of());
+    return new Opened(id);
   }
 
   /** Continues the requests that wait. */
@@ -148,7 +147,7 @@ final class SessionCommandProcessor {
    * resumed later.
    */
   private boolean serve(PendingCommandRequest pending) {
-    SessionRequest request = pending.request;
+    RunCommands request = pending.request;
     ReplicatedSession session = sessions.get(request.session());
     SessionResponse refusal = refusal(request, session);
     if (refusal != null) {
@@ -157,7 +156,7 @@ final class SessionCommandProcessor {
     }
     heardAt.put(session.id(), applier.now());
     List<ByteBuffer> commands = pending.commands;
-    long acknowledged = Math.max(session.acknowledged(), request.position());
+    long acknowledged = Math.max(session.acknowledged(), request.acknowledgedBelow());
     if (commands.isEmpty() && acknowledged >= session.next() && session.hasReplies()) {
       // Write a record that drops the acknowledged replies. Each replica would otherwise keep them
       // until the session's next command, which may never come, and they can contain data that must
@@ -169,7 +168,8 @@ final class SessionCommandProcessor {
               log.nextOffset(), session.secret(), acknowledged, acknowledged, List.of()));
     }
     if (pending.replies == null) {
-      pending.replies = session.replies(request.first(), request.first() + commands.size());
+      pending.replies =
+          session.replies(request.firstSequence(), request.firstSequence() + commands.size());
     }
     List<ByteBuffer> replies = pending.replies;
     long maxKept = maxKeptBytes();
@@ -179,7 +179,7 @@ final class SessionCommandProcessor {
         pause(pending);
         return false;
       }
-      long first = request.first() + replies.size();
+      long first = request.firstSequence() + replies.size();
       session =
           write(
               session,
@@ -214,11 +214,11 @@ final class SessionCommandProcessor {
 
   private void answer(PendingCommandRequest pending) {
     pending.answer(
-        SessionResponse.of(
+        Replied.of(
             log.nextOffset(), LengthPrefixedList.fitting(pending.replies, applier.maxBytes())));
   }
 
-  private SessionResponse refusal(SessionRequest request, ReplicatedSession session) {
+  private SessionResponse refusal(RunCommands request, ReplicatedSession session) {
     if (session == null && request.session() >= log.nextOffset()) {
       // This leader may be deposed, and its successor may have opened the session. Appending a
       // record delays the response until a commit, so a deposed leader cannot wrongly report the
@@ -231,11 +231,13 @@ final class SessionCommandProcessor {
           ErrorCode.SESSION_EXPIRED,
           "the session has ended, because its leader heard nothing from it for %s s"
               .formatted(timeoutNanos / 1_000_000_000));
-    } else if (request.first() < Math.max(session.acknowledged(), request.position())
-        || request.first() > Math.max(session.next(), request.position())
-        || request.first() > Long.MAX_VALUE / 2) {
+    } else if (request.firstSequence()
+            < Math.max(session.acknowledged(), request.acknowledgedBelow())
+        || request.firstSequence() > Math.max(session.next(), request.acknowledgedBelow())
+        || request.firstSequence() > Long.MAX_VALUE / 2) {
       return retry(
-          "command %s is out of order; expected %s".formatted(request.first(), session.next()));
+          "command %s is out of order; expected %s"
+              .formatted(request.firstSequence(), session.next()));
     }
     return log.isBusy() ? retry("too many commands are not committed yet") : null;
   }
@@ -265,7 +267,7 @@ final class SessionCommandProcessor {
               ? LengthPrefixedList.NONE
               : applier.guarded.command(
                   pending.request.session(),
-                  pending.request.first() + i,
+                  pending.request.firstSequence() + i,
                   commands.get(i),
                   this::requireRoom);
       if (reply == null) {

@@ -14,10 +14,15 @@ import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
+import io.tidemark.internal.protocol.replica.SessionRequest.ReportVersion;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
+import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -207,15 +212,14 @@ public final class Standby implements CoordinatorCore {
     SessionRequest request = (SessionRequest) asked;
     busyUntil = sender.now + SECOND;
     String problem = problemOf(request);
-    Kind kind = request.kind();
     if (problem != null) {
       answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
-    } else if (applier != null
-        && (kind.isLinearizableRead()
-            || kind == Kind.READ_LOCAL
-            || kind == Kind.WATCH
-            || kind == Kind.PEER)) {
-      (kind == Kind.WATCH ? watches : reads).asked(request, answer::accept);
+    } else if (applier != null && request instanceof RunQueries queries) {
+      reads.add(queries, answer::accept);
+    } else if (applier != null && request instanceof WatchQuery watch) {
+      watches.add(watch, answer::accept);
+    } else if (applier != null && request instanceof QueryPeer query) {
+      reads.add(query, answer::accept);
     } else if (leader != null) {
       leader.asked(request, answer::accept);
     } else {
@@ -225,12 +229,26 @@ public final class Standby implements CoordinatorCore {
     return advance(false);
   }
 
+  /** Returns why a client's request is malformed, or null if it is valid. */
   private static String problemOf(SessionRequest request) {
+    if (request instanceof RunCommands commands) {
+      return commands.acknowledgedBelow() < 0
+          ? "the acknowledged sequence number is negative"
+          : problemOfBatch(commands.payload());
+    } else if (request instanceof RunQueries queries) {
+      return queries.minOffset() < 0
+          ? "the position is negative"
+          : problemOfBatch(queries.payload());
+    } else if (request instanceof WatchQuery watch && watch.fromOffset() < 0) {
+      return "the position is negative";
+    }
+    return null;
+  }
+
+  private static String problemOfBatch(ByteBuffer batch) {
     try {
-      if (LengthPrefixedList.split(request.calls()).size() != 1 && request.kind() == Kind.DELIVER) {
-        return "a delivery must have one part";
-      }
-      return request.position() < 0 ? "the position is negative" : null;
+      LengthPrefixedList.split(batch);
+      return null;
     } catch (IllegalArgumentException e) {
       return e.getMessage();
     }
@@ -286,10 +304,7 @@ public final class Standby implements CoordinatorCore {
   private void reportVersion() {
     int own = applier.state.version();
     if (own > applier.runtime.version && partition.leader() != setup.self()) {
-      sender.ask(
-          new SessionRequest(
-              setup.partition(), Kind.VERSION, setup.self(), 0, own, 0, LengthPrefixedList.NONE),
-          answer -> {});
+      sender.ask(new ReportVersion(setup.partition(), setup.self(), own), answer -> {});
     }
   }
 

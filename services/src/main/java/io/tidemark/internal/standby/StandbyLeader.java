@@ -10,7 +10,12 @@ import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
+import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
+import io.tidemark.internal.protocol.replica.SessionRequest.ReportVersion;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.VersionNoted;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import io.tidemark.internal.standby.RecordGroupBuilder.Group;
 import java.nio.ByteBuffer;
@@ -104,14 +109,15 @@ final class StandbyLeader {
   }
 
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
-    if (request.kind() == SessionRequest.Kind.VERSION) {
-      versions.put((int) request.session(), new ReportedVersion((int) request.first(), sender.now));
-      answer.accept(SessionResponse.of(0, List.of()));
+    if (request instanceof ReportVersion report) {
+      versions.put(report.brokerId(), new ReportedVersion(report.version(), sender.now));
+      answer.accept(new VersionNoted());
       return;
     }
     long token = nextToken++;
     responseHandlers.put(token, answer);
-    appends.asked(LengthPrefixedList.count(request.calls()));
+    appends.asked(
+        request instanceof DeliverMessages ? 1 : LengthPrefixedList.count(request.payload()));
     decide(() -> perform(core.on(token, request, sender.now)));
   }
 
@@ -267,10 +273,14 @@ final class StandbyLeader {
             log.endGroup();
             answer.accept(response);
           };
-      if (request.kind() == SessionRequest.Kind.DELIVER) {
-        applier.state.delivered(LengthPrefixedList.split(request.calls()).get(0), afterCommit);
+      if (request instanceof RunCommands commands) {
+        sessions.on(commands, afterCommit);
+      } else if (request instanceof DeliverMessages delivery) {
+        applier.state.delivered(delivery.payload().slice(), afterCommit);
+      } else if (request instanceof OpenSession open) {
+        afterCommit.accept(sessions.open(open.secret()));
       } else {
-        sessions.on(request, afterCommit);
+        throw new IllegalArgumentException("unexpected request to a leader: " + request);
       }
     }
 

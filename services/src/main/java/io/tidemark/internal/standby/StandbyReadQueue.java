@@ -8,8 +8,11 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
+import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.retry.RoundPacer;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import java.nio.ByteBuffer;
@@ -81,12 +84,21 @@ final class StandbyReadQueue {
     private int answered;
     private long answerBytes;
 
-    Read(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+    Read(
+        SessionRequest request,
+        List<ByteBuffer> queries,
+        long offset,
+        Consumer<SessionResponse> answer,
+        long now) {
       this.request = request;
-      this.queries = LengthPrefixedList.split(request.calls());
+      this.queries = queries;
       this.answer = answer;
       this.arrivedAt = now;
-      this.offset = request.position();
+      this.offset = offset;
+    }
+
+    boolean acceptsStaleData() {
+      return request instanceof RunQueries batch && !batch.linearizable();
     }
   }
 
@@ -116,24 +128,42 @@ final class StandbyReadQueue {
     this.timeSlice = new TimeSlice(sender, () -> {});
   }
 
-  void asked(SessionRequest request, Consumer<SessionResponse> answer) {
+  void add(RunQueries request, Consumer<SessionResponse> answer) {
+    List<ByteBuffer> queries = LengthPrefixedList.split(request.payload());
+    add(new Read(request, queries, request.minOffset(), answer, sender.now));
+  }
+
+  void add(WatchQuery request, Consumer<SessionResponse> answer) {
+    add(
+        new Read(
+            request, List.of(request.payload().slice()), request.fromOffset(), answer, sender.now));
+  }
+
+  void add(QueryPeer request, Consumer<SessionResponse> answer) {
+    add(
+        new Read(
+            request, List.of(request.payload().slice()), request.minOffset(), answer, sender.now));
+  }
+
+  private void add(Read read) {
+    SessionRequest request = read.request;
+    Consumer<SessionResponse> answer = read.answer;
     if (!applier.isCaughtUp()) {
       String reason = "broker %s is still loading this partition".formatted(sender.self);
       answer.accept(SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
-    } else if (request.kind() == Kind.WATCH
-        && request.position() == 0
+    } else if (request instanceof WatchQuery watch
+        && watch.fromOffset() == 0
         && open.size() >= SessionRequest.MAX_WATCHES) {
       answer.accept(SessionResponse.failed(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES));
     } else if (open.size() >= MAX_OPEN || openBytes >= MAX_OPEN_BYTES) {
       String reason = "%s reads already wait on broker %s".formatted(open.size(), sender.self);
       answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
     } else {
-      Read read = new Read(request, answer, sender.now);
       open.add(read);
-      openBytes += request.calls().remaining();
-      boolean isLocal = request.kind() == Kind.READ_LOCAL || request.kind() == Kind.PEER;
+      openBytes += request.payload().remaining();
+      boolean isLocal = read.acceptsStaleData() || request instanceof QueryPeer;
       (isLocal ? behind : unconfirmed).add(read);
-      needsHighWatermark |= request.kind() == Kind.READ_LOCAL && read.offset > applier.applied();
+      needsHighWatermark |= read.acceptsStaleData() && read.offset > applier.applied();
     }
   }
 
@@ -203,14 +233,13 @@ final class StandbyReadQueue {
   }
 
   private void begin(Read read) {
-    long position = read.request.position();
-    if (read.request.kind() != Kind.WATCH
-        || position == 0
-        || position > read.offset
-        || read.queries.size() != 1) {
+    if (!(read.request instanceof WatchQuery watch)
+        || watch.fromOffset() == 0
+        || watch.fromOffset() > read.offset) {
       query(read);
     } else if (open.contains(read)) {
-      read.endWatch = applier.guarded.watch(read.queries.get(0), position, () -> changed.add(read));
+      read.endWatch =
+          applier.guarded.watch(read.queries.get(0), watch.fromOffset(), () -> changed.add(read));
     }
   }
 
@@ -220,7 +249,7 @@ final class StandbyReadQueue {
     }
     read.answers = new ByteBuffer[read.queries.size()];
     if (read.queries.isEmpty()) {
-      finish(read, SessionResponse.of(applier.applied(), List.of()));
+      finish(read, Replied.of(applier.applied(), List.of()));
     }
     long until = timeSlice.now() + TimeSlice.NANOS;
     for (int i = 0; i < read.queries.size(); i++) {
@@ -230,7 +259,7 @@ final class StandbyReadQueue {
               || i - read.answered >= MAX_LOADING
               || timeSlice.now() >= until)) {
         answered(read, index, null);
-      } else if (read.request.kind() == Kind.PEER) {
+      } else if (read.request instanceof QueryPeer) {
         applier.guarded.askedByPeer(read.queries.get(i), it -> answered(read, index, it));
       } else {
         applier.guarded.query(read.queries.get(i), it -> answered(read, index, it));
@@ -257,13 +286,12 @@ final class StandbyReadQueue {
     } else {
       finish(
           read,
-          SessionResponse.of(
-              applier.applied(), LengthPrefixedList.fitting(first, applier.maxBytes())));
+          Replied.of(applier.applied(), LengthPrefixedList.fitting(first, applier.maxBytes())));
     }
   }
 
   private boolean isDoubtful(Read read) {
-    return read.request.kind() == Kind.READ_LOCAL
+    return read.acceptsStaleData()
         && !read.isConfirmed
         && sender.now - read.arrivedAt >= DOUBT_NANOS;
   }
@@ -277,7 +305,7 @@ final class StandbyReadQueue {
             .takeWhile(it -> sender.now - it.arrivedAt >= SessionRequest.WATCH_NANOS)
             .toList();
     for (Read read : late) {
-      boolean hasBegun = read.answers != null && read.request.kind() != Kind.PEER;
+      boolean hasBegun = read.answers != null && !(read.request instanceof QueryPeer);
       if (sender.now - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
         fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(sender.self));
       } else if (read.endWatch != null) {
@@ -301,7 +329,7 @@ final class StandbyReadQueue {
 
   private void finish(Read read, SessionResponse response) {
     if (open.remove(read)) {
-      openBytes -= read.request.calls().remaining();
+      openBytes -= read.request.payload().remaining();
       if (read.endWatch != null) {
         read.endWatch.run();
       }

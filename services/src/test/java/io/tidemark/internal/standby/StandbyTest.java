@@ -19,6 +19,8 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
+import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
@@ -265,9 +267,7 @@ class StandbyTest {
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       ByteBuffer query = LengthPrefixedList.join(List.of(ByteBuffer.allocate(1)));
-      standby.asked(
-          new SessionRequest(PARTITION, SessionRequest.Kind.READ_LOCAL, 0, 0, 0, 0, query),
-          it -> results.add(it.error()));
+      standby.asked(new RunQueries(PARTITION, false, 0, query), it -> results.add(it.error()));
     }
 
     standby.at(20_000_000_000L, AgreedTime.exactly(0)).timePassed();
@@ -281,13 +281,11 @@ class StandbyTest {
   void watches_leave_room_for_reads() {
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i <= SessionRequest.MAX_WATCHES + 1; i++) {
-      var kind =
+      SessionRequest request =
           i <= SessionRequest.MAX_WATCHES
-              ? SessionRequest.Kind.WATCH
-              : SessionRequest.Kind.READ_LOCAL;
-      standby.asked(
-          new SessionRequest(PARTITION, kind, 0, 0, 0, 0, LengthPrefixedList.NONE),
-          it -> results.add(it.error()));
+              ? new WatchQuery(PARTITION, 0, LengthPrefixedList.NONE)
+              : new RunQueries(PARTITION, false, 0, LengthPrefixedList.NONE);
+      standby.asked(request, it -> results.add(it.error()));
     }
 
     assertEquals(List.of(ErrorCode.OVERLOADED, ErrorCode.NONE), results);

@@ -13,14 +13,20 @@ import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Opened;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.internal.stream.CheckpointReader;
@@ -131,7 +137,7 @@ class StateExceptionGuardTest {
                 .apply(
                     0, new MetadataRecord.TopicCreated("__journal", PARTITION.topicId(), Map.of()))
                 .apply(1, new MetadataRecord.PartitionChanged(PARTITION, state))));
-    session = call(Kind.OPEN).position();
+    session = ((Opened) openSession()).session();
   }
 
   private static String text(ByteBuffer bytes) {
@@ -150,15 +156,28 @@ class StateExceptionGuardTest {
     }
   }
 
+  private SessionResponse openSession() {
+    return send(new OpenSession(PARTITION, 0));
+  }
+
+  private RunCommands commands(ByteBuffer batch) {
+    return new RunCommands(
+        PARTITION, session, 0, acknowledged, acknowledged, CommandTimeouts.UNLIMITED, batch);
+  }
+
+  private SessionResponse call(OperationKind kind, String... words) {
+    ByteBuffer batch = LengthPrefixedList.join(Stream.of(words).map(UTF_8::encode).toList());
+    return send(
+        kind == OperationKind.COMMAND
+            ? commands(batch)
+            : new RunQueries(PARTITION, kind.isLinearizableRead(), 0, batch));
+  }
+
   /** Retries as a client does. */
-  private SessionResponse call(Kind kind, String... words) {
+  private SessionResponse send(SessionRequest request) {
     List<Response> answers = new ArrayList<>();
     for (int i = 0; i < 100 && answers.isEmpty(); i++) {
-      ByteBuffer calls = LengthPrefixedList.join(Stream.of(words).map(UTF_8::encode).toList());
-      effects.addAll(
-          standby.asked(
-              new SessionRequest(PARTITION, kind, session, 0, acknowledged, acknowledged, calls),
-              answers::add));
+      effects.addAll(standby.asked(request, answers::add));
       step();
       if (i < 99) {
         answers.removeIf(it -> it.error().isRetriable());
@@ -167,7 +186,7 @@ class StateExceptionGuardTest {
     return (SessionResponse) answers.get(0);
   }
 
-  private List<String> replies(Kind kind, String... words) {
+  private List<String> replies(OperationKind kind, String... words) {
     return LengthPrefixedList.split(call(kind, words).replies()).stream()
         .map(StateExceptionGuardTest::text)
         .toList();
@@ -179,13 +198,13 @@ class StateExceptionGuardTest {
         new Standby.Setup(
             1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
 
-    assertThat(new Standby(setup, 100).answered(99, SessionResponse.of(0, List.of()))).isEmpty();
+    assertThat(new Standby(setup, 100).answered(99, Replied.of(0, List.of()))).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"bug", "huge", ""})
   void a_bad_command_fails_alone_and_leaves_no_record(String bad) {
-    assertEquals(List.of("a", "refused", "b"), replies(Kind.COMMANDS, "a", bad, "b"));
+    assertEquals(List.of("a", "refused", "b"), replies(OperationKind.COMMAND, "a", bad, "b"));
     assertEquals(List.of("a", "b"), applied);
     assertEquals(1, faults);
   }
@@ -216,7 +235,7 @@ class StateExceptionGuardTest {
 
   @Test
   void a_query_that_throws_fails_alone() {
-    assertEquals(List.of("a", "refused", "b"), replies(Kind.READ_LOCAL, "a", "bug", "b"));
+    assertEquals(List.of("a", "refused", "b"), replies(OperationKind.READ_LOCAL, "a", "bug", "b"));
   }
 
   @Test
@@ -225,8 +244,7 @@ class StateExceptionGuardTest {
     ByteBuffer calls = LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode("wait")));
     effects.addAll(
         standby.asked(
-            new SessionRequest(PARTITION, Kind.COMMANDS, session, 0, 0, 0, calls),
-            it -> uncommitted.add(((SessionResponse) it).position() - host.applied())));
+            commands(calls), it -> uncommitted.add(((Replied) it).position() - host.applied())));
     passSeconds(3);
 
     assertEquals(List.of(0L), uncommitted);
@@ -241,38 +259,38 @@ class StateExceptionGuardTest {
 
   @Test
   void a_session_opens_although_stored_data_fills_the_memory() {
-    replies(Kind.COMMANDS, "x".repeat(4_500));
+    replies(OperationKind.COMMAND, "x".repeat(4_500));
     memory.open(MemoryCategory.INDEXES, "__journal").set(memory.total());
     passSeconds(2);
 
     assertEquals(
         1.0 / SessionCommandProcessor.MAX_SESSIONS, memory.usedRatio(CapacityLimit.SESSIONS));
-    assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
+    assertEquals(ErrorCode.NONE, openSession().error());
   }
 
   @Test
   void sessions_that_fill_their_memory_hold_up_new_ones_until_they_expire() {
-    replies(Kind.COMMANDS, "x".repeat(10_000));
+    replies(OperationKind.COMMAND, "x".repeat(10_000));
     passSeconds(2);
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, call(Kind.OPEN).error());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, openSession().error());
 
     passSeconds(80);
-    assertEquals(ErrorCode.NONE, call(Kind.OPEN).error());
+    assertEquals(ErrorCode.NONE, openSession().error());
   }
 
   @Test
   void an_idle_session_keeps_even_a_small_reply_only_until_it_is_acknowledged() {
-    call(Kind.COMMANDS, "x".repeat(1_000));
-    call(Kind.COMMANDS);
+    call(OperationKind.COMMAND, "x".repeat(1_000));
+    call(OperationKind.COMMAND);
     assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isGreaterThan(1_000);
 
     acknowledged = 1;
-    call(Kind.COMMANDS);
+    call(OperationKind.COMMAND);
 
     assertThat(((LogApplier) host).runtime.checkpoint().remaining()).isLessThan(1_000);
     long applied = host.applied();
-    call(Kind.COMMANDS);
+    call(OperationKind.COMMAND);
     assertThat(host.applied()).as("further renewals write nothing").isEqualTo(applied);
-    assertEquals(List.of("a"), replies(Kind.COMMANDS, "a"));
+    assertEquals(List.of("a"), replies(OperationKind.COMMAND, "a"));
   }
 }

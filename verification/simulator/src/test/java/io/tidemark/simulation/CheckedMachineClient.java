@@ -4,7 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.standby.TimeSlice;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
@@ -30,7 +30,7 @@ import java.util.TreeMap;
 public final class CheckedMachineClient extends SimulatedMachineSession {
   /** A command, read or watch request, and its result once that has arrived. */
   public static final class Call {
-    private final Kind kind;
+    private final OperationKind kind;
     private final String id;
     private final String text;
 
@@ -47,7 +47,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     private long position;
     private Runnable then = () -> {};
 
-    private Call(Kind kind, String id, String text) {
+    private Call(OperationKind kind, String id, String text) {
       this.kind = kind;
       this.id = id;
       this.text = text;
@@ -92,8 +92,8 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
       String id = "m" + random.below(MachineChecker.MACHINES);
       String timer = " t" + random.below(2);
       switch (random.below(16)) {
-        case 0, 1, 2 -> read(Kind.READ, id);
-        case 3, 4 -> read(Kind.READ_LOCAL, id);
+        case 0, 1, 2 -> read(OperationKind.READ, id);
+        case 3, 4 -> read(OperationKind.READ_LOCAL, id);
         case 5, 6, 7 -> command(id, "try", "");
         case 8 -> command(id, "two", "");
         case 9 ->
@@ -117,7 +117,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   }
 
   public Call command(String id, String verb, String arguments) {
-    Call call = new Call(Kind.COMMANDS, id, verb + " " + name + ++numbers + arguments);
+    Call call = new Call(OperationKind.COMMAND, id, verb + " " + name + ++numbers + arguments);
     if (!verb.equals("once")) {
       return submit(call, "", 0);
     }
@@ -125,16 +125,16 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     return submit(call, arguments.split(" ")[1], 0);
   }
 
-  public Call readAt(Kind kind, String id, long position) {
+  public Call readAt(OperationKind kind, String id, long position) {
     return submit(new Call(kind, id, ""), "", position);
   }
 
-  public Call read(Kind kind, String id) {
+  public Call read(OperationKind kind, String id) {
     return readAt(kind, id, 0);
   }
 
   void watch(String id, long position) {
-    Call call = new Call(Kind.WATCH, id, "");
+    Call call = new Call(OperationKind.WATCH, id, "");
     watched.putIfAbsent(id, "nothing");
     call.then =
         () -> {
@@ -148,12 +148,12 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
 
   private Call submit(Call call, String key, long position) {
     call.floor =
-        call.kind == Kind.READ_LOCAL
+        call.kind == OperationKind.READ_LOCAL
             ? seen.getOrDefault(checker.partitionOf(call.id), 0L)
             : checker.history(call.id).end();
     call.madeAt = sim.now;
     call.earlierRevision = checker.revisions.getOrDefault(call.id, -1L);
-    open += call.kind == Kind.WATCH ? 0 : 1;
+    open += call.kind == OperationKind.WATCH ? 0 : 1;
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
           @Override
@@ -198,7 +198,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   }
 
   private void ended(Call call, ErrorCode error, boolean outcomeUnknown) {
-    open -= call.kind == Kind.WATCH ? 0 : 1;
+    open -= call.kind == OperationKind.WATCH ? 0 : 1;
     call.error = error;
     call.tookNanos = sim.now - call.madeAt;
     call.outcomeUnknown = outcomeUnknown;
@@ -220,7 +220,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     if (error == null) {
       check(call, checker.history(call.id));
       seen.merge(checker.partitionOf(call.id), call.position, Math::max);
-    } else if (call.kind == Kind.COMMANDS && !outcomeUnknown) {
+    } else if (call.kind == OperationKind.COMMAND && !outcomeUnknown) {
       notRun.add(call);
     }
     call.then.run();
@@ -228,7 +228,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
 
   private void check(Call call, MachineHistory history) {
     String state = call.reply.replace(CommandRecordingMachine.REJECTED, "");
-    boolean hasEvent = call.kind == Kind.COMMANDS && state.equals(call.reply);
+    boolean hasEvent = call.kind == OperationKind.COMMAND && state.equals(call.reply);
     String ownState = hasEvent ? history.stateAfter(call.text.split(" ")[1]) : null;
     boolean isRight;
     if (hasEvent && (ownState != null || !call.text.startsWith("once"))) {
@@ -239,7 +239,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     }
     if (!isRight || call.position > history.end()) {
       throw new InvariantViolation(
-          call.kind == Kind.COMMANDS ? "41" : "42",
+          call.kind == OperationKind.COMMAND ? "41" : "42",
           "%s got '%s' at %s; it began at %s, and '%s' is committed at %s"
               .formatted(
                   call,
@@ -249,7 +249,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
                   history.stateOf(call.id),
                   history.end()));
     }
-    if (call.kind == Kind.COMMANDS && !hasEvent) {
+    if (call.kind == OperationKind.COMMAND && !hasEvent) {
       notRun.add(call);
     }
   }

@@ -9,7 +9,7 @@ import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import java.util.concurrent.CompletableFuture;
@@ -70,7 +70,7 @@ public final class JournalTailReader {
       ScanRequest scan =
           new ScanRequest(
               ScanFilter.of(IndexKey.all(StreamId.Kind.EVENTS)), position, Long.MAX_VALUE, 1 << 20);
-      port.scan(SessionRequest.Kind.READ, 0, scan)
+      port.scan(OperationKind.READ, 0, scan)
           .whenComplete(
               (page, failure) -> {
                 reads = false;

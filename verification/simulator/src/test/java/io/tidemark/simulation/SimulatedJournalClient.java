@@ -17,11 +17,11 @@ import io.tidemark.internal.entityjournal.store.CommandDeadlines;
 import io.tidemark.internal.entityjournal.store.StreamReadCore;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
@@ -88,7 +88,8 @@ public final class SimulatedJournalClient
     return leaders.computeIfAbsent(
         partition,
         key ->
-            new CommandDeadlines(() -> sim.now, it -> call(Kind.COMMANDS, partition, it.encode())));
+            new CommandDeadlines(
+                () -> sim.now, it -> call(OperationKind.COMMAND, partition, it.encode())));
   }
 
   @Override
@@ -99,7 +100,7 @@ public final class SimulatedJournalClient
   @Override
   public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
     return deadlines(partition)
-        .readHeads(() -> askForHeads(Kind.READ_LEADER, partition, persistenceId))
+        .readHeads(() -> askForHeads(OperationKind.READ_LEADER, partition, persistenceId))
         .thenApply(
             heads -> {
               sim.coverage.count(
@@ -109,27 +110,29 @@ public final class SimulatedJournalClient
   }
 
   public CompletionStage<Optional<EntityHeads>> askForHeads(
-      Kind kind, int partition, String persistenceId) {
+      OperationKind kind, int partition, String persistenceId) {
     return call(kind, partition, EntityHeads.query(persistenceId), 0)
         .thenApply(EntityHeads::decode);
   }
 
   @Override
   public CompletionStage<StreamHead> head(int partition, String key) {
-    return head(Kind.READ, partition, key);
+    return head(OperationKind.READ, partition, key);
   }
 
-  public CompletionStage<StreamHead> head(Kind kind, int partition, String key) {
+  public CompletionStage<StreamHead> head(OperationKind kind, int partition, String key) {
     return call(kind, partition, UTF_8.encode(key)).thenApply(JournalCommand.Result::head);
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(Kind kind, int partition, ScanRequest scan) {
-    return call(kind, partition, scan.encode(), kind == Kind.WATCH ? scan.from().offset() : 0)
+  public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan) {
+    return call(
+            kind, partition, scan.encode(), kind == OperationKind.WATCH ? scan.from().offset() : 0)
         .thenApply(ScanPage::decode);
   }
 
-  private CompletionStage<JournalCommand.Result> call(Kind kind, int partition, ByteBuffer body) {
+  private CompletionStage<JournalCommand.Result> call(
+      OperationKind kind, int partition, ByteBuffer body) {
     return call(kind, partition, body, 0)
         .thenApply(JournalCommand.Result::decode)
         .thenApply(
@@ -140,7 +143,7 @@ public final class SimulatedJournalClient
   }
 
   private CompletionStage<ByteBuffer> call(
-      Kind kind, int partition, ByteBuffer body, long position) {
+      OperationKind kind, int partition, ByteBuffer body, long position) {
     CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {

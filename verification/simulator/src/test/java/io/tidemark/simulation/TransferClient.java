@@ -4,10 +4,11 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.machine.internal.core.messaging.AcceptedMessageIds.LastAcceptedId;
 import io.tidemark.machine.internal.core.messaging.Delivery;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
@@ -144,14 +145,7 @@ public final class TransferClient {
             List.of(message.value()),
             LastAcceptedId.NONE);
     SessionRequest request =
-        new SessionRequest(
-            sim.transfers.partitionOf(it.account()),
-            SessionRequest.Kind.DELIVER,
-            0,
-            0,
-            0,
-            0,
-            LengthPrefixedList.join(List.of(delivery.encode())));
+        new DeliverMessages(sim.transfers.partitionOf(it.account()), delivery.encode());
     sim.askReplica(
         0,
         random.oneOf(sim.nodes()).id,
@@ -177,7 +171,7 @@ public final class TransferClient {
     caller.open++;
     caller.submit(
         new SessionOperation(
-            SessionRequest.Kind.COMMANDS,
+            OperationKind.COMMAND,
             count -> MachineCall.partitionOf(call.id(), count),
             call.encode(),
             0,

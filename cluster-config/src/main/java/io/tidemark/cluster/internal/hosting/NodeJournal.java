@@ -25,11 +25,11 @@ import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
@@ -198,8 +198,7 @@ public final class NodeJournal implements JournalPartitions {
   }
 
   private CompletionStage<Result> send(int partition, JournalCommand command) {
-    return call(SessionRequest.Kind.COMMANDS, partition, command.encode())
-        .thenApply(Result::decode);
+    return call(OperationKind.COMMAND, partition, command.encode()).thenApply(Result::decode);
   }
 
   @Override
@@ -211,32 +210,30 @@ public final class NodeJournal implements JournalPartitions {
             .get(partition)
             .readHeads(
                 () ->
-                    call(SessionRequest.Kind.READ_LEADER, partition, query)
+                    call(OperationKind.READ_LEADER, partition, query)
                         .thenApply(EntityHeads::decode)));
   }
 
   @Override
   public CompletionStage<StreamHead> head(int partition, String key) {
     return countAsRecovery(
-            partition,
-            call(SessionRequest.Kind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
+            partition, call(OperationKind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
         .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
   }
 
   @Override
-  public CompletionStage<ScanPage> scan(SessionRequest.Kind kind, int partition, ScanRequest scan) {
-    long position = kind == SessionRequest.Kind.WATCH ? scan.from().offset() : 0;
+  public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan) {
+    long position = kind == OperationKind.WATCH ? scan.from().offset() : 0;
     return call(kind, partition, scan.encode(), position)
         .thenApplyAsync(ScanPage::decode, system.executionContext());
   }
 
-  private CompletionStage<ByteBuffer> call(
-      SessionRequest.Kind kind, int partition, ByteBuffer body) {
+  private CompletionStage<ByteBuffer> call(OperationKind kind, int partition, ByteBuffer body) {
     return call(kind, partition, body, 0);
   }
 
   private CompletionStage<ByteBuffer> call(
-      SessionRequest.Kind kind, int partition, ByteBuffer body, long position) {
+      OperationKind kind, int partition, ByteBuffer body, long position) {
 
     CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
     SessionOperation.Callback callback =

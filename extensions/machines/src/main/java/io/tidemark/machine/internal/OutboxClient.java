@@ -3,7 +3,7 @@ package io.tidemark.machine.internal;
 import akka.Done;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.core.OutboxRequest;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import java.util.concurrent.CompletionStage;
@@ -61,7 +61,7 @@ public record OutboxClient(RuntimeRequestSender calls, String name) {
 
   private CompletionStage<Long> run(OutboxRequest call, IntUnaryOperator route) {
     return calls
-        .call("A request of outbox " + name, SessionRequest.Kind.COMMANDS, call.call(), route)
+        .call("A request of outbox " + name, OperationKind.COMMAND, call.call(), route)
         .thenApply(reply -> new FieldReader(reply.bytes()).number());
   }
 }

@@ -2,7 +2,7 @@ package io.tidemark.machine.internal;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -32,7 +32,7 @@ public record RuntimeRequestSender(
    * @param route maps the number of partitions to the call's partition
    */
   public CompletionStage<Payload> call(
-      String what, SessionRequest.Kind kind, MachineCall call, IntUnaryOperator route) {
+      String what, OperationKind kind, MachineCall call, IntUnaryOperator route) {
     CompletableFuture<Payload> result = new CompletableFuture<>();
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {

@@ -5,7 +5,7 @@ import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,15 +23,13 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
       MachineOperation.HANDLE.writeTo(new FieldWriter()).toBuffer().getShort();
 
   /** Finds the administrative commands in a batch. */
-  static List<MachineAdminCommand> allIn(SessionRequest request, String topic) {
+  static List<MachineAdminCommand> allIn(RunCommands request, String topic) {
     boolean isLock = TopicName.LOCKS.equals(topic);
-    if (request.kind() != SessionRequest.Kind.COMMANDS
-        || !TopicName.isOfMachines(topic)
-        || (!isLock && areAllOrdinary(request.calls()))) {
+    if (!TopicName.isOfMachines(topic) || (!isLock && areAllOrdinary(request.payload()))) {
       return List.of();
     }
     List<MachineAdminCommand> found = new ArrayList<>();
-    for (ByteBuffer bytes : split(request.calls())) {
+    for (ByteBuffer bytes : split(request.payload())) {
       MachineAdminCommand command = read(bytes);
       if (command != null
           && (command.operation != MachineOperation.HANDLE

@@ -19,7 +19,7 @@ import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -88,7 +88,7 @@ public final class RequestGate {
     }
     String topic = topics.apply(request.partition());
     RequiredPermission access = request.access(topic);
-    if (request instanceof SessionRequest batch) {
+    if (request instanceof RunCommands batch) {
       List<MachineAdminCommand> commands = MachineAdminCommand.allIn(batch, topic);
       if (!commands.isEmpty()) {
         RequiredPermission needed =

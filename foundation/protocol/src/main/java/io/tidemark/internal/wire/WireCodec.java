@@ -118,10 +118,18 @@ record WireCodec<T>(
           of('S', FetchSnapshotRequest.class, WireFormat::put, WireFormat::fetchSnapshotRequest),
           of('s', FetchSnapshotResponse.class, WireFormat::put, WireFormat::fetchSnapshotResponse)
               .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
-          of('C', SessionRequest.class, WireFormat::put, WireFormat::sessionRequest)
-              .with(SessionRequest::calls, SessionRequest::withCalls),
-          of('c', SessionResponse.class, WireFormat::put, WireFormat::sessionResponse)
-              .with(SessionResponse::replies, SessionResponse::withReplies),
+          of(
+                  'C',
+                  SessionRequest.class,
+                  SessionWireFormat::writeRequest,
+                  SessionWireFormat::readRequest)
+              .with(SessionRequest::payload, SessionRequest::withPayload),
+          of(
+                  'c',
+                  SessionResponse.class,
+                  SessionWireFormat::writeResponse,
+                  SessionWireFormat::readResponse)
+              .with(SessionResponse::replies, SessionWireFormat::withReplies),
           of('W', ReadStreamRequest.class, WireFormat::put, WireFormat::readStreamRequest),
           of('w', ReadStreamResponse.class, WireFormat::put, WireFormat::readStreamResponse)
               .with(it -> it.page().batch(), ReadStreamResponse::withBatch),

@@ -5,7 +5,6 @@ import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.StreamPage;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.CompactRequest;
@@ -425,35 +424,6 @@ final class WireFormat {
 
   static CompactRequest compactRequest(ByteBuffer in) {
     return new CompactRequest(partition(in), in.getInt());
-  }
-
-  static void put(ByteBuffer out, SessionRequest r) {
-    put(out, r.partition());
-    out.put(r.kind().code()).putLong(r.session()).putLong(r.secret());
-    out.putLong(r.first()).putLong(r.position());
-    ByteBuffer times = r.timesLeft().codes().duplicate();
-    out.putInt(r.timesLeft().ageMs()).putInt(times.remaining()).put(times);
-  }
-
-  static SessionRequest sessionRequest(ByteBuffer in) {
-    return new SessionRequest(
-        partition(in),
-        SessionRequest.Kind.of(in.get()),
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        new CommandTimeouts(in.getInt(), bytes(in)),
-        NOTHING);
-  }
-
-  static void put(ByteBuffer out, SessionResponse r) {
-    put(out, r.error());
-    put(out.putLong(r.position()), r.message());
-  }
-
-  static SessionResponse sessionResponse(ByteBuffer in) {
-    return new SessionResponse(error(in), in.getLong(), text(in), NOTHING);
   }
 
   static void put(ByteBuffer out, CompactResponse r) {

@@ -19,9 +19,11 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import java.lang.reflect.Array;
 import java.lang.reflect.RecordComponent;
@@ -100,9 +102,12 @@ class AdministrativeRequestsTest {
             "FetchRequest",
             "ListOffsetsRequest",
             "ReadStreamRequest",
+            "RunQueries",
+            "WatchQuery",
             "DescribeProducersRequest",
             // These are the daily work of producers and group members.
             "InitProducerId",
+            "OpenSession",
             "ProduceRequest",
             "EndTransaction",
             "Heartbeat",
@@ -116,7 +121,7 @@ class AdministrativeRequestsTest {
             // These are audited depending on their content, as the tests below show.
             "CommitOffsets",
             "CommitInTransaction",
-            "SessionRequest");
+            "RunCommands");
   }
 
   @Test
@@ -228,7 +233,7 @@ class AdministrativeRequestsTest {
     ByteBuffer batch = LengthPrefixedList.join(List.of(commands));
     gate.pass(
         caller,
-        new SessionRequest(PARTITION, SessionRequest.Kind.COMMANDS, 0, 0, 0, 0, batch),
+        ((RunCommands) sample(RunCommands.class)).withPayload(batch),
         refusal -> {},
         passed::add);
     return !passed.isEmpty();
@@ -285,5 +290,20 @@ class AdministrativeRequestsTest {
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("Cannot build a sample of " + type, e);
     }
+  }
+
+  @Test
+  void the_requests_of_backups_and_those_between_standbys_are_reserved_for_nodes() {
+    Stream<String> openToClients =
+        Stream.of(SessionRequest.class, BackupRequest.class)
+            .flatMap(AdministrativeRequestsTest::recordsOf)
+            .filter(
+                type ->
+                    gate.allows(
+                        OPERATOR, ((ReplicaRequest<?>) sample(type)).access("__machines.order")))
+            .map(Class::getSimpleName);
+
+    assertThat(openToClients)
+        .containsExactlyInAnyOrder("OpenSession", "RunCommands", "RunQueries", "WatchQuery");
   }
 }

@@ -8,6 +8,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -27,6 +28,9 @@ import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
+import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.util.ArrayList;
 import java.util.List;
@@ -158,9 +162,11 @@ class RequestGateTest {
 
   @Test
   void only_nodes_may_write_to_a_journal() {
-    for (var kind : List.of(SessionRequest.Kind.OPEN, SessionRequest.Kind.COMMANDS)) {
-      SessionRequest write = new SessionRequest(ORDERS, kind, 0, 0, 0, 0, LengthPrefixedList.NONE);
-
+    long any = 0;
+    var commands =
+        new RunCommands(
+            ORDERS, any, any, any, any, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
+    for (SessionRequest write : List.of(new OpenSession(ORDERS, any), commands)) {
       assertEquals(RequiredPermission.CLUSTER_ACTION, write.access("__journal"));
       assertEquals(RequiredPermission.CLUSTER_ACTION, write.access("__journal.second"));
     }
@@ -168,9 +174,7 @@ class RequestGateTest {
 
   @Test
   void all_rights_on_a_topic_do_not_allow_a_delivery_of_messages() {
-    var delivery =
-        new SessionRequest(
-            ORDERS, SessionRequest.Kind.DELIVER, 0, 0, 0, 0, LengthPrefixedList.NONE);
+    var delivery = new DeliverMessages(ORDERS, LengthPrefixedList.NONE);
     new RequestGate(
             (caller, access) -> !access.equals(RequiredPermission.CLUSTER_ACTION),
             it -> "__machines.orders")

@@ -6,6 +6,7 @@ import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor.Asked;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
@@ -45,7 +46,7 @@ public final class StandbyInbox {
     long held = memory.bytes();
     // For a watch request, count the queued bytes twice, so that watches cannot fill more than half
     // of the queue and crowd out other requests.
-    long more = bytesOf(request) + (request.kind() == SessionRequest.Kind.WATCH ? held : 0);
+    long more = bytesOf(request) + (request instanceof WatchQuery ? held : 0);
     if (held >= MIN_BYTES && (held + more > MAX_BYTES || !memory.hasRoom(more))) {
       String reason =
           "too many requests are waiting for this partition; one of its handlers may block";
@@ -58,7 +59,7 @@ public final class StandbyInbox {
   }
 
   private static int bytesOf(SessionRequest request) {
-    return REQUEST_BYTES + request.calls().remaining();
+    return REQUEST_BYTES + request.payload().remaining();
   }
 
   private Asked poll() {

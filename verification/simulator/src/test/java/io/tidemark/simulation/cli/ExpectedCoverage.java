@@ -70,10 +70,10 @@ final class ExpectedCoverage {
 
   private static final String MACHINES =
       "sweep-finished tombstones-removed copy-begun standby-reloaded machine-evicted"
-          + " machine-COMMANDS-replied machine-COMMANDS-HANDLER_FAILED machine-READ-replied"
+          + " machine-COMMAND-replied machine-COMMAND-HANDLER_FAILED machine-READ-replied"
           + " machine-READ_LOCAL-replied machine-WATCH-replied"
-          + " fault-wrong-clock key-used-again timer-parked machine-COMMANDS-IDEMPOTENCY_KEY_REUSED"
-          + " machine-COMMANDS-unknown-SESSION_EXPIRED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
+          + " fault-wrong-clock key-used-again timer-parked machine-COMMAND-IDEMPOTENCY_KEY_REUSED"
+          + " machine-COMMAND-unknown-SESSION_EXPIRED machine-COMMAND-unknown-REQUEST_TIMED_OUT";
 
   private static final String JOURNAL =
       "sweep-finished tombstones-removed copy-begun standby-reloaded checkpoint-read checkpoint-compared journal-write"

@@ -16,8 +16,8 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.format.StreamWalk;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedState;
@@ -59,8 +59,7 @@ final class JournalMutants {
     }
 
     @Override
-    public CompletionStage<ScanPage> scan(
-        SessionRequest.Kind kind, int partition, ScanRequest scan) {
+    public CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan) {
       return port.scan(kind, partition, scan);
     }
 
@@ -168,13 +167,13 @@ final class JournalMutants {
           // Not for events, whose heads would show the next mutant instead.
           return key.startsWith("events/")
               ? port.head(partition, key)
-              : port.head(SessionRequest.Kind.READ_LOCAL, partition, key);
+              : port.head(OperationKind.READ_LOCAL, partition, key);
         }
 
         @Override
         public CompletionStage<Optional<EntityHeads>> settledHeads(
             int partition, String persistenceId) {
-          return port.askForHeads(SessionRequest.Kind.READ_LOCAL, partition, persistenceId);
+          return port.askForHeads(OperationKind.READ_LOCAL, partition, persistenceId);
         }
       };
     }
@@ -334,7 +333,7 @@ final class JournalMutants {
         @Override
         public CompletionStage<Optional<EntityHeads>> settledHeads(
             int partition, String persistenceId) {
-          return port.askForHeads(SessionRequest.Kind.READ_LEADER, partition, persistenceId);
+          return port.askForHeads(OperationKind.READ_LEADER, partition, persistenceId);
         }
       };
     }

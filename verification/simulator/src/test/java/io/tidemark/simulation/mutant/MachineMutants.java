@@ -19,7 +19,9 @@ import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
@@ -309,7 +311,8 @@ public final class MachineMutants {
     @Override
     public void session(
         SimulatedStandby standby, SessionRequest request, Consumer<Response> answer) {
-      List<ByteBuffer> calls = LengthPrefixedList.split(request.calls());
+      List<ByteBuffer> calls =
+          request instanceof RunCommands ? LengthPrefixedList.split(request.payload()) : List.of();
       List<ByteBuffer> states = new ArrayList<>();
       if (calls.size() == 1
           && StandardCharsets.UTF_8.decode(calls.get(0).duplicate()).toString().contains("try ")
@@ -330,7 +333,7 @@ public final class MachineMutants {
                   CommandRecordingMachine.REJECTED + CommandRecordingMachine.text(state))
               .bytes();
       ByteBuffer reply = new FieldWriter().number(0).text("text").rest(rejection).toBuffer();
-      answer.accept(SessionResponse.of(standby.host.applied(), List.of(reply)));
+      answer.accept(Replied.of(standby.host.applied(), List.of(reply)));
     }
   }
 

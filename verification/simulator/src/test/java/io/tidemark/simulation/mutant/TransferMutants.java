@@ -1,12 +1,13 @@
 package io.tidemark.simulation.mutant;
 
-import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Delivered;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -100,8 +101,8 @@ final class TransferMutants {
     @Override
     public void session(
         SimulatedStandby standby, SessionRequest request, Consumer<Response> answer) {
-      if (request.kind() == SessionRequest.Kind.DELIVER) {
-        senders.put(LengthPrefixedList.split(request.calls()).get(0), answer);
+      if (request instanceof DeliverMessages) {
+        senders.put(request.payload().slice(), answer);
       }
       super.session(standby, request, answer);
     }
@@ -183,11 +184,11 @@ final class TransferMutants {
     @Override
     public void session(
         SimulatedStandby standby, SessionRequest request, Consumer<Response> answer) {
-      if (request.kind() != SessionRequest.Kind.DELIVER) {
+      if (!(request instanceof DeliverMessages)) {
         super.session(standby, request, answer);
         return;
       }
-      Delivery right = Delivery.decode(LengthPrefixedList.split(request.calls()).get(0));
+      Delivery right = Delivery.decode(request.payload().slice());
       Delivery wrong =
           new Delivery(
               clusterOf(right, standby),
@@ -198,18 +199,11 @@ final class TransferMutants {
       int removed = right.messages().size() - wrong.messages().size();
       super.session(
           standby,
-          new SessionRequest(
-              request.partition(),
-              request.kind(),
-              0,
-              0,
-              0,
-              0,
-              LengthPrefixedList.join(List.of(wrong.encode()))),
+          request.withPayload(wrong.encode()),
           it ->
               answer.accept(
-                  it.error() == ErrorCode.NONE
-                      ? SessionResponse.of(((SessionResponse) it).position() + removed, List.of())
+                  it instanceof Delivered delivered
+                      ? new Delivered(delivered.accepted() + removed)
                       : it));
     }
   }

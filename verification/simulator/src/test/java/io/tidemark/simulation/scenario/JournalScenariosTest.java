@@ -13,7 +13,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.simulation.JournalTailReader;
 import io.tidemark.simulation.SimulatedEntities;
@@ -159,11 +159,7 @@ class JournalScenariosTest {
   }
 
   private void holdCommandsOfUser() {
-    sim.network.hold(
-        it ->
-            it instanceof SessionRequest call
-                && call.kind() == SessionRequest.Kind.COMMANDS
-                && call.secret() == 'a');
+    sim.network.hold(it -> it instanceof RunCommands call && call.secret() == 'a');
   }
 
   @Test
@@ -444,7 +440,7 @@ class JournalScenariosTest {
         () -> {
           CompletableFuture<Void> saved = user.save(ID, 3, 1_000);
           sim.journal.until(() -> sim.journal.history(snapshots).last(snapshots).from() >= 0);
-          sim.network.hold(it -> it instanceof SessionRequest call && call.secret() == 'a');
+          sim.network.hold(it -> it instanceof RunCommands call && call.secret() == 'a');
           leader().crash();
 
           assertEquals("", await(other.snapshot(ID)));

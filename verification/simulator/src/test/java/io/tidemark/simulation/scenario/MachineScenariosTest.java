@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -21,7 +23,7 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -188,13 +190,15 @@ class MachineScenariosTest {
   @Test
   void a_position_and_a_session_from_a_lost_future_hold_nothing_up() {
     start();
-    for (Kind kind : List.of(Kind.READ, Kind.READ_LOCAL, Kind.WATCH)) {
+    for (OperationKind kind :
+        List.of(OperationKind.READ, OperationKind.READ_LOCAL, OperationKind.WATCH)) {
       assertEquals(committed(), await(caller.readAt(kind, ID, 1_000)).reply, kind.name());
     }
 
     List<ReplicaResponse> answers = new ArrayList<>();
     SessionRequest lost =
-        new SessionRequest(partition, Kind.COMMANDS, 1_000, 1, 0, 0, LengthPrefixedList.NONE);
+        new RunCommands(
+            partition, 1_000, 1, 0, 0, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
     sim.askReplica(0, leader().id, lost, answers::add);
     sim.machines.until(() -> !answers.isEmpty());
     assertEquals(ErrorCode.SESSION_EXPIRED, answers.get(0).error());
@@ -277,7 +281,7 @@ class MachineScenariosTest {
     start(mutant, machines -> {});
     SimulatedNode old = leader();
     CheckedMachineClient reader = sim.machines.newCaller('r', old.id);
-    await(reader.read(Kind.READ, ID));
+    await(reader.read(OperationKind.READ, ID));
     await(caller.command(ID, "throw", ""));
     old.pausedUntil = sim.now + 3_000 * MS;
     sim.network.isolate(old.id, 5_000 * MS);
@@ -289,7 +293,7 @@ class MachineScenariosTest {
 
     // The old leader's state would reject this command, and the true one does not.
     Call command = caller.command(ID, "try", "");
-    Call read = reader.read(Kind.READ, ID);
+    Call read = reader.read(OperationKind.READ, ID);
 
     assertEquals("a1,b1,a3,", await(command).reply);
     assertThat(await(read).reply).startsWith("a1,b1,");
@@ -310,11 +314,11 @@ class MachineScenariosTest {
   private void followerIsBehind(Mutant mutant) {
     start(mutant, machines -> {});
     CheckedMachineClient reader = sim.machines.newCaller('r', follower().id);
-    await(reader.read(Kind.READ, ID));
+    await(reader.read(OperationKind.READ, ID));
     holdStandbysBack();
     addMany(caller, 3);
 
-    Call read = reader.read(Kind.READ, ID);
+    Call read = reader.read(OperationKind.READ, ID);
     pass(100);
     sim.network.release();
 
@@ -357,7 +361,7 @@ class MachineScenariosTest {
     await(caller.command("m1", "add", ""));
     await(caller.command(ID, "add", ""));
     CheckedMachineClient reader = sim.machines.newCaller('r', -1);
-    await(reader.read(Kind.READ_LOCAL, ID));
+    await(reader.read(OperationKind.READ_LOCAL, ID));
     sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
     // The first command makes the machine leave the heap while the second one is uncommitted.
     caller.command("m2", "add", "");
@@ -367,7 +371,7 @@ class MachineScenariosTest {
     sim.network.held.remove(0).run();
     pass(20);
 
-    Call read = reader.read(Kind.READ_LOCAL, ID);
+    Call read = reader.read(OperationKind.READ_LOCAL, ID);
     pass(20);
     sim.network.held.remove(0).run();
 
@@ -463,7 +467,7 @@ class MachineScenariosTest {
     empty.start();
     for (int i = 0; i < 100; i++) {
       caller.command(ID, "two", "");
-      reader.read(Kind.READ_LOCAL, ID);
+      reader.read(OperationKind.READ_LOCAL, ID);
       sim.nodes()
           .forEach(it -> sim.askReplica(0, it.id, new CompactRequest(partition, -1), any -> {}));
       pass(30);
@@ -709,7 +713,8 @@ class MachineScenariosTest {
     pass(1_000);
     assertThat(statusOn(old).problems().get(ID)).contains("only version 2");
     assertEquals(
-        "a1,a2!,", await(sim.machines.newCaller('r', old.id).read(Kind.READ_LOCAL, ID)).reply);
+        "a1,a2!,",
+        await(sim.machines.newCaller('r', old.id).read(OperationKind.READ_LOCAL, ID)).reply);
 
     // The controller prefers the other follower, and has no choice when that hands over, too.
     SimulatedNode first = leader();
@@ -793,7 +798,7 @@ class MachineScenariosTest {
     sim.machines.until(() -> leader() == replica(0));
     assertEquals(0, statusOn(replica(0)).unavailable());
 
-    Call read = sim.machines.newCaller('r', -1).read(Kind.READ, ID);
+    Call read = sim.machines.newCaller('r', -1).read(OperationKind.READ, ID);
 
     assertEquals("a1,a3!,a4,", await(caller.command(ID, "add", "")).reply);
     assertThat(await(read).reply).startsWith("a1,a3!,");
@@ -941,7 +946,7 @@ class MachineScenariosTest {
     await(caller.command(ID, "start", " t 1"));
     assertEquals(before + 1, leader().log(partition).batches().size());
     pass(1_000);
-    await(caller.read(Kind.READ, ID));
+    await(caller.read(OperationKind.READ, ID));
     assertEquals(before + 2, leader().log(partition).batches().size());
   }
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.simulation.CheckedMachineClient;
 import io.tidemark.simulation.CheckedMachineClient.Call;
@@ -75,15 +75,15 @@ class OverloadScenariosTest {
     sim.machines.until(() -> sim.now >= end);
   }
 
-  private Call call(Kind kind) {
-    return kind == Kind.COMMANDS ? caller.command(ID, "clear", "") : caller.read(kind, ID);
+  private Call call(OperationKind kind) {
+    return kind == OperationKind.COMMAND ? caller.command(ID, "clear", "") : caller.read(kind, ID);
   }
 
   private List<Call> burst(int count) {
-    return Stream.generate(() -> call(Kind.COMMANDS)).limit(count).toList();
+    return Stream.generate(() -> call(OperationKind.COMMAND)).limit(count).toList();
   }
 
-  private List<Call> offer(Kind kind, int perSecond, int seconds) {
+  private List<Call> offer(OperationKind kind, int perSecond, int seconds) {
     List<Call> calls = new ArrayList<>();
     for (int i = 0; i < perSecond * seconds; i++) {
       sim.clients.after(i * 1_000 * MS / perSecond, "a call", () -> calls.add(call(kind)));
@@ -114,13 +114,14 @@ class OverloadScenariosTest {
 
   @ParameterizedTest
   @CsvSource({
-    "COMMANDS, 2, 2",
-    "COMMANDS, 10, 2",
-    "COMMANDS, 2, 30",
-    "COMMANDS, 10, 30",
+    "COMMAND, 2, 2",
+    "COMMAND, 10, 2",
+    "COMMAND, 2, 30",
+    "COMMAND, 10, 30",
     "READ, 10, 2"
   })
-  void the_capacity_is_answered_and_the_excess_fails_at_once(Kind kind, int factor, int timeout) {
+  void the_capacity_is_answered_and_the_excess_fails_at_once(
+      OperationKind kind, int factor, int timeout) {
     caller.timeoutNanos = timeout * 1_000 * MS;
     List<Call> first = offer(kind, factor * CAPACITY, 6);
     List<Call> later = offer(kind, factor * CAPACITY, 3);
@@ -142,7 +143,7 @@ class OverloadScenariosTest {
     List<Call> burst = burst(8 * CAPACITY);
     pass(500);
     CheckedMachineClient other = sim.machines.newCaller('b', -1);
-    List<Call> others = List.of(other.read(Kind.READ, ID), other.command(ID, "add", ""));
+    List<Call> others = List.of(other.read(OperationKind.READ, ID), other.command(ID, "add", ""));
 
     assertEquals(2, count(others, it -> it.reply != null && it.tookNanos < 300 * MS));
     assertEquals(0, count(burst, it -> it.reply == null));
@@ -163,17 +164,17 @@ class OverloadScenariosTest {
   @Test
   void a_pause_and_a_fail_over_are_no_overload() {
     sim.network.hold(SessionResponse.class::isInstance);
-    List<Call> calls = offer(Kind.COMMANDS, CAPACITY / 2, 5);
+    List<Call> calls = offer(OperationKind.COMMAND, CAPACITY / 2, 5);
     sim.network.release();
     leader().crash();
-    calls.addAll(offer(Kind.COMMANDS, CAPACITY / 2, 8));
+    calls.addAll(offer(OperationKind.COMMAND, CAPACITY / 2, 8));
 
     assertEquals(0, count(calls, it -> it.reply == null));
   }
 
   @Test
   void refusals_stay_true_when_their_replies_are_lost_and_the_leader_dies() {
-    List<Call> calls = offer(Kind.COMMANDS, 4 * CAPACITY, 4);
+    List<Call> calls = offer(OperationKind.COMMAND, 4 * CAPACITY, 4);
     sim.network.hold(SessionResponse.class::isInstance);
     pass(600);
     leader().crash();

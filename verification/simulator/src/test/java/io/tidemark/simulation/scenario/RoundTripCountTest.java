@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.simulation.ClientSessionTimer;
@@ -66,7 +66,7 @@ class RoundTripCountTest {
               this);
     }
 
-    void call(Kind kind, Runnable then) {
+    void call(OperationKind kind, Runnable then) {
       long began = sim.now;
       SessionOperation.Callback callback =
           new SessionOperation.Callback() {
@@ -92,11 +92,11 @@ class RoundTripCountTest {
 
     void keepInFlight(int calls) {
       for (int i = 0; i < calls; i++) {
-        call(Kind.COMMANDS, () -> keepInFlight(1));
+        call(OperationKind.COMMAND, () -> keepInFlight(1));
       }
     }
 
-    void callAtRandom(Kind kind, long meanGap) {
+    void callAtRandom(OperationKind kind, long meanGap) {
       call(kind, () -> {});
       sim.clients.after(
           (long) (random.nextExponential() * meanGap), "a call", () -> callAtRandom(kind, meanGap));
@@ -223,8 +223,8 @@ class RoundTripCountTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, COMMANDS", "20, COMMANDS", "2, READ", "20, READ"})
-  void with_random_arrivals_a_call_takes_two_round_trips(int roundTripMs, Kind kind) {
+  @CsvSource({"2, COMMAND", "20, COMMAND", "2, READ", "20, READ"})
+  void with_random_arrivals_a_call_takes_two_round_trips(int roundTripMs, OperationKind kind) {
     start(roundTripMs);
     new Caller(OUTSIDE).callAtRandom(kind, 300 * US);
     measure(200 + 15L * roundTripMs);
@@ -234,7 +234,7 @@ class RoundTripCountTest {
   @Test
   void callers_on_the_leaders_node_take_one_round_trip() {
     start(20);
-    new Caller(leader).callAtRandom(Kind.COMMANDS, 500 * US);
+    new Caller(leader).callAtRandom(OperationKind.COMMAND, 500 * US);
     measure(400);
     assertMedianAtMost(23);
   }
@@ -242,7 +242,7 @@ class RoundTripCountTest {
   @Test
   void random_arrivals_on_a_fast_network_do_not_wait_for_each_other() {
     start(0);
-    new Caller(OUTSIDE).callAtRandom(Kind.COMMANDS, 100 * US);
+    new Caller(OUTSIDE).callAtRandom(OperationKind.COMMAND, 100 * US);
     measure(300);
     assertMedianAtMost(2.2);
   }
@@ -260,7 +260,7 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @CsvSource({"READ", "READ_LOCAL"})
-  void a_command_and_a_query_take_about_as_long_on_a_followers_node(Kind kind) {
+  void a_command_and_a_query_take_about_as_long_on_a_followers_node(OperationKind kind) {
     start(0);
     long onLeader = timeOfPairs(new Caller(leader), kind);
     long onFollower = timeOfPairs(new Caller(leader % 3 + 1), kind);
@@ -276,17 +276,17 @@ class RoundTripCountTest {
     List<Object> sent = new ArrayList<>();
     sim.network.hold(it -> !sent.add(it));
 
-    timeOfPairs(new Caller(leader % 3 + 1), Kind.READ_LOCAL);
+    timeOfPairs(new Caller(leader % 3 + 1), OperationKind.READ_LOCAL);
 
     long questions = sent.stream().filter(ConfirmEpochRequest.class::isInstance).count();
     assertThat(questions).as(questions + " questions").isEqualTo(0);
   }
 
-  private long timeOfPairs(Caller caller, Kind kind) {
+  private long timeOfPairs(Caller caller, OperationKind kind) {
     long began = sim.now;
     for (int i = 0; i < 100; i++) {
       latencies.clear();
-      caller.call(Kind.COMMANDS, () -> caller.call(kind, () -> {}));
+      caller.call(OperationKind.COMMAND, () -> caller.call(kind, () -> {}));
       sim.machines.until(() -> latencies.size() == 2);
     }
     return sim.now - began;

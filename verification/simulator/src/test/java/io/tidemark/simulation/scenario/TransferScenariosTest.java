@@ -13,6 +13,7 @@ import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.machine.internal.core.messaging.SimMachines;
 import io.tidemark.simulation.AccountLogChecker;
 import io.tidemark.simulation.AccountMachine;
@@ -79,7 +80,7 @@ class TransferScenariosTest {
   }
 
   private static boolean isDelivery(Object message) {
-    return message instanceof SessionRequest it && it.kind() == SessionRequest.Kind.DELIVER;
+    return message instanceof DeliverMessages;
   }
 
   private void assertCaught(Mutant mutant, String invariant, Runnable scenario) {

@@ -7,7 +7,7 @@ import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -103,7 +103,7 @@ final class PartitionCursors {
       cursor.isBusy = true;
       long askedAt = port.now();
       port.ask(
-          SessionRequest.Kind.READ,
+          OperationKind.READ,
           partition,
           ScanRequest.check(cursor.read),
           (page, failure) -> answered(cursor, failure, () -> checked(cursor, askedAt, page)));
@@ -148,7 +148,7 @@ final class PartitionCursors {
       scans++;
       long until = cursor.mode == QueryMode.CURRENT ? cursor.end : Long.MAX_VALUE;
       port.ask(
-          SessionRequest.Kind.READ_LOCAL,
+          OperationKind.READ_LOCAL,
           partition,
           new ScanRequest(cursor.filter, cursor.read, until, buffers.pageBytes()),
           (page, failure) -> {

@@ -7,7 +7,7 @@ import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -97,7 +97,7 @@ final class PartitionTailReader {
     } else {
       ScanRequest scan =
           new ScanRequest(ALL, position, Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
-      port.ask(SessionRequest.Kind.WATCH, partition, scan, this::answered);
+      port.ask(OperationKind.WATCH, partition, scan, this::answered);
     }
   }
 

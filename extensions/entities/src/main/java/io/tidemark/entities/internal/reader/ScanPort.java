@@ -2,7 +2,7 @@ package io.tidemark.entities.internal.reader;
 
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 
@@ -18,10 +18,7 @@ interface ScanPort {
 
   /** The callback gets a page or a failure. */
   void ask(
-      SessionRequest.Kind kind,
-      int partition,
-      ScanRequest scan,
-      BiConsumer<ScanPage, Throwable> then);
+      OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then);
 
   void later(Duration delay, Runnable task);
 

@@ -15,7 +15,7 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.LargeValueStore;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -122,7 +122,7 @@ public final class SharedJournalReader {
         started ->
             started
                 .streams()
-                .scan(SessionRequest.Kind.READ, partition, scan)
+                .scan(OperationKind.READ, partition, scan)
                 .thenApply(
                     page -> {
                       synchronized (feeds) {
@@ -208,10 +208,7 @@ public final class SharedJournalReader {
 
     @Override
     public void ask(
-        SessionRequest.Kind kind,
-        int partition,
-        ScanRequest scan,
-        BiConsumer<ScanPage, Throwable> then) {
+        OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then) {
       stores
           .call(started -> started.streams().scan(kind, partition, scan))
           .whenCompleteAsync(

@@ -17,10 +17,10 @@ import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -147,7 +147,7 @@ final class ModelPartition implements ScanPort {
 
   @Override
   public void ask(
-      Kind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then) {
+      OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then) {
     requests++;
     Runnable query =
         () ->
@@ -156,7 +156,7 @@ final class ModelPartition implements ScanPort {
     if (random.nextDouble() < failureRate) {
       steps.add(
           () -> then.accept(null, new JournalException(ErrorCode.REQUEST_TIMED_OUT, "planted")));
-    } else if (kind == Kind.WATCH) {
+    } else if (kind == OperationKind.WATCH) {
       state.watch(scan.encode(), scan.from().offset(), () -> steps.add(query));
     } else {
       steps.add(query);

@@ -4,9 +4,9 @@ import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.machine.internal.RuntimeRequestSender;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -71,16 +71,13 @@ final class MachineTypeClient {
    * @param what describes the operation at the start of an error message
    */
   CompletionStage<Payload> read(String what, int partition, MachineCall call) {
-    return sender().call(what, SessionRequest.Kind.READ, call, count -> partition);
+    return sender().call(what, OperationKind.READ, call, count -> partition);
   }
 
   CompletionStage<Payload> change(String what, MachineCall call) {
     return sender()
         .call(
-            what,
-            SessionRequest.Kind.COMMANDS,
-            call,
-            count -> MachineCall.partitionOf(call.id(), count));
+            what, OperationKind.COMMAND, call, count -> MachineCall.partitionOf(call.id(), count));
   }
 
   private RuntimeRequestSender sender() {

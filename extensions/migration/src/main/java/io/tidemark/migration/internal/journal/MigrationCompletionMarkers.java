@@ -10,7 +10,7 @@ import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -76,7 +76,7 @@ record MigrationCompletionMarkers(
   }
 
   private ScanPage scan(int partition, ScanRequest scan) {
-    return BlockingAwait.await(system, streams.scan(SessionRequest.Kind.READ, partition, scan));
+    return BlockingAwait.await(system, streams.scan(OperationKind.READ, partition, scan));
   }
 
   private StreamHead markerIn(int partition) {

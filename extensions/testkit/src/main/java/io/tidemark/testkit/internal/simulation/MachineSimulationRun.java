@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -136,7 +136,7 @@ final class MachineSimulationRun<S> {
     callers
         .get(index)
         .call(
-            Kind.COMMANDS,
+            OperationKind.COMMAND,
             new MachineCall(ID, "", command),
             (reply, position) -> {
               if (reply != null) {
@@ -181,7 +181,7 @@ final class MachineSimulationRun<S> {
 
   private void compareWithReplay(ModelCluster.Caller caller) {
     caller.call(
-        Kind.READ,
+        OperationKind.READ,
         new MachineCall(ID, "", new Payload("", LengthPrefixedList.NONE)),
         this::compare);
   }

@@ -5,6 +5,7 @@ import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
 import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
@@ -14,6 +15,7 @@ import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -247,8 +249,7 @@ public final class ModelCluster {
               receiver.asked((SessionRequest) request, it -> transmit(() -> answer.accept(it)));
             }
           };
-      if (request instanceof SessionRequest sessionRequest
-          && sessionRequest.kind() == SessionRequest.Kind.DELIVER
+      if (request instanceof DeliverMessages
           && slowDeliveries < MAX_SLOW_DELIVERIES
           && happens(30)) {
         // Delay this message between state machines, so that timers and other messages can overtake
@@ -287,8 +288,7 @@ public final class ModelCluster {
      * @param result receives the reply and its log position, or null and −1 if the request has
      *     failed or timed out
      */
-    public void call(
-        SessionRequest.Kind kind, MachineCall call, ObjLongConsumer<MachineReply> result) {
+    public void call(OperationKind kind, MachineCall call, ObjLongConsumer<MachineReply> result) {
       waiting++;
       SessionOperation.Callback callback =
           new SessionOperation.Callback() {

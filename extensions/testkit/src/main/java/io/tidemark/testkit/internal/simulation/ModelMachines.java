@@ -1,7 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -100,7 +100,7 @@ public final class ModelMachines<S> {
     callers
         .computeIfAbsent(partition, it -> it.new Caller(-1))
         .call(
-            call instanceof Command ? Kind.COMMANDS : Kind.READ,
+            call instanceof Command ? OperationKind.COMMAND : OperationKind.READ,
             encoded,
             (reply, position) -> {
               waiting--;

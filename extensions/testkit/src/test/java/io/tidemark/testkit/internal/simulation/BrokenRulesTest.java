@@ -3,7 +3,7 @@ package io.tidemark.testkit.internal.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
@@ -78,7 +78,7 @@ class BrokenRulesTest {
     List<MachineReply> replies = new ArrayList<>();
     for (Object it : calls) {
       caller.call(
-          it instanceof Command ? Kind.COMMANDS : Kind.READ,
+          it instanceof Command ? OperationKind.COMMAND : OperationKind.READ,
           new MachineCall(id, "", code.get(1).encodeCall(it)),
           (reply, position) -> replies.add(reply));
     }

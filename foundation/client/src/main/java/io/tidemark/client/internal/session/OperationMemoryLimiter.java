@@ -2,7 +2,7 @@ package io.tidemark.client.internal.session;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.memory.MemoryAccount;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -68,7 +68,7 @@ final class OperationMemoryLimiter {
       return NO_QUEUE;
     }
     int partition = partitions == 0 ? 0 : call.partitionOf().applyAsInt(partitions);
-    return Math.floorMod(2 * partition + (call.kind() == Kind.COMMANDS ? 0 : 1), QUEUES);
+    return Math.floorMod(2 * partition + (call.kind() == OperationKind.COMMAND ? 0 : 1), QUEUES);
   }
 
   /**
@@ -76,7 +76,7 @@ final class OperationMemoryLimiter {
    * an established watch is always accepted, because a watch has only one request at a time.
    */
   String refusal(SessionOperation call, int queue) {
-    if (queue == NO_QUEUE || (call.kind() == Kind.WATCH && call.position() > 0)) {
+    if (queue == NO_QUEUE || (call.kind() == OperationKind.WATCH && call.position() > 0)) {
       return null;
     }
     long needed = bytes.get() + sizeOf(call) + byQueue.get(queue) / TIMES_FREE;

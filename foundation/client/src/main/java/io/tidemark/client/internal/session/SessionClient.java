@@ -23,6 +23,7 @@ import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
@@ -185,7 +186,7 @@ public final class SessionClient {
       this.callback = call.callback();
       this.size = OperationMemoryLimiter.sizeOf(call);
       this.waitsIn = waitsIn;
-      this.isCommand = call.kind() == SessionRequest.Kind.COMMANDS;
+      this.isCommand = call.kind() == OperationKind.COMMAND;
       countNested(1);
     }
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.OperationKind;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,7 +19,7 @@ class WaitingMemoryTest {
   private final MemoryBudget memory = new MemoryBudget(64 << 20);
 
   /** Returns how many calls found room. */
-  private static int fill(OperationMemoryLimiter calls, Kind kind, int partition) {
+  private static int fill(OperationMemoryLimiter calls, OperationKind kind, int partition) {
     SessionOperation call = new SessionOperation(kind, count -> partition, BODY, 0, 1, null);
     int taken = 0;
     for (; calls.refusal(call, calls.queueOf(call, 3)) == null; taken++) {
@@ -34,9 +34,9 @@ class WaitingMemoryTest {
     OperationMemoryLimiter calls =
         new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, "a"), isJournal);
 
-    assertThat(fill(calls, Kind.READ, 0)).isGreaterThan(500);
-    assertThat(fill(calls, Kind.COMMANDS, 0)).isGreaterThan(50);
-    assertThat(fill(calls, Kind.COMMANDS, 1)).isGreaterThan(5);
+    assertThat(fill(calls, OperationKind.READ, 0)).isGreaterThan(500);
+    assertThat(fill(calls, OperationKind.COMMAND, 0)).isGreaterThan(50);
+    assertThat(fill(calls, OperationKind.COMMAND, 1)).isGreaterThan(5);
   }
 
   @Test

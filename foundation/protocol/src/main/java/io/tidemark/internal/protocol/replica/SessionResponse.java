@@ -6,29 +6,60 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The replies to a {@link SessionRequest}, which is a batch of commands or queries for the state
- * machines or the replicated journal of one partition.
- *
- * @param position the log offset below which the replies reflect all records. If the request opened
- *     a session, this is the session's ID instead. If it delivered messages between state machines,
- *     this is the number of messages accepted, counted from the first
- * @param message the reason of an error; otherwise empty
- * @param replies the length-prefixed replies in the order of the request, as many as fit into the
- *     response. An empty reply means that the command timed out before it started, and will never
- *     run
+ * The responses of a partition's state machines or replicated journal to a {@link SessionRequest}.
  */
-public record SessionResponse(ErrorCode error, long position, String message, ByteBuffer replies)
-    implements ReplicaResponse {
+public sealed interface SessionResponse extends ReplicaResponse {
 
-  public static SessionResponse of(long position, List<ByteBuffer> replies) {
-    return new SessionResponse(ErrorCode.NONE, position, "", LengthPrefixedList.join(replies));
+  /** The request failed; {@code message} says why. */
+  record Failed(ErrorCode error, String message) implements SessionResponse {}
+
+  /**
+   * The leader has opened a session.
+   *
+   * @param session the session's ID, which is the offset of the record that opened it
+   */
+  record Opened(long session) implements SessionResponse {}
+
+  /**
+   * The replies to commands or queries.
+   *
+   * @param position the log offset below which the replies reflect all records
+   * @param replies the length-prefixed replies in the order of the request, as many as fit into the
+   *     response. An empty reply means that the command timed out before it started, and will never
+   *     run
+   */
+  record Replied(long position, ByteBuffer replies) implements SessionResponse {
+    public static Replied of(long position, List<ByteBuffer> replies) {
+      return new Replied(position, LengthPrefixedList.join(replies));
+    }
   }
 
-  public static SessionResponse failed(ErrorCode error, String message) {
-    return new SessionResponse(error, -1, message, LengthPrefixedList.NONE);
+  /**
+   * The leader has received messages from other state machines.
+   *
+   * @param accepted the number of messages accepted, counted from the first
+   */
+  record Delivered(int accepted) implements SessionResponse {}
+
+  /** The leader has noted a follower's version. */
+  record VersionNoted() implements SessionResponse {}
+
+  static SessionResponse failed(ErrorCode error, String message) {
+    return new Failed(error, message);
   }
 
-  public SessionResponse withReplies(ByteBuffer others) {
-    return new SessionResponse(error, position, message, others);
+  @Override
+  default ErrorCode error() {
+    return ErrorCode.NONE;
+  }
+
+  /** Returns the reason for an error, or an empty string. */
+  default String message() {
+    return "";
+  }
+
+  /** Returns the length-prefixed replies. Only {@link Replied} has any. */
+  default ByteBuffer replies() {
+    return LengthPrefixedList.NONE;
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Delivered;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -211,12 +212,12 @@ public final class MessageChannel {
   }
 
   private void answered(List<Entry> batch, SessionResponse response) {
-    if (response.error() != ErrorCode.NONE || response.position() <= 0) {
+    if (!(response instanceof Delivered delivered) || delivered.accepted() <= 0) {
       String reason = response.error() == ErrorCode.NONE ? "it is busy" : response.message();
       failed("its partition %s accepts nothing: %s".formatted(to.partition(), reason));
       return;
     }
-    long last = batch.get((int) Math.min(response.position(), batch.size()) - 1).offset();
+    long last = batch.get(Math.min(delivered.accepted(), batch.size()) - 1).offset();
     while (!queue.isEmpty() && queue.peek().offset() <= last) {
       removeOldest();
     }

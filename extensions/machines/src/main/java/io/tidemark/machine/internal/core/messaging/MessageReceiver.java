@@ -5,6 +5,7 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Delivered;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.standby.TimeSlice;
@@ -81,7 +82,7 @@ public final class MessageReceiver {
       answer.accept(
           refusal != null && accepted == 0
               ? SessionResponse.failed(refusal.error, refusal.getMessage())
-              : SessionResponse.of(accepted, List.of()));
+              : new Delivered(accepted));
     }
   }
 

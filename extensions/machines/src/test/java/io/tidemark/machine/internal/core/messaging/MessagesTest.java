@@ -12,6 +12,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse.Delivered;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.Effect;
 import io.tidemark.machine.MachineType;
@@ -190,7 +191,7 @@ class MessagesTest {
     leaders.pass(100);
 
     List.copyOf(leaders.deliveries)
-        .forEach(it -> assertThat(leaders.deliver(it).position()).isGreaterThan(0));
+        .forEach(it -> assertThat(((Delivered) leaders.deliver(it)).accepted()).isGreaterThan(0));
 
     assertEquals("pqr/123", b.state("y") + "/" + a.state("x"));
   }
@@ -205,7 +206,7 @@ class MessagesTest {
     b.restart();
     leaders.pass(100);
 
-    assertEquals(1, leaders.deliver(leaders.deliveries.get(0)).position());
+    assertEquals(1, ((Delivered) leaders.deliver(leaders.deliveries.get(0))).accepted());
     assertEquals(0, b.status().machines());
   }
 
@@ -470,15 +471,13 @@ class MessagesTest {
     send("x", "y", "p");
     leaders.pass(0);
     SessionRequest request = leaders.deliveries.get(0);
-    Delivery own = Delivery.decode(LengthPrefixedList.split(request.calls()).get(0));
+    Delivery own = Delivery.decode(request.payload().slice());
     ByteBuffer foreign =
         new Delivery(new UUID(7, 7), own.from(), "a", own.messages(), own.accepted()).encode();
 
-    for (List<ByteBuffer> parts :
-        List.of(List.of(foreign), List.of(LengthPrefixedList.NONE), List.<ByteBuffer>of())) {
+    for (ByteBuffer payload : List.of(foreign, LengthPrefixedList.NONE)) {
       assertEquals(
-          ErrorCode.INVALID_REQUEST,
-          leaders.deliver(request.withCalls(LengthPrefixedList.join(parts))).error());
+          ErrorCode.INVALID_REQUEST, leaders.deliver(request.withPayload(payload)).error());
     }
     assertEquals("", b.state("y"));
   }

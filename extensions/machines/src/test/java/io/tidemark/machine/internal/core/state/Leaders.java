@@ -19,7 +19,9 @@ import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -277,9 +279,9 @@ public final class Leaders implements ExternalCallAttempts.Port {
     private void serve(Object request, Consumer<Response> answer) {
       if (request instanceof SessionRequest it) {
         deliveries.add(it);
-        if (hasAblerPeer && it.kind() == SessionRequest.Kind.PEER) {
+        if (hasAblerPeer && it instanceof QueryPeer) {
           answer.accept(
-              SessionResponse.of(
+              Replied.of(
                   0, List.of(ByteBuffer.wrap(new byte[] {PeerCapabilityPoller.WOULD_LEAD}))));
         } else if (!isCut && partitions.containsKey(it.partition())) {
           partitions.get(it.partition()).input(other -> other.asked(it, answer));

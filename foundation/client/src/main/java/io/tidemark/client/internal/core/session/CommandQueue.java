@@ -5,8 +5,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Opened;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.retry.RoundPacer;
 import java.nio.ByteBuffer;
@@ -145,12 +148,16 @@ final class CommandQueue {
     if (session == NO_SESSION || mayHaveExpired || calls.isEmpty()) {
       if (sent.isEmpty()) {
         replyBytes = 0;
-        send(session == NO_SESSION ? Kind.OPEN : Kind.COMMANDS, List.of());
+        if (session == NO_SESSION) {
+          transmit(new OpenSession(sender.partition, secret), 0);
+        } else {
+          sendCommands(List.of());
+        }
       }
       return;
     }
     while (inFlight < calls.size() && pacer.tryStart(calls.size() - inFlight, hasFullSize(), now)) {
-      send(Kind.COMMANDS, nextBodies());
+      sendCommands(nextBodies());
     }
   }
 
@@ -178,22 +185,25 @@ final class CommandQueue {
     return bodies;
   }
 
-  private void send(Kind kind, List<ByteBuffer> bodies) {
+  private void sendCommands(List<ByteBuffer> bodies) {
     CommandTimeouts times =
         CommandTimeouts.of(
             bodies.size(), it -> calls.get(inFlight + it).timeLeft(admission, sender.now()));
     SessionRequest request =
-        new SessionRequest(
+        new RunCommands(
             sender.partition,
-            kind,
             session,
             secret,
             firstSequenceNumber + inFlight,
             firstSequenceNumber,
             times,
             LengthPrefixedList.join(bodies));
+    transmit(request, bodies.size());
+  }
+
+  private void transmit(SessionRequest request, int commands) {
     Sent batch = new Sent();
-    batch.count = bodies.size();
+    batch.count = commands;
     inFlight += batch.count;
     numbered = Math.max(numbered, inFlight);
     sent.add(batch);
@@ -216,7 +226,9 @@ final class CommandQueue {
       skips.reset();
       skipAt = Long.MIN_VALUE;
       heardAt = Math.max(heardAt, batch.flight.firstSentAt);
-      session = batch.flight.request.kind() == Kind.OPEN ? response.position() : session;
+      if (response instanceof Opened opened) {
+        session = opened.session();
+      }
       replyBytes += response.replies().remaining();
       List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
       for (int i = 0; i < replies.size(); i++) {
@@ -252,7 +264,7 @@ final class CommandQueue {
     long now = sender.now();
     if (reply.hasRemaining()) {
       admission.answered(call.waited(now), now - batch.flight.firstSentAt, now);
-      call.reply(reply, batch.response.position());
+      call.reply(reply, ((Replied) batch.response).position());
     } else {
       call.skipped(admission.skipped(now));
     }

@@ -4,7 +4,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
+import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -180,19 +183,21 @@ final class PartitionRequestSender {
   }
 
   private void note(SessionRequest request, SessionResponse response) {
-    boolean failed = response.error() != ErrorCode.NONE;
-    suspects |= failed;
+    suspects |= response.error() != ErrorCode.NONE;
     boolean isLoading = response.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     loadingSince = isLoading ? Math.min(loadingSince, now()) : NEVER;
     lastProblem = response.message();
-    boolean isRead =
-        request.kind().isLinearizableRead() || request.kind() == SessionRequest.Kind.READ_LOCAL;
+    if (!(response instanceof Replied replied)) {
+      return;
+    }
     // A query is answered below the requested offset only if the cluster has lost those records.
     // Move the client's position back then, so that later queries do not wait for them.
     boolean wasLost =
-        isRead && response.position() < request.position() && request.position() == seen;
-    if (!failed && (response.position() > seen || wasLost)) {
-      seen = response.position();
+        request instanceof RunQueries queries
+            && replied.position() < queries.minOffset()
+            && queries.minOffset() == seen;
+    if (replied.position() > seen || wasLost) {
+      seen = replied.position();
       seenObserver.accept(seen);
     }
   }
@@ -208,7 +213,7 @@ final class PartitionRequestSender {
    */
   void timePassed(long now) {
     for (InFlightRequest flight : flights) {
-      boolean isWatch = flight.request.kind() == SessionRequest.Kind.WATCH;
+      boolean isWatch = flight.request instanceof WatchQuery;
       long late = now - flight.sentAt - (isWatch ? SessionRequest.WATCH_NANOS : 0);
       suspects |= late >= SUSPECT_NANOS;
       if (late >= REPEAT_NANOS && hasLeader()) {

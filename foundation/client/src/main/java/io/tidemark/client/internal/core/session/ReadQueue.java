@@ -3,9 +3,12 @@ package io.tidemark.client.internal.core.session;
 import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
+import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.retry.RoundPacer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -36,7 +39,7 @@ final class ReadQueue {
   private static final int WATCHES_AT_ONCE = 256;
   private static final long WATCH_PAUSE_NANOS = 20_000_000;
 
-  private final Kind kind;
+  private final OperationKind kind;
   private final AdmissionControl admission;
   private final PartitionRequestSender sender;
   private final RoundPacer pacer;
@@ -49,7 +52,11 @@ final class ReadQueue {
   private int portion;
   private long portionAt;
 
-  ReadQueue(Kind kind, PartitionRequestSender sender, AdmissionControl admission, int localBroker) {
+  ReadQueue(
+      OperationKind kind,
+      PartitionRequestSender sender,
+      AdmissionControl admission,
+      int localBroker) {
     this.kind = kind;
     this.sender = sender;
     this.pacer = new RoundPacer(sender.pacing);
@@ -57,7 +64,7 @@ final class ReadQueue {
     this.localBroker = localBroker;
   }
 
-  Kind kind() {
+  OperationKind kind() {
     return kind;
   }
 
@@ -72,7 +79,9 @@ final class ReadQueue {
   void add(PendingOperation call, int inAllQueues) {
     int queued = size();
     admission.arrived(queued, inAllQueues);
-    if (kind == Kind.WATCH && call.call.position() == 0 && queued >= SessionRequest.MAX_WATCHES) {
+    if (kind == OperationKind.WATCH
+        && call.call.position() == 0
+        && queued >= SessionRequest.MAX_WATCHES) {
       call.fail(ErrorCode.OVERLOADED, SessionRequest.TOO_MANY_WATCHES);
     } else if (!call.shed(admission, queued, sender.now())) {
       unsent.add(call);
@@ -93,17 +102,17 @@ final class ReadQueue {
       }
       boolean isLocal =
           now >= localAt
-              && (kind == Kind.READ_LOCAL
+              && (kind == OperationKind.READ_LOCAL
                   ? sender.hasReplicaOn(localBroker)
                   : sender.isInSync(localBroker));
       if (!isLocal && !sender.hasLeader()) {
         return;
       }
-      if (kind != Kind.WATCH && !pacer.tryStart(unsent.size(), false, now)) {
+      if (kind != OperationKind.WATCH && !pacer.tryStart(unsent.size(), false, now)) {
         return;
       }
       send(isLocal ? localBroker : sender.leader(), take(unended));
-      if (kind == Kind.WATCH && ++portion == WATCHES_AT_ONCE) {
+      if (kind == OperationKind.WATCH && ++portion == WATCHES_AT_ONCE) {
         sendAt = Math.max(now, portionAt + WATCH_PAUSE_NANOS);
         portionAt = sendAt;
         portion = 0;
@@ -123,7 +132,7 @@ final class ReadQueue {
     List<PendingOperation> calls = new ArrayList<>(List.of(unsent.remove()));
     int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());
     room -= LengthPrefixedList.bytesOf(calls.get(0).call.body());
-    while (kind != Kind.WATCH
+    while (kind != OperationKind.WATCH
         && calls.size() < LengthPrefixedList.MAX_COUNT
         && isDue(unsent.peek(), unended)) {
       room -= LengthPrefixedList.bytesOf(unsent.peek().call.body());
@@ -136,15 +145,21 @@ final class ReadQueue {
   }
 
   private long positionOf(PendingOperation call) {
-    return Math.max(call.call.position(), kind == Kind.WATCH ? 0 : sender.seen());
+    return Math.max(call.call.position(), kind == OperationKind.WATCH ? 0 : sender.seen());
   }
 
   private void send(int broker, List<PendingOperation> calls) {
-    ByteBuffer bodies = LengthPrefixedList.join(calls.stream().map(it -> it.call.body()).toList());
-    SessionRequest request =
-        new SessionRequest(sender.partition, kind, 0, 0, 0, positionOf(calls.get(0)), bodies);
     inFlight += calls.size();
-    sent.put(sender.send(broker, request, this::answered), calls);
+    sent.put(sender.send(broker, requestFor(calls), this::answered), calls);
+  }
+
+  private SessionRequest requestFor(List<PendingOperation> calls) {
+    PendingOperation first = calls.get(0);
+    if (kind == OperationKind.WATCH) {
+      return new WatchQuery(sender.partition, positionOf(first), first.call.body());
+    }
+    ByteBuffer bodies = LengthPrefixedList.join(calls.stream().map(it -> it.call.body()).toList());
+    return new RunQueries(sender.partition, kind.isLinearizableRead(), positionOf(first), bodies);
   }
 
   private void answered(InFlightRequest flight, SessionResponse response) {
@@ -163,7 +178,7 @@ final class ReadQueue {
     }
     for (int i = 0; i < replies.size(); i++) {
       admission.answered(calls.get(i).waited(now), now - flight.firstSentAt, now);
-      calls.get(i).reply(replies.get(i), response.position());
+      calls.get(i).reply(replies.get(i), ((Replied) response).position());
     }
     if (error == ErrorCode.OVERLOADED) {
       calls.forEach(it -> it.fail(error, response.message()));

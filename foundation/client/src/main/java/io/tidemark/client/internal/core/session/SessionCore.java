@@ -1,11 +1,11 @@
 package io.tidemark.client.internal.core.session;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.retry.RoundPacerSettings;
 import java.util.ArrayDeque;
@@ -124,7 +124,7 @@ public final class SessionCore {
     if (call.body().remaining() > maxBytes) {
       String reason = "it has %s bytes; allowed: %s".formatted(call.body().remaining(), maxBytes);
       pending.fail(ErrorCode.MESSAGE_TOO_LARGE, reason);
-    } else if (call.kind() == Kind.COMMANDS) {
+    } else if (call.kind() == OperationKind.COMMAND) {
       partition.commands().add(pending, countQueued());
     } else {
       pending.afterCommands = call.kind().isLinearizableRead() ? partition.commands().added() : 0;
@@ -254,14 +254,18 @@ public final class SessionCore {
                   new AdmissionControl(mayRefuse),
                   setup.secret(),
                   setup.sessionTimeoutNanos()),
-              Stream.of(Kind.READ, Kind.READ_LEADER, Kind.READ_LOCAL, Kind.WATCH)
+              Stream.of(
+                      OperationKind.READ,
+                      OperationKind.READ_LEADER,
+                      OperationKind.READ_LOCAL,
+                      OperationKind.WATCH)
                   .map(
                       kind ->
                           new ReadQueue(
                               kind,
                               link,
-                              new AdmissionControl(mayRefuse && kind != Kind.WATCH),
-                              kind == Kind.READ_LEADER ? -1 : setup.localBroker()))
+                              new AdmissionControl(mayRefuse && kind != OperationKind.WATCH),
+                              kind == OperationKind.READ_LEADER ? -1 : setup.localBroker()))
                   .toList()));
     }
   }

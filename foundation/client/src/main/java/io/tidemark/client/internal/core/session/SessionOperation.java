@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.core.session;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.OperationKind;
 import java.nio.ByteBuffer;
 import java.util.function.IntUnaryOperator;
 
@@ -20,7 +20,7 @@ import java.util.function.IntUnaryOperator;
  * @param timeoutNanos the time limit for all attempts together
  */
 public record SessionOperation(
-    SessionRequest.Kind kind,
+    OperationKind kind,
     IntUnaryOperator partitionOf,
     ByteBuffer body,
     long position,

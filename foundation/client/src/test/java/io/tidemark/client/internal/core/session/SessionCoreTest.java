@@ -6,10 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.Kind;
+import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
+import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse.Opened;
+import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,7 +50,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   private void read(int partition) {
     core.submit(
         new SessionOperation(
-            Kind.READ, count -> partition, LengthPrefixedList.NONE, 0, SECOND, this),
+            OperationKind.READ, count -> partition, LengthPrefixedList.NONE, 0, SECOND, this),
         0);
     core.flush(0);
   }
@@ -78,7 +83,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   void a_caller_asks_less_often_the_longer_a_type_takes_to_start() {
     core.submit(
         new SessionOperation(
-            Kind.COMMANDS, count -> 0, ByteBuffer.allocate(1), 0, 60 * SECOND, this),
+            OperationKind.COMMAND, count -> 0, ByteBuffer.allocate(1), 0, 60 * SECOND, this),
         0);
     for (; now < 10 * SECOND; now += SECOND / 50) {
       core.timePassed(now);
@@ -115,18 +120,18 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   void an_idle_client_acknowledges_large_replies_soon_and_once() {
     described(new UUID(1, 1));
     core.submit(
-        new SessionOperation(Kind.COMMANDS, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+        new SessionOperation(
+            OperationKind.COMMAND, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
         0);
     core.flush(0);
-    core.answered(requests.remove().id(), SessionResponse.of(1, List.of()), 0);
+    core.answered(requests.remove().id(), new Opened(1), 0);
     core.flush(0);
-    core.answered(
-        requests.remove().id(), SessionResponse.of(2, List.of(ByteBuffer.allocate(50_000))), 0);
+    core.answered(requests.remove().id(), Replied.of(2, List.of(ByteBuffer.allocate(50_000))), 0);
 
     core.timePassed(SECOND);
-    assertEquals(1, requests.element().request().position());
+    assertEquals(1, ((RunCommands) requests.element().request()).acknowledgedBelow());
 
-    core.answered(requests.remove().id(), SessionResponse.of(3, List.of()), SECOND);
+    core.answered(requests.remove().id(), Replied.of(3, List.of()), SECOND);
     core.timePassed(3 * SECOND);
     assertEquals(0, requests.size());
   }
@@ -149,14 +154,15 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     for (now = 0; now < 20 * SECOND; now += tick) {
       while (!requests.isEmpty() && requests.peek().at() + 3 * tick <= now) {
         Request next = requests.remove();
-        if (next.request().kind() == Kind.OPEN || now > 5 * SECOND) {
-          core.answered(
-              next.id(), new SessionResponse(ErrorCode.NONE, 1, "", next.request().calls()), now);
+        if (next.request() instanceof OpenSession) {
+          core.answered(next.id(), new Opened(1), now);
+        } else if (now > 5 * SECOND) {
+          core.answered(next.id(), new Replied(1, next.request().payload()), now);
         }
       }
       core.submit(
           new SessionOperation(
-              Kind.COMMANDS, count -> 0, ByteBuffer.allocate(1), 0, 2 * SECOND, this),
+              OperationKind.COMMAND, count -> 0, ByteBuffer.allocate(1), 0, 2 * SECOND, this),
           now);
       core.timePassed(now);
       core.flush(now);
@@ -170,17 +176,20 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     described(new UUID(1, 1));
     for (int i = 0; i <= SessionRequest.MAX_WATCHES; i++) {
       core.submit(
-          new SessionOperation(Kind.WATCH, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+          new SessionOperation(
+              OperationKind.WATCH, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
           0);
     }
     core.submit(
-        new SessionOperation(Kind.WATCH, count -> 0, LengthPrefixedList.NONE, 7, SECOND, this), 0);
+        new SessionOperation(
+            OperationKind.WATCH, count -> 0, LengthPrefixedList.NONE, 7, SECOND, this),
+        0);
     core.flush(0);
 
     read(0);
 
     assertEquals(List.of(SessionRequest.TOO_MANY_WATCHES), failures);
-    assertEquals(Kind.READ, requests.getLast().request().kind());
+    assertThat(requests.getLast().request()).isInstanceOf(RunQueries.class);
     assertThat(requests.size()).as(requests.size() + " requests").isLessThan(1_000);
   }
 
@@ -188,15 +197,16 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   void the_leader_gets_no_time_for_a_command_whose_caller_has_given_up() {
     described(new UUID(1, 1));
     core.submit(
-        new SessionOperation(Kind.COMMANDS, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
+        new SessionOperation(
+            OperationKind.COMMAND, count -> 0, LengthPrefixedList.NONE, 0, SECOND, this),
         0);
     core.flush(0);
 
     isAbandoned = true;
-    core.answered(requests.remove().id(), SessionResponse.of(1, List.of()), 0);
+    core.answered(requests.remove().id(), new Opened(1), 0);
     core.flush(0);
 
-    assertTrue(requests.remove().request().timesLeft().isOver(0, 0));
+    assertTrue(((RunCommands) requests.remove().request()).timesLeft().isOver(0, 0));
   }
 
   @Override
