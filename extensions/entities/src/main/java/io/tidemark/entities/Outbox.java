@@ -33,7 +33,6 @@ import io.tidemark.entities.internal.outbox.RunningOutboxes;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.entityjournal.JournalCommand.SetCompactionLimit;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.machine.MachineSet;
@@ -285,10 +284,7 @@ public final class Outbox {
     return ApplicationDispatcher.pool(log.system())
         .deliver(
             deleteGroup(log, REMOVE_ATTEMPTS)
-                .thenCompose(
-                    deleted ->
-                        new CompactionLimitUpdater(log)
-                            .setForAllPartitions(SetCompactionLimit.RELEASE)));
+                .thenCompose(deleted -> new CompactionLimitUpdater(log).removeFromAllPartitions()));
   }
 
   private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {

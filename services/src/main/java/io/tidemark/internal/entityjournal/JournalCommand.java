@@ -32,9 +32,26 @@ public sealed interface JournalCommand {
    * @param offset the expected offset of the last record, or {@link #ANY}
    * @param since the append fails if the entity was purged at or after this offset; {@link #ANY} if
    *     the writer has no such offset
+   * @param allowedWhileClosed whether the leader accepts the append even while the partition is
+   *     closed for a journal migration
    */
-  record Append(String key, long number, long offset, long since, List<Entry> entries)
-      implements JournalCommand {}
+  record Append(
+      String key,
+      long number,
+      long offset,
+      long since,
+      boolean allowedWhileClosed,
+      List<Entry> entries)
+      implements JournalCommand {
+    public Append(String key, long number, long offset, long since, List<Entry> entries) {
+      this(key, number, offset, since, false, entries);
+    }
+
+    /** Creates an append that neither an earlier purge nor a running journal migration prevents. */
+    public static Append unfenced(String key, long number, long offset, List<Entry> entries) {
+      return new Append(key, number, offset, Long.MAX_VALUE, true, entries);
+    }
+  }
 
   /**
    * One record to append.
@@ -78,33 +95,60 @@ public sealed interface JournalCommand {
   /**
    * Stops log compaction at an offset, so that records are kept until a reader such as an outbox
    * has processed them. A reader's limit never decreases.
-   *
-   * @param offset the new limit, or {@link #RELEASE} to remove it
    */
-  record SetCompactionLimit(String reader, long offset) implements JournalCommand {
-    public static final long RELEASE = -1;
-  }
+  record SetCompactionLimit(String reader, long offset) implements JournalCommand {}
+
+  /** Lets compaction proceed without waiting for a reader that no longer exists. */
+  record RemoveCompactionLimit(String reader) implements JournalCommand {}
+
+  /**
+   * Closes a partition to entities' recoveries and appends during a journal migration, or reopens
+   * it.
+   */
+  record SetClosed(boolean closed) implements JournalCommand {}
 
   /**
    * The leader's reply to a command.
    *
-   * @param head the stream's head after the command. For a compaction limit, its number is the
-   *     limit
+   * @param head the stream's head after the command
    * @param position the log end offset in the reply to a {@link Recover} or to a command that
    *     missed its deadline, and −1 otherwise
    * @param timeMs the leader's timestamp for new records, valid only if the position is not −1
+   * @param compactionLimit the resulting limit in the reply to {@link SetCompactionLimit}, and −1
+   *     otherwise
    */
-  record Result(boolean accepted, StreamHead head, long position, long timeMs) {
+  record Result(
+      boolean accepted, StreamHead head, long position, long timeMs, long compactionLimit) {
+    private static final int ACCEPTED = 1;
+    private static final int HAS_POSITION = 2;
+    private static final int HAS_LIMIT = 4;
+    private static final long ABSENT = -1;
+
+    public Result(boolean accepted, StreamHead head, long position, long timeMs) {
+      this(accepted, head, position, timeMs, ABSENT);
+    }
+
     public Result(boolean accepted, StreamHead head) {
-      this(accepted, head, -1, 0);
+      this(accepted, head, ABSENT, 0);
+    }
+
+    public static Result ofCompactionLimit(long limit) {
+      return new Result(true, StreamHead.NONE, ABSENT, 0, limit);
     }
 
     public ByteBuffer encode() {
       FieldWriter out = new FieldWriter().number(ErrorCode.NONE.code());
-      out.number((accepted ? 1 : 0) + (position < 0 ? 0 : 2))
-          .number(head.number())
-          .number(head.offset());
-      return ByteBuffer.wrap((position < 0 ? out : out.number(position).number(timeMs)).toArray());
+      int flags = accepted ? ACCEPTED : 0;
+      flags |= position >= 0 ? HAS_POSITION : 0;
+      flags |= compactionLimit >= 0 ? HAS_LIMIT : 0;
+      out.number(flags).number(head.number()).number(head.offset());
+      if (position >= 0) {
+        out.number(position).number(timeMs);
+      }
+      if (compactionLimit >= 0) {
+        out.number(compactionLimit);
+      }
+      return ByteBuffer.wrap(out.toArray());
     }
 
     /** The reply to a command that did not run. */
@@ -123,9 +167,11 @@ public sealed interface JournalCommand {
       }
       long flags = in.number();
       StreamHead head = new StreamHead(in.number(), in.number());
-      return flags < 2
-          ? new Result(flags == 1, head)
-          : new Result(flags == 3, head, in.number(), in.number());
+      boolean hasPosition = (flags & HAS_POSITION) != 0;
+      long position = hasPosition ? in.number() : ABSENT;
+      long timeMs = hasPosition ? in.number() : 0;
+      long limit = (flags & HAS_LIMIT) != 0 ? in.number() : ABSENT;
+      return new Result((flags & ACCEPTED) != 0, head, position, timeMs, limit);
     }
   }
 
@@ -141,7 +187,8 @@ public sealed interface JournalCommand {
           .text(append.key())
           .number(append.number())
           .number(append.offset())
-          .number(append.since());
+          .number(append.since())
+          .number(append.allowedWhileClosed() ? 1 : 0);
       out.list(
           append.entries(),
           (to, e) ->
@@ -154,6 +201,10 @@ public sealed interface JournalCommand {
       timed.command().write(out.number(5).number(timed.deadlineMs()));
     } else if (this instanceof SetCompactionLimit limit) {
       out.number(3).text(limit.reader()).number(limit.offset());
+    } else if (this instanceof RemoveCompactionLimit removal) {
+      out.number(6).text(removal.reader());
+    } else if (this instanceof SetClosed change) {
+      out.number(7).number(change.closed() ? 1 : 0);
     } else {
       throw new IllegalArgumentException("unknown command " + this);
     }
@@ -176,10 +227,13 @@ public sealed interface JournalCommand {
               in.number(),
               in.number(),
               in.number(),
+              in.number() != 0,
               in.list(it -> new Entry(it.number(), it.number(), it.number(), it.bytes())));
       case 2 -> new Purge(in.text(), in.text());
       case 3 -> new SetCompactionLimit(in.text(), in.number());
       case 4 -> new Recover(in.text());
+      case 6 -> new RemoveCompactionLimit(in.text());
+      case 7 -> new SetClosed(in.number() != 0);
       default -> throw NewerFormatException.ofKind("journal command", kind);
     };
   }

@@ -25,14 +25,9 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
    */
   public static final String HOLD = "migration";
 
-  public static final long SINCE = Long.MAX_VALUE;
-
   /** Closes a partition to entities' recoveries and appends, or reopens it. */
   public CompletionStage<JournalCommand.Result> setClosed(int partition, boolean isClosed) {
-    return run(
-        partition,
-        new JournalCommand.SetCompactionLimit(
-            HOLD, isClosed ? Long.MAX_VALUE : JournalCommand.SetCompactionLimit.RELEASE));
+    return run(partition, new JournalCommand.SetClosed(isClosed));
   }
 
   @Override
@@ -40,7 +35,7 @@ public record MigrationJournalPartitions(JournalPartitions streams) implements J
     return streams.run(
         partition,
         command instanceof Append append
-            ? new Append(append.key(), append.number(), append.offset(), SINCE, append.entries())
+            ? Append.unfenced(append.key(), append.number(), append.offset(), append.entries())
             : command);
   }
 

@@ -5,7 +5,13 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machine.internal.core.OutboxRequest;
+import io.tidemark.machine.internal.core.OutboxRequest.FindResumeOffset;
+import io.tidemark.machine.internal.core.OutboxRequest.RemoveLimit;
+import io.tidemark.machine.internal.core.OutboxRequest.ReportFailure;
+import io.tidemark.machine.internal.core.OutboxRequest.SetLimit;
+import io.tidemark.machine.internal.core.OutboxRequest.SkipEvent;
 import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machine.internal.core.model.Payload;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntUnaryOperator;
 
@@ -15,31 +21,33 @@ import java.util.function.IntUnaryOperator;
  * which offset the outbox has published, so that log compaction does not delete unpublished events.
  */
 public record OutboxClient(RuntimeRequestSender calls, String name) {
-  /** See {@link OutboxRequest.Action#HOLD}. */
+  /** See {@link SetLimit}. */
   public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
-    return run(
-        new OutboxRequest(OutboxRequest.Action.HOLD, name, offset, -1, ""), count -> partition);
+    return run(new SetLimit(offset), count -> partition);
   }
 
-  /** See {@link OutboxRequest.Action#RESUME}. */
+  /** See {@link RemoveLimit}. */
+  public CompletionStage<?> removeCompactionLimit(int partition) {
+    return send(new RemoveLimit(), count -> partition);
+  }
+
+  /** See {@link FindResumeOffset}. */
   public CompletionStage<Long> resume(int partition, long offset, int epoch) {
-    return run(
-        new OutboxRequest(OutboxRequest.Action.RESUME, name, offset, epoch, ""),
-        count -> partition);
+    return run(new FindResumeOffset(offset, epoch), count -> partition);
   }
 
   /**
    * Reports that publishing an event fails, and returns whether an operator has skipped the event.
    */
   public CompletionStage<Boolean> noteFailure(String id, long number, long offset) {
-    return about(OutboxRequest.Action.FAIL, id, number, offset);
+    return about(id, new ReportFailure(offset, OutboxRequest.eventName(id, number)));
   }
 
   /**
    * Skips an event. Fails with {@code INVALID_REQUEST} unless the outbox is stuck at that event.
    */
   public CompletionStage<Done> skip(String id, long number) {
-    return about(OutboxRequest.Action.SKIP, id, number, -1)
+    return about(id, new SkipEvent(OutboxRequest.eventName(id, number)))
         .thenApply(
             fails -> {
               if (fails) {
@@ -52,16 +60,16 @@ public record OutboxClient(RuntimeRequestSender calls, String name) {
             });
   }
 
-  private CompletionStage<Boolean> about(
-      OutboxRequest.Action action, String id, long number, long offset) {
-    OutboxRequest call =
-        new OutboxRequest(action, name, offset, -1, OutboxRequest.eventName(id, number));
+  private CompletionStage<Boolean> about(String id, OutboxRequest call) {
     return run(call, count -> MachineCall.partitionOf(id, count)).thenApply(it -> it != 0);
   }
 
   private CompletionStage<Long> run(OutboxRequest call, IntUnaryOperator route) {
-    return calls
-        .call("A request of outbox " + name, OperationKind.COMMAND, call.call(), route)
-        .thenApply(reply -> new FieldReader(reply.bytes()).number());
+    return send(call, route).thenApply(reply -> new FieldReader(reply.bytes()).number());
+  }
+
+  private CompletionStage<Payload> send(OutboxRequest request, IntUnaryOperator route) {
+    return calls.call(
+        "A request of outbox " + name, OperationKind.COMMAND, request.call(name), route);
   }
 }

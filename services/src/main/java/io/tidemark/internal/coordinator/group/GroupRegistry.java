@@ -176,8 +176,9 @@ final class GroupRegistry {
 
   GroupResponse on(GroupRequest request, long now) {
     String id = request.groupId();
-    if (request instanceof GroupRequest.ListGroups) {
-      return GroupListing.firstPage(groups.tailMap(id, id.isEmpty()).values(), topics);
+    if (request instanceof GroupRequest.ListGroups list) {
+      return GroupListing.firstPage(
+          groups.tailMap(list.after(), list.after().isEmpty()).values(), topics);
     }
     Group group = find(id);
     if (request instanceof Heartbeat heartbeat) {

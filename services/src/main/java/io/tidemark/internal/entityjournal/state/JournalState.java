@@ -63,6 +63,7 @@ public final class JournalState implements ReplicatedState {
   private static final String STATES = StreamId.Kind.STATE.prefix();
 
   private static final int MAX_COMPACTION_LIMITS = 1_000;
+  private static final long NO_LIMIT = -1;
   private static final int REPLY_BYTES = 32;
 
   /**
@@ -201,7 +202,13 @@ public final class JournalState implements ReplicatedState {
           ? run(timed.command())
           : withPosition(false, StreamHead.NONE);
     } else if (command instanceof SetCompactionLimit limitCommand) {
-      return setCompactionLimit(limitCommand);
+      return setCompactionLimit(limitCommand.reader(), limitCommand.offset());
+    } else if (command instanceof JournalCommand.RemoveCompactionLimit removal) {
+      return removeCompactionLimit(removal.reader());
+    } else if (command instanceof JournalCommand.SetClosed change) {
+      return change.closed()
+          ? setCompactionLimit(MigrationJournalPartitions.HOLD, Long.MAX_VALUE)
+          : removeCompactionLimit(MigrationJournalPartitions.HOLD);
     }
     throw new IllegalArgumentException("unknown command " + command);
   }
@@ -229,7 +236,7 @@ public final class JournalState implements ReplicatedState {
     if (failure != null) {
       return failure;
     }
-    if (append.since() != MigrationJournalPartitions.SINCE && isClosed()) {
+    if (!append.allowedWhileClosed() && isClosed()) {
       return closed();
     }
     if (!purges.isEmpty() && isFromBeforePurge(append, StreamId.parse(key))) {
@@ -333,34 +340,37 @@ public final class JournalState implements ReplicatedState {
     return new Result(true, StreamHead.NONE).encode();
   }
 
-  private ByteBuffer setCompactionLimit(SetCompactionLimit limitCommand) {
-    String name = HOLDS + limitCommand.reader();
+  /** Returns a reader's compaction limit, including uncommitted changes. */
+  private long newestLimit(String name) {
     Pending pending = inFlight.get(name);
-    long currentLimit =
-        pending == null
-            ? compactionLimits.getOrDefault(name, SetCompactionLimit.RELEASE)
-            : pending.head().number();
-    boolean releases = limitCommand.offset() < 0;
+    return pending == null
+        ? compactionLimits.getOrDefault(name, NO_LIMIT)
+        : pending.head().number();
+  }
+
+  private ByteBuffer removeCompactionLimit(String reader) {
+    String name = HOLDS + reader;
+    if (newestLimit(name) != NO_LIMIT) {
+      write(name, keyOf(name), null, List.of(), new StreamHead(NO_LIMIT, -1));
+    }
+    return new Result(true, StreamHead.NONE).encode();
+  }
+
+  private ByteBuffer setCompactionLimit(String reader, long offset) {
+    String name = HOLDS + reader;
+    long currentLimit = newestLimit(name);
     if (name.length() > 255
-        || !releases && currentLimit < 0 && compactionLimits.size() >= MAX_COMPACTION_LIMITS) {
+        || (currentLimit == NO_LIMIT && compactionLimits.size() >= MAX_COMPACTION_LIMITS)) {
       return Result.failure(
           ErrorCode.INVALID_REQUEST,
           "a journal can have at most %s outboxes, with names of up to 249 characters; remove one"
               .formatted(MAX_COMPACTION_LIMITS));
     }
-    if (releases && currentLimit >= 0) {
-      write(name, keyOf(name), null, List.of(), new StreamHead(SetCompactionLimit.RELEASE, -1));
-    } else if (limitCommand.offset() > currentLimit) {
-      List<Header> link = List.of(new StreamLinkHeader(-1, limitCommand.offset()).header());
-      write(
-          name,
-          keyOf(name),
-          ByteBuffer.allocate(0),
-          link,
-          new StreamHead(limitCommand.offset(), -1));
+    if (offset > currentLimit) {
+      List<Header> link = List.of(new StreamLinkHeader(-1, offset).header());
+      write(name, keyOf(name), ByteBuffer.allocate(0), link, new StreamHead(offset, -1));
     }
-    return new Result(true, new StreamHead(Math.max(currentLimit, limitCommand.offset()), -1))
-        .encode();
+    return Result.ofCompactionLimit(Math.max(currentLimit, offset)).encode();
   }
 
   private static ByteBuffer keyOf(String name) {

@@ -8,7 +8,6 @@ import io.tidemark.internal.entityjournal.JournalCommand.Append;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
 import io.tidemark.internal.entityjournal.JournalPartitions;
-import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.format.StreamWalk;
@@ -81,9 +80,7 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
         new Entry(0, Entry.KEEP_NONE, new FieldWriter().list(types, FieldWriter::text).toBuffer());
     // Mark the append as a migration's, so that it also succeeds while a migration has closed the
     // journal. That is safe because it changes no entity.
-    return streams.run(
-        partition,
-        new Append(key(), ANY, behind, MigrationJournalPartitions.SINCE, List.of(entry)));
+    return streams.run(partition, Append.unfenced(key(), ANY, behind, List.of(entry)));
   }
 
   private String key() {

@@ -455,7 +455,10 @@ public final class GroupSimulation {
             oracle.generation(),
             commit.version(),
             commit.sequence(),
-            commit.offsets())
+            commit.offsets(),
+            commit.origin(),
+            commit.instanceId(),
+            commit.legacy())
         : request;
   }
 

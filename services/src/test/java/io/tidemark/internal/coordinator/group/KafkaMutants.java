@@ -71,7 +71,15 @@ final class KafkaMutants {
       int epoch = ledger.epochOf(commit.memberId(), commit.generation());
       var renewed =
           new CommitOffsets(
-              commit.groupId(), commit.memberId(), epoch, commit.version(), 0, commit.offsets());
+              commit.groupId(),
+              commit.memberId(),
+              epoch,
+              commit.version(),
+              0,
+              commit.offsets(),
+              commit.origin(),
+              "",
+              false);
       to.ask(new CommitInTransaction(renewed, it.producer()), answer);
     } else if (sim.mutant == Mutant.BROKER_REMEMBERS_INSTANCE && isFenced(to.broker, request)) {
       answer.accept(new Failed(ErrorCode.FENCED_INSTANCE_ID, "another one has joined here"));

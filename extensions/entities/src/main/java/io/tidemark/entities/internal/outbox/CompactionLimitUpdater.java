@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -28,9 +29,17 @@ public record CompactionLimitUpdater(OutboxLog log) {
    * commands from this node cannot overtake them.
    */
   public CompletionStage<Done> setForAllPartitions(long offset) {
+    return inAllPartitions(partition -> log.setCompactionLimit(partition, offset));
+  }
+
+  public CompletionStage<Done> removeFromAllPartitions() {
+    return inAllPartitions(log::removeCompactionLimit);
+  }
+
+  private CompletionStage<Done> inAllPartitions(IntFunction<CompletionStage<?>> command) {
     return CompletableFuture.allOf(
             IntStream.range(0, log.partitions())
-                .mapToObj(it -> log.setCompactionLimit(it, offset).toCompletableFuture())
+                .mapToObj(it -> command.apply(it).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(held -> Done.getInstance());
   }

@@ -55,7 +55,16 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
                 started
                     .streams()
                     .run(partition, new JournalCommand.SetCompactionLimit(group(), offset)))
-        .thenApplyAsync(result -> result.head().number(), system().executionContext());
+        .thenApplyAsync(JournalCommand.Result::compactionLimit, system().executionContext());
+  }
+
+  @Override
+  public CompletionStage<?> removeCompactionLimit(int partition) {
+    return stores
+        .call(
+            started ->
+                started.streams().run(partition, new JournalCommand.RemoveCompactionLimit(group())))
+        .thenApplyAsync(result -> Done.getInstance(), system().executionContext());
   }
 
   @Override

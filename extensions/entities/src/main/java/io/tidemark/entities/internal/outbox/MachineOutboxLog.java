@@ -102,6 +102,11 @@ public final class MachineOutboxLog implements OutboxLog {
   }
 
   @Override
+  public CompletionStage<?> removeCompactionLimit(int partition) {
+    return outbox.removeCompactionLimit(partition);
+  }
+
+  @Override
   public CompletionStage<Long> lastEntry(int partition) {
     return CompletableFuture.completedFuture(lastEntries.getOrDefault(partition, 0L));
   }

@@ -39,9 +39,12 @@ public interface OutboxLog {
 
   /**
    * Sets the offset that compaction must not pass, and returns the resulting limit, which never
-   * decreases. A negative offset removes the limit.
+   * decreases.
    */
   CompletionStage<Long> setCompactionLimit(int partition, long offset);
+
+  /** Lets compaction proceed without waiting for this outbox. */
+  CompletionStage<?> removeCompactionLimit(int partition);
 
   /**
    * Returns the offset of the last record of an entity or state machine, ignoring internal records

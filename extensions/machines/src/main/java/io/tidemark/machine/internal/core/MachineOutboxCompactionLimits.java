@@ -13,6 +13,11 @@ import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.machine.internal.core.OutboxRequest.FindResumeOffset;
+import io.tidemark.machine.internal.core.OutboxRequest.RemoveLimit;
+import io.tidemark.machine.internal.core.OutboxRequest.ReportFailure;
+import io.tidemark.machine.internal.core.OutboxRequest.SetLimit;
+import io.tidemark.machine.internal.core.OutboxRequest.SkipEvent;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineFailure;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -108,47 +113,59 @@ final class MachineOutboxCompactionLimits {
 
   ByteBuffer run(MachineCall call) {
     OutboxRequest request = MachineFailure.parsed(() -> OutboxRequest.of(call));
-    ByteBuffer key = MachineRecords.key(KIND, "", request.outbox());
+    ByteBuffer key = MachineRecords.key(KIND, "", call.id());
     OutboxLimit old = newest.getOrDefault(key, OutboxLimit.NEW);
-    String event =
-        UUID.nameUUIDFromBytes(request.event().getBytes(StandardCharsets.UTF_8)).toString();
-    long offset = Math.min(request.offset(), log.nextOffset());
-    long reply =
-        switch (request.action()) {
-          case HOLD -> {
-            long held = Math.max(old.offset(), offset);
-            write(
-                key,
-                offset < 0
-                    ? null
-                    : new OutboxLimit(held, old.failsAt(), old.event(), old.isSkipped()));
-            yield held;
-          }
-          case RESUME -> {
-            write(key, old);
-            // If the log has lost records, resume where the histories diverge. If the consumer
-            // group has lost its offsets, skip the events below the limit, which are already
-            // published.
-            var end = epochs.endOffsetFor(request.epoch(), offset);
-            yield Math.max(
-                old.offset(), end.isDefined() ? Math.min(offset, end.endOffset()) : offset);
-          }
-          case FAIL -> {
-            boolean isSkipped = old.isSkipped() && old.failsAt() == offset;
-            if (newest.containsKey(key)) {
-              write(key, new OutboxLimit(old.offset(), offset, event, isSkipped));
-            }
-            yield isSkipped ? 1 : 0;
-          }
-          case SKIP -> {
-            boolean fails = old.event().equals(event) && old.failsAt() >= old.offset();
-            if (fails) {
-              write(key, new OutboxLimit(old.offset(), old.failsAt(), event, true));
-            }
-            yield fails ? 1 : 0;
-          }
-        };
-    return MachineReply.of(new Payload("", new FieldWriter().number(reply).toBuffer()));
+    FieldWriter reply = new FieldWriter();
+    if (request instanceof SetLimit limit) {
+      long raised = Math.max(old.offset(), Math.min(limit.offset(), log.nextOffset()));
+      write(key, new OutboxLimit(raised, old.failsAt(), old.event(), old.isSkipped()));
+      reply.number(raised);
+    } else if (request instanceof RemoveLimit) {
+      write(key, null);
+    } else if (request instanceof FindResumeOffset resume) {
+      write(key, old);
+      reply.number(resumeOffset(resume, old));
+    } else if (request instanceof ReportFailure failure) {
+      reply.number(recordFailure(failure, key, old) ? 1 : 0);
+    } else if (request instanceof SkipEvent skip) {
+      reply.number(skipEvent(skip, key, old) ? 1 : 0);
+    } else {
+      throw new IllegalArgumentException("unknown outbox request " + request);
+    }
+    return MachineReply.of(new Payload("", reply.toBuffer()));
+  }
+
+  private long resumeOffset(FindResumeOffset request, OutboxLimit limit) {
+    // If the log has lost records, resume where the histories diverge. If the consumer group has
+    // lost its offsets, skip the events below the limit, which are already published.
+    long offset = Math.min(request.committedOffset(), log.nextOffset());
+    var end = epochs.endOffsetFor(request.leaderEpoch(), offset);
+    return Math.max(limit.offset(), end.isDefined() ? Math.min(offset, end.endOffset()) : offset);
+  }
+
+  /**
+   * Stores the event at which an outbox is stuck, and returns whether an operator has skipped it.
+   */
+  private boolean recordFailure(ReportFailure request, ByteBuffer key, OutboxLimit old) {
+    long offset = Math.min(request.eventOffset(), log.nextOffset());
+    boolean isSkipped = old.isSkipped() && old.failsAt() == offset;
+    if (newest.containsKey(key)) {
+      write(key, new OutboxLimit(old.offset(), offset, hashOf(request.event()), isSkipped));
+    }
+    return isSkipped;
+  }
+
+  /** Marks an event as skipped. Returns false if the outbox is not stuck at that event. */
+  private boolean skipEvent(SkipEvent request, ByteBuffer key, OutboxLimit old) {
+    boolean isStuck = old.event().equals(hashOf(request.event())) && old.failsAt() >= old.offset();
+    if (isStuck) {
+      write(key, new OutboxLimit(old.offset(), old.failsAt(), old.event(), true));
+    }
+    return isStuck;
+  }
+
+  private static String hashOf(String event) {
+    return UUID.nameUUIDFromBytes(event.getBytes(StandardCharsets.UTF_8)).toString();
   }
 
   /** Appends an outbox's new compaction limit, or a tombstone if the limit is null. */

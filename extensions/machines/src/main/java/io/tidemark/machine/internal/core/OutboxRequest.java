@@ -5,58 +5,77 @@ import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.Payload;
-import java.nio.ByteBuffer;
 
 /**
  * A request by which an outbox, which publishes state machine events to the application's topics,
  * reports its progress or a failing event to a partition's leader. Log compaction stops at the
  * reported offset, so that unpublished events are not deleted.
- *
- * @param action whether to report progress, ask where to resume, report a failing event or skip
- *     that event. The first two are answered with an offset, and the others with 1 if the event is
- *     skipped
- * @param outbox the name of the outbox
- * @param event a description of the failing event for operators, such as "event 7 of machine
- *     'alice'", or an empty string
  */
-public record OutboxRequest(Action action, String outbox, long offset, int epoch, String event) {
-  /** The constants' names are part of the wire format. */
-  public enum Action {
-    /**
-     * Raises the compaction limit to the offset and returns the limit. A negative offset removes
-     * it.
-     */
-    HOLD,
-    /**
-     * Returns the offset at which the outbox must resume, given its consumer group's committed
-     * offset and the leader epoch of the record before that offset.
-     */
-    RESUME,
-    /** Notes that the event at the offset fails. Returns 1 if an operator has skipped it. */
-    FAIL,
-    /**
-     * Marks the event as skipped and returns 1, or returns 0 if the outbox is not stuck at this
-     * event.
-     */
-    SKIP
-  }
+public sealed interface OutboxRequest {
+  /** Raises the compaction limit to the offset. The reply is the resulting limit. */
+  record SetLimit(long offset) implements OutboxRequest {}
 
-  public static String eventName(String id, long number) {
+  /** Removes the compaction limit of an outbox that is no longer used. */
+  record RemoveLimit() implements OutboxRequest {}
+
+  /**
+   * Asks for the offset at which the outbox must resume.
+   *
+   * @param committedOffset the offset that the outbox's consumer group has committed
+   * @param leaderEpoch the leader epoch of the record before that offset
+   */
+  record FindResumeOffset(long committedOffset, int leaderEpoch) implements OutboxRequest {}
+
+  /**
+   * Reports that publishing an event fails. The reply says whether an operator has skipped the
+   * event.
+   *
+   * @param event see {@link #eventName}
+   */
+  record ReportFailure(long eventOffset, String event) implements OutboxRequest {}
+
+  /** Skips an event if the outbox is stuck at it. The reply says whether that was the case. */
+  record SkipEvent(String event) implements OutboxRequest {}
+
+  /** Describes an event for operators. */
+  static String eventName(String id, long number) {
     return "event %s of state machine '%s'".formatted(number, id);
   }
 
-  public MachineCall call() {
-    ByteBuffer rest = new FieldWriter().number(offset).number(epoch).text(event).toBuffer();
-    return new MachineCall(MachineOperation.OUTBOX, outbox, "", new Payload(action.name(), rest));
+  /** Encodes this request for the outbox with the given name. */
+  default MachineCall call(String outbox) {
+    FieldWriter out = new FieldWriter();
+    String type;
+    if (this instanceof SetLimit limit) {
+      type = "SET_LIMIT";
+      out.number(limit.offset());
+    } else if (this instanceof RemoveLimit) {
+      type = "REMOVE_LIMIT";
+    } else if (this instanceof FindResumeOffset resume) {
+      type = "RESUME";
+      out.number(resume.committedOffset()).number(resume.leaderEpoch());
+    } else if (this instanceof ReportFailure failure) {
+      type = "FAIL";
+      out.number(failure.eventOffset()).text(failure.event());
+    } else if (this instanceof SkipEvent skip) {
+      type = "SKIP";
+      out.text(skip.event());
+    } else {
+      throw new IllegalArgumentException("unknown outbox request " + this);
+    }
+    return new MachineCall(MachineOperation.OUTBOX, outbox, "", new Payload(type, out.toBuffer()));
   }
 
   static OutboxRequest of(MachineCall call) {
     FieldReader in = new FieldReader(call.message().bytes());
-    return new OutboxRequest(
-        Action.valueOf(call.message().type()),
-        call.id(),
-        in.number(),
-        (int) in.number(),
-        in.text());
+    return switch (call.message().type()) {
+      case "SET_LIMIT" -> new SetLimit(in.number());
+      case "REMOVE_LIMIT" -> new RemoveLimit();
+      case "RESUME" -> new FindResumeOffset(in.number(), (int) in.number());
+      case "FAIL" -> new ReportFailure(in.number(), in.text());
+      case "SKIP" -> new SkipEvent(in.text());
+      default ->
+          throw new IllegalArgumentException("unknown outbox request " + call.message().type());
+    };
   }
 }

@@ -13,7 +13,11 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
-import io.tidemark.machine.internal.core.OutboxRequest.Action;
+import io.tidemark.machine.internal.core.OutboxRequest.FindResumeOffset;
+import io.tidemark.machine.internal.core.OutboxRequest.RemoveLimit;
+import io.tidemark.machine.internal.core.OutboxRequest.ReportFailure;
+import io.tidemark.machine.internal.core.OutboxRequest.SetLimit;
+import io.tidemark.machine.internal.core.OutboxRequest.SkipEvent;
 import io.tidemark.machine.internal.core.lists.ListPage;
 import io.tidemark.machine.internal.core.lists.ListRecord;
 import io.tidemark.machine.internal.core.model.MachineReply;
@@ -219,8 +223,8 @@ class ListsAndHoldsTest {
     assertListed("m2", "m4", "m6");
   }
 
-  private long outbox(Action action, long offset, int epoch) {
-    MachineReply reply = partition.run(new OutboxRequest(action, "o", offset, epoch, "e").call());
+  private long outbox(OutboxRequest request) {
+    MachineReply reply = partition.run(request.call("o"));
     partition.commit();
     return new FieldReader(reply.value().bytes()).number();
   }
@@ -228,18 +232,19 @@ class ListsAndHoldsTest {
   @Test
   void a_hold_and_a_skip_outlast_their_leader() {
     start(PLAIN, 1, 2, 3);
-    outbox(Action.HOLD, 2, -1);
-    assertEquals(0, outbox(Action.SKIP, -1, -1));
-    assertEquals(0, outbox(Action.FAIL, 2, -1));
-    assertEquals(1, outbox(Action.SKIP, -1, -1));
+    outbox(new SetLimit(2));
+    assertEquals(0, outbox(new SkipEvent("e")));
+    assertEquals(0, outbox(new ReportFailure(2, "e")));
+    assertEquals(1, outbox(new SkipEvent("e")));
 
     start(PLAIN);
 
-    assertEquals(2, outbox(Action.HOLD, 0, -1));
+    assertEquals(2, outbox(new SetLimit(0)));
     assertEquals(2, partition.host.compactionLimit(9));
-    assertEquals(1, outbox(Action.FAIL, 2, -1));
-    assertEquals(0, outbox(Action.FAIL, 3, -1));
-    outbox(Action.HOLD, -1, -1);
+    assertEquals(1, outbox(new ReportFailure(2, "e")));
+    assertEquals(0, outbox(new ReportFailure(3, "e")));
+    partition.run(new RemoveLimit().call("o"));
+    partition.commit();
     assertEquals(9, partition.host.compactionLimit(9));
   }
 
@@ -248,11 +253,11 @@ class ListsAndHoldsTest {
     start(PLAIN, 1, 2, 3, 4, 5, 6);
     partition.host.epochAt(1, 0);
     partition.host.epochAt(3, 4);
-    outbox(Action.HOLD, 2, -1);
+    outbox(new SetLimit(2));
 
-    assertEquals(3, outbox(Action.RESUME, 3, 1));
-    assertEquals(6, outbox(Action.RESUME, 6, 3));
-    assertEquals(4, outbox(Action.RESUME, 99, 2));
-    assertEquals(2, outbox(Action.RESUME, 0, -1));
+    assertEquals(3, outbox(new FindResumeOffset(3, 1)));
+    assertEquals(6, outbox(new FindResumeOffset(6, 3)));
+    assertEquals(4, outbox(new FindResumeOffset(99, 2)));
+    assertEquals(2, outbox(new FindResumeOffset(0, -1)));
   }
 }

@@ -99,6 +99,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    * @param version the assignment's version that the member applies. A version from before a
    *     failover may be outdated and is rejected
    * @param sequence increases with each commit of a member; an outdated commit is ignored
+   * @param origin decides how the coordinator checks the sender's membership
    * @param instanceId the group.instance.id of one of Kafka's clients; empty for none
    * @param legacy whether the version of Kafka's request lacks the errors of KIP-848
    */
@@ -109,11 +110,20 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       long version,
       long sequence,
       List<CommittedOffset> offsets,
+      Origin origin,
       @OptionalField String instanceId,
       @OptionalField boolean legacy)
       implements GroupRequest {
-    private static final long NO_VERSION = -1;
-    private static final long FIRST_SEQUENCE = -1;
+
+    /** Where the offsets come from. */
+    public enum Origin {
+      /** Tidemark's own consumer or admin client. */
+      NATIVE_CLIENT,
+      /** See {@link CommitOffsets#ofKafka}. */
+      KAFKA_CLIENT,
+      /** See {@link CommitOffsets#first}. */
+      INITIAL_POSITION
+    }
 
     public CommitOffsets {
       instanceId = Objects.requireNonNullElse(instanceId, "");
@@ -127,7 +137,34 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
         long version,
         long sequence,
         List<CommittedOffset> offsets) {
-      this(groupId, memberId, generation, version, sequence, offsets, "", false);
+      this(
+          groupId,
+          memberId,
+          generation,
+          version,
+          sequence,
+          offsets,
+          Origin.NATIVE_CLIENT,
+          "",
+          false);
+    }
+
+    private CommitOffsets(
+        String groupId,
+        String memberId,
+        int generation,
+        List<CommittedOffset> offsets,
+        Origin origin) {
+      this(
+          groupId,
+          memberId,
+          generation,
+          /* version= */ 0,
+          /* sequence= */ 0,
+          offsets,
+          origin,
+          "",
+          false);
     }
 
     /**
@@ -138,7 +175,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
      */
     public static CommitOffsets ofKafka(
         String groupId, String memberId, int generation, List<CommittedOffset> offsets) {
-      return new CommitOffsets(groupId, memberId, generation, NO_VERSION, 0, offsets);
+      return new CommitOffsets(groupId, memberId, generation, offsets, Origin.KAFKA_CLIENT);
     }
 
     /**
@@ -146,29 +183,37 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
      * and has no effect if the group already has an offset in that topic.
      */
     public static CommitOffsets first(String groupId, List<CommittedOffset> offsets) {
-      return new CommitOffsets(groupId, "", 0, 0, FIRST_SEQUENCE, offsets);
+      return new CommitOffsets(groupId, "", 0, offsets, Origin.INITIAL_POSITION);
     }
 
     /**
      * Returns whether this commit sets a group's initial offsets in a topic (see {@link #first}).
      */
     public boolean beginsTopic() {
-      return sequence == FIRST_SEQUENCE;
+      return origin == Origin.INITIAL_POSITION;
     }
 
     /** Returns whether this commit comes from a Kafka client (see {@link #ofKafka}). */
     public boolean fromKafka() {
-      return version == NO_VERSION;
+      return origin == Origin.KAFKA_CLIENT;
     }
 
     public CommitOffsets with(List<CommittedOffset> others) {
       return new CommitOffsets(
-          groupId, memberId, generation, version, sequence, others, instanceId, legacy);
+          groupId, memberId, generation, version, sequence, others, origin, instanceId, legacy);
     }
 
     public CommitOffsets sentBy(String instance, boolean legacyVersion) {
       return new CommitOffsets(
-          groupId, memberId, generation, version, sequence, offsets, instance, legacyVersion);
+          groupId,
+          memberId,
+          generation,
+          version,
+          sequence,
+          offsets,
+          origin,
+          instance,
+          legacyVersion);
     }
   }
 
@@ -243,9 +288,14 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    * offsets.
    *
    * @param partition the coordinator's partition of the internal topic
-   * @param groupId the last group of the previous page; empty for the first page
+   * @param after the last group of the previous page; empty for the first page
    */
-  record ListGroups(int partition, String groupId) implements GroupRequest {
+  record ListGroups(int partition, String after) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return "";
+    }
+
     @Override
     public RequiredPermission access() {
       return RequiredPermission.cluster(Operation.DESCRIBE);
