@@ -2,8 +2,10 @@ package io.tidemark.internal.wire;
 
 import static io.tidemark.internal.wire.WireFormat.NOTHING;
 import static io.tidemark.internal.wire.WireFormat.error;
+import static io.tidemark.internal.wire.WireFormat.flag;
 import static io.tidemark.internal.wire.WireFormat.partition;
 import static io.tidemark.internal.wire.WireFormat.put;
+import static io.tidemark.internal.wire.WireFormat.putFlag;
 import static io.tidemark.internal.wire.WireFormat.text;
 
 import io.tidemark.internal.protocol.replica.BackupRequest;
@@ -77,14 +79,14 @@ final class BackupWireFormat {
       put(out, failed.message());
     } else if (response instanceof LogOffsets log) {
       out.put(LOG_OFFSETS).putLong(log.startOffset()).putLong(log.stableOffset());
-      put(out.putLong(log.highWatermark()).putLong(log.endOffset()), log.sealed());
+      putFlag(out.putLong(log.highWatermark()).putLong(log.endOffset()), log.sealed());
     } else if (response instanceof UploadProgress upload) {
       out.put(UPLOAD_PROGRESS).putLong(upload.localStartOffset()).putLong(upload.uploadedOffset());
       put(out, upload.failure());
     } else if (response instanceof RestoreProgress restore) {
       out.put(RESTORE_PROGRESS).putLong(restore.endOffset());
-      put(out, restore.complete());
-      put(out, restore.lost());
+      putFlag(out, restore.complete());
+      putFlag(out, restore.lost());
       put(out, restore.failure());
     } else {
       throw new IllegalArgumentException("no wire format for " + response);
@@ -96,11 +98,9 @@ final class BackupWireFormat {
     return switch (kind) {
       case FAILED -> new Failed(error(in), text(in));
       case LOG_OFFSETS ->
-          new LogOffsets(
-              in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.get() != 0, NOTHING);
+          new LogOffsets(in.getLong(), in.getLong(), in.getLong(), in.getLong(), flag(in), NOTHING);
       case UPLOAD_PROGRESS -> new UploadProgress(in.getLong(), in.getLong(), text(in));
-      case RESTORE_PROGRESS ->
-          new RestoreProgress(in.getLong(), in.get() != 0, in.get() != 0, text(in));
+      case RESTORE_PROGRESS -> new RestoreProgress(in.getLong(), flag(in), flag(in), text(in));
       default -> throw NewerFormatException.ofKind("backup response", kind);
     };
   }

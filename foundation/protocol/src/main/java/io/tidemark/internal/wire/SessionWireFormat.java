@@ -3,8 +3,10 @@ package io.tidemark.internal.wire;
 import static io.tidemark.internal.wire.WireFormat.NOTHING;
 import static io.tidemark.internal.wire.WireFormat.bytes;
 import static io.tidemark.internal.wire.WireFormat.error;
+import static io.tidemark.internal.wire.WireFormat.flag;
 import static io.tidemark.internal.wire.WireFormat.partition;
 import static io.tidemark.internal.wire.WireFormat.put;
+import static io.tidemark.internal.wire.WireFormat.putFlag;
 import static io.tidemark.internal.wire.WireFormat.text;
 
 import io.tidemark.internal.protocol.CommandTimeouts;
@@ -54,7 +56,7 @@ final class SessionWireFormat {
       ByteBuffer times = commands.timesLeft().codes().duplicate();
       out.putInt(commands.timesLeft().ageMs()).putInt(times.remaining()).put(times);
     } else if (request instanceof RunQueries queries) {
-      put(begin(out, RUN_QUERIES, request), queries.linearizable());
+      putFlag(begin(out, RUN_QUERIES, request), queries.linearizable());
       out.putLong(queries.minOffset());
     } else if (request instanceof WatchQuery watch) {
       begin(out, WATCH_QUERY, request).putLong(watch.fromOffset());
@@ -88,7 +90,7 @@ final class SessionWireFormat {
               in.getLong(),
               new CommandTimeouts(in.getInt(), bytes(in)),
               NOTHING);
-      case RUN_QUERIES -> new RunQueries(partition(in), in.get() != 0, in.getLong(), NOTHING);
+      case RUN_QUERIES -> new RunQueries(partition(in), flag(in), in.getLong(), NOTHING);
       case WATCH_QUERY -> new WatchQuery(partition(in), in.getLong(), NOTHING);
       case DELIVER_MESSAGES -> new DeliverMessages(partition(in), NOTHING);
       case OPEN_SESSION -> new OpenSession(partition(in), in.getLong());

@@ -33,8 +33,6 @@ import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
@@ -123,11 +121,11 @@ final class WireFormat {
         flag(in));
   }
 
-  private static void putFlag(ByteBuffer out, boolean flag) {
+  static void putFlag(ByteBuffer out, boolean flag) {
     out.put((byte) (flag ? 1 : 0));
   }
 
-  private static boolean flag(ByteBuffer in) {
+  static boolean flag(ByteBuffer in) {
     return in.get() != 0;
   }
 
@@ -434,10 +432,6 @@ final class WireFormat {
 
   static CompactResponse compactResponse(ByteBuffer in) {
     return new CompactResponse(error(in), text(in), in.getLong(), in.getLong(), leader(in));
-  }
-
-  static void put(ByteBuffer out, boolean flag) {
-    out.put((byte) (flag ? 1 : 0));
   }
 
   static void put(ByteBuffer out, String text) {
