@@ -77,6 +77,35 @@ class DispatchTest {
                   + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
                   + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
+          new Exemption(
+              "LogInvariants LogEvent",
+              "the others must change neither the log end offset nor the vote",
+              "BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
+                  + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
+                  + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken VotersRecorded"),
+          new Exemption(
+              "PartitionLeaderInvariants LogEvent",
+              "the others neither truncate a leader's log nor move its start",
+              "BatchesAppended BatchesCleaned CleaningRecorded CleaningStarted"
+                  + " CleaningStopped HighWatermarkCheckpointed LeaderEpochStarted"
+                  + " LocalStartAdvanced ProducersAged ProducersLearned RemotePartInstalled"
+                  + " SnapshotInstalled SnapshotTaken VoteRecorded VotersRecorded"),
+          new Exemption(
+              "ElectionInvariants QuorumInput",
+              "the others carry no votes",
+              "Answered AppendRequested Asked BeginArrived Claimed CreateRequested"
+                  + " DiskHangs EndArrived HelloAnswered HelloArrived LogFailed LogPersisted Moved"
+                  + " ResignRequested SnapshotMade Suspected TimePassed VoterChangeRequested"),
+          new Exemption(
+              "MetadataInvariants ControllerRequest",
+              "the others must not expand an ISR, and must wait for their commit",
+              "ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
+                  + " AlterTopicConfigs BrokerDied ConfirmForeignEpoch ConfirmSession"
+                  + " CreateInternalTopic CreatePartitions CreateTopic DeleteTopic DescribeBackups"
+                  + " DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader FinishRestore"
+                  + " HostState InitProducerId ListAcls RaiseLevel RegisterBroker"
+                  + " RemoveMachineType RemoveVoter ReportDisk ReportReplicas ResignController"
+                  + " RevokeLease RunBackupTask StepAside UnpinTopic UnregisterBroker"),
           new Exemption("ClusterJoinActor Decision", "it waits", "Wait"),
           new Exemption(
               "EntityStream JournalRecord",

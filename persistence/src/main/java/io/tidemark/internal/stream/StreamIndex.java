@@ -79,9 +79,11 @@ public final class StreamIndex {
   }
 
   /**
+   * Sets a key's latest record, and returns its previous sequence number, or 0 for a new key.
+   *
    * @param head the key's latest record, whose offset must not be negative
    */
-  public void put(ByteBuffer key, StreamHead head) {
+  public long put(ByteBuffer key, StreamHead head) {
     if (head.offset() < 0) {
       throw new IllegalArgumentException("a stream without records has no entry: " + head);
     }
@@ -92,8 +94,10 @@ public final class StreamIndex {
     size += isFree(at) ? 1 : 0;
     table[at] = hash.first();
     table[at + 1] = secondOf(key);
+    long previous = table[at + NUMBER];
     table[at + NUMBER] = head.number();
     table[at + END] = head.offset() + 1;
+    return previous;
   }
 
   /**

@@ -182,6 +182,11 @@ final class ActiveController {
     pending.release(highWatermark, effects);
   }
 
+  /** The metadata including all appended records, whether they are committed or not. */
+  MetadataImage latest() {
+    return latest;
+  }
+
   void runs(long nowNanos) {
     sessions.controllerRuns(nowNanos);
   }

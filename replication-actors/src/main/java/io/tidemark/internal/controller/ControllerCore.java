@@ -64,6 +64,7 @@ public final class ControllerCore {
    */
   public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
+    MetadataImage before = active == null ? MetadataImage.EMPTY : active.latest();
     ifActive(controller -> controller.runs(nowNanos));
     if (input instanceof Activated activated) {
       deactivate(effects);
@@ -92,6 +93,7 @@ public final class ControllerCore {
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
+    MetadataInvariants.checkStep(before, input, effects);
     return effects;
   }
 

@@ -62,6 +62,7 @@ public class QuorumCore {
   private final Deque<QuorumInput> waiting = new ArrayDeque<>();
   private final MemberAddresses addresses;
   private final FallbackMetadataFetcher fallbackFetcher;
+  private final RaftInvariants invariants;
 
   /** When the log failed; −1 while it works or is being recovered. */
   private long failedAt = -1;
@@ -79,6 +80,7 @@ public class QuorumCore {
   QuorumCore(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
     this.me = me;
     this.roles = roles;
+    this.invariants = new RaftInvariants(me, roles);
     this.addresses = new MemberAddresses(() -> roles.voters);
     this.fallbackFetcher = new FallbackMetadataFetcher(me.self(), settings, roles);
     this.elections = new ElectionMessageHandler(me, settings, roles);
@@ -97,8 +99,10 @@ public class QuorumCore {
     QuorumStep step = new QuorumStep(nowNanos, entropy);
     if (input instanceof QuorumInput.LogRecovered recovered) {
       roles.recovered(recovered.log(), step);
+      invariants.checkInput(input, step.effects(), /* firstEffect= */ 0);
     } else if (input instanceof QuorumInput.LogPersisted persisted) {
       persisted(persisted.log(), step);
+      invariants.checkInput(input, step.effects(), /* firstEffect= */ 0);
     } else if (input instanceof QuorumInput.LogFailed) {
       roles.fail(step);
       failedAt = nowNanos;
@@ -160,7 +164,10 @@ public class QuorumCore {
 
   private void processWaiting(QuorumStep step) {
     while (isListening() && !waiting.isEmpty()) {
-      process(waiting.poll(), step);
+      QuorumInput input = waiting.poll();
+      int firstEffect = step.effects().size();
+      process(input, step);
+      invariants.checkInput(input, step.effects(), firstEffect);
       if (roles.following != null && roles.following.broken() != null) {
         step.add(new QuorumEffect.Fatal(roles.following.broken()));
         roles.stop(step);

@@ -229,6 +229,7 @@ final class QuorumFollower {
   private void run(QuorumStep step, Consumer<ReplicaStep> work) {
     ReplicaStep out = new ReplicaStep(step.now());
     work.accept(out);
+    core.checkInvariants(out);
     for (ReplicaEffect effect : out.effects()) {
       if (effect instanceof ReplicaEffect.Persist persist
           && discardsCommittedRecords(persist.event())) {

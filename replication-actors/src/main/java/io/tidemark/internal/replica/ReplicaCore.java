@@ -92,6 +92,7 @@ public class ReplicaCore {
   private long highWatermark;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
   private final UnknownProducerPolicy unknownProducers = new UnknownProducerPolicy();
+  private final ReplicaInvariants invariants = new ReplicaInvariants();
   private long nextCheckpoint;
   private long refusedBatches;
 
@@ -174,6 +175,9 @@ public class ReplicaCore {
       throw new IllegalArgumentException("unknown input " + input);
     }
     afterInput(step);
+    if (writer != null) {
+      invariants.checkStep(role, highWatermark, view, writer.log(), step);
+    }
     return step.effects();
   }
 

@@ -115,6 +115,7 @@ public final class LogWriter {
     if (written == null) {
       throw new IllegalStateException("no event was being written");
     }
+    LogInvariants.checkWrite(log, written, state);
     log = state;
     earlierWriteNanos = lastWriteNanos;
     lastWriteNanos = Math.max(0, step.now() - startedAt);

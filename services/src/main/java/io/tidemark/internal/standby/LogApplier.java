@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby;
 
+import static io.tidemark.internal.invariant.Invariant.RECORDS_ARE_APPLIED_IN_ORDER;
+import static io.tidemark.internal.invariant.Invariant.STATE_HAS_ONLY_COMMITTED_RECORDS;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -300,6 +303,11 @@ final class LogApplier
       applied = Math.max(applied, batch.nextOffset());
     }
     if (applied > before) {
+      STATE_HAS_ONLY_COMMITTED_RECORDS.check(
+          applied <= response.highWatermark(),
+          "applied up to offset %s, high watermark %s",
+          applied,
+          response.highWatermark());
       leastRemovedBelow = Math.min(leastRemovedBelow, cleaned.tombstonesRemovedBelow());
       completeAt = Math.max(completeAt, cleaned.highWatermark());
       state.afterApply();
@@ -348,6 +356,12 @@ final class LogApplier
   }
 
   void apply(Record record, Object attachment) {
+    // Compaction leaves gaps between fetched records, but a leader applies every record it writes.
+    RECORDS_ARE_APPLIED_IN_ORDER.check(
+        leads ? record.offset() == applied : record.offset() >= applied,
+        "applying offset %s, but the next offset is %s",
+        record.offset(),
+        applied);
     applied = record.offset() + 1;
     checkpoints.applied(
         record.key().remaining() + (record.value() == null ? 0 : record.value().remaining()));

@@ -1,5 +1,7 @@
 package io.tidemark.internal.standby;
 
+import static io.tidemark.internal.invariant.Invariant.STANDBY_LEADS_WITH_COMPLETE_STATE;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.Coordinator;
 import io.tidemark.internal.coordinator.CoordinatorEffect;
@@ -256,6 +258,12 @@ final class StandbyLeader {
 
     @Override
     public void lead(long firstOffset, long now) {
+      STANDBY_LEADS_WITH_COMPLETE_STATE.check(
+          applier.isComplete() && applier.applied() == firstOffset + 1,
+          "applied up to offset %s, marker at offset %s, complete: %s",
+          applier.applied(),
+          firstOffset,
+          applier.isComplete());
       log.startAt(firstOffset + 1, sender.image.partition(applier.partition()));
       sessions =
           new SessionCommandProcessor(

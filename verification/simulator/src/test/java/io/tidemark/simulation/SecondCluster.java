@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.catalog.FencingTokenFolder;
+import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -220,6 +221,10 @@ public final class SecondCluster {
       try {
         other.step();
       } catch (InvariantViolation broken) {
+        if (broken.getCause() instanceof InvariantError) {
+          // A node's own checks must hold whatever the other cluster does.
+          throw broken;
+        }
         // Its invariants assume that it has its store and its addresses for itself.
         sim.coverage.count("second-ended-by-" + broken.invariant());
         sim.trace.note("the second cluster ends: " + broken.getMessage());

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.internal.invariant.Invariant;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.SimMetadata;
 import io.tidemark.internal.protocol.PartitionId;
@@ -389,6 +390,10 @@ public final class Simulation {
     }
   }
 
+  private boolean hasMutant() {
+    return rules.getClass() != MutationPoints.class;
+  }
+
   public void step() {
     second.keepUp();
     Event event = scheduler.poll();
@@ -398,7 +403,12 @@ public final class Simulation {
     now = event.at();
     trace.add(event);
     try {
-      event.action().run();
+      if (hasMutant()) {
+        // A mutant tests the simulator's checkers, so the nodes must not stop it first.
+        Invariant.suppressDuring(event.action());
+      } else {
+        event.action().run();
+      }
       workloads.forEach(Workload::stepped);
     } catch (InvariantViolation | LostWritesFault.BeyondGuarantee outcome) {
       throw outcome;

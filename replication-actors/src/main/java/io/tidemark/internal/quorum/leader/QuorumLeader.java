@@ -380,7 +380,8 @@ public final class QuorumLeader {
     }
   }
 
-  private long flushed(Voter voter) {
+  /** Returns the log end offset that another voter has acknowledged in this epoch, or −1. */
+  public long flushed(Voter voter) {
     FollowerProgress progress = core.followers().get(voter.id());
     return progress != null && voter.directoryId().equals(progress.directoryId())
         ? progress.endOffset()

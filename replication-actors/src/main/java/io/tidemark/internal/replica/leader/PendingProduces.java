@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
+import static io.tidemark.internal.invariant.Invariant.ACKS_ALL_WAITS_FOR_COMMIT;
+import static io.tidemark.internal.invariant.Invariant.ONLY_DURABLE_RECORDS_ARE_ACKNOWLEDGED;
+
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
@@ -326,6 +329,16 @@ public final class PendingProduces {
 
   private void succeed(Waiting waiting, ReplicaStep step) {
     LogState log = writer.log();
+    ONLY_DURABLE_RECORDS_ARE_ACKNOWLEDGED.check(
+        waiting.acks() == Acks.NONE || waiting.endOffset() <= log.endOffset(),
+        "the batch ends at offset %s, log end offset %s",
+        waiting.endOffset(),
+        log.endOffset());
+    ACKS_ALL_WAITS_FOR_COMMIT.check(
+        waiting.acks() != Acks.ALL || waiting.endOffset() <= leader.highWatermark(),
+        "the batch ends at offset %s, high watermark %s",
+        waiting.endOffset(),
+        leader.highWatermark());
     step.answer(
         waiting.token(),
         new ProduceResponse(

@@ -45,6 +45,7 @@ public final class FollowerCore {
   private final PushedRecordBuffer pushed;
   private final LeaderCleanupTracker cleanup;
   private final DivergenceResolver divergence;
+  private final FollowerInvariants invariants;
   private long badBatches;
   private String trailerFailure;
   private boolean cleans;
@@ -65,6 +66,12 @@ public final class FollowerCore {
     this.pushed = fetcher.pushed();
     this.cleanup = new LeaderCleanupTracker(who);
     this.divergence = new DivergenceResolver(who, writer, highWatermark);
+    this.invariants = new FollowerInvariants(initialHighWatermark);
+  }
+
+  /** Checks this follower's state and effects. Call this at the end of each step. */
+  public void checkInvariants(ReplicaStep step) {
+    invariants.checkStep(highWatermark(), writer.log(), step.effects());
   }
 
   /** Sends the first fetch. */
@@ -73,6 +80,7 @@ public final class FollowerCore {
   }
 
   public void fetchAnswered(long answeredId, FetchResponse response, ReplicaStep step) {
+    invariants.observe(response);
     Phase phase = fetcher.phase();
     if (phase != Phase.FETCHING && phase != Phase.WRITING) {
       return;
@@ -108,8 +116,10 @@ public final class FollowerCore {
     } else if (diverging != null) {
       // The response's high watermark is ignored, because it refers to a different log.
       long leaderStart = response.logStartOffset();
-      truncate(
-          divergence.diverged(diverging.epoch(), diverging.endOffset(), leaderStart, step), step);
+      LogEvent decision =
+          divergence.diverged(diverging.epoch(), diverging.endOffset(), leaderStart, step);
+      TruncationInvariants.checkDivergence(writer.log(), highWatermark(), response, decision);
+      truncate(decision, step);
     } else {
       accept(response, step);
     }
@@ -238,7 +248,9 @@ public final class FollowerCore {
     } else if (response.logStartOffset() > response.logEndOffset()) {
       refuse("a log start offset above the log end offset", step);
     } else {
-      truncate(divergence.outOfRange(response, step), step);
+      LogEvent decision = divergence.outOfRange(response, step);
+      TruncationInvariants.checkOutOfRange(writer.log(), response, decision);
+      truncate(decision, step);
     }
   }
 

@@ -216,6 +216,7 @@ public final class LeaderCore {
     progress.fetched(follower.ackOffset(), follower.brokerEpoch(), durable, step.now());
     progress.fetchedFrom(follower.directoryId());
     progress.startsAt(follower.logStartOffset());
+    LeaderInvariants.checkAcknowledgement(request, follower, progress, writer.withInFlight());
     advance(step);
     boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(replica);
     progress.pushes.fetched(request, follower, takesPushes, progress::caughtUpAt);
@@ -555,6 +556,7 @@ public final class LeaderCore {
     Consumer consumer = fetch.fetcher();
     long from = fetch.request().fetchOffset();
     long limit = readableUpTo(consumer.isolation());
+    LeaderInvariants.checkConsumerRead(limit, highWatermark);
     if (from < startOffset()) {
       // The records were deleted while the consumer waited.
       fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);

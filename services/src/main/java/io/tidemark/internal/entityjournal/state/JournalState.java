@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.state;
 
+import static io.tidemark.internal.invariant.Invariant.SEQUENCE_NUMBER_NEVER_DECREASES;
+import static io.tidemark.internal.invariant.Invariant.STATE_HAS_ONLY_COMMITTED_RECORDS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
@@ -129,7 +131,14 @@ public final class JournalState implements ReplicatedState {
       index.remove(record.key());
       purges.applied(UTF_8.decode(record.key().duplicate()).toString(), record.offset());
     } else {
-      index.put(record.key(), new StreamHead(link.number(), record.offset()));
+      long previous = index.put(record.key(), new StreamHead(link.number(), record.offset()));
+      // Only the leader sees every purge. On a follower, compaction may have removed the tombstone.
+      SEQUENCE_NUMBER_NEVER_DECREASES.check(
+          log == null || link.number() >= previous,
+          "from %s to %s at offset %s",
+          previous,
+          link.number(),
+          record.offset());
       if (link.previous() >= 0 && startsWith(record.key(), STATES)) {
         oldRevisions.add(record.offset(), record.value().remaining() + JournalCommand.RECORD_BYTES);
       }
@@ -162,6 +171,11 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public void lead(ReplicatedStateLog leaderLog) {
+    STATE_HAS_ONLY_COMMITTED_RECORDS.check(
+        inFlight.isEmpty(),
+        "%s writes of an earlier leadership remain at offset %s",
+        inFlight.size(),
+        host.applied());
     log = leaderLog;
   }
 
@@ -379,7 +393,16 @@ public final class JournalState implements ReplicatedState {
 
   private StreamHead headOf(String name, ByteBuffer key) {
     Pending pending = inFlight.get(name);
-    return pending == null ? index.get(key) : pending.head();
+    if (pending != null) {
+      return pending.head();
+    }
+    StreamHead head = index.get(key);
+    STATE_HAS_ONLY_COMMITTED_RECORDS.check(
+        head.offset() < host.applied(),
+        "the index has offset %s, applied up to offset %s",
+        head.offset(),
+        host.applied());
+    return head;
   }
 
   private void write(

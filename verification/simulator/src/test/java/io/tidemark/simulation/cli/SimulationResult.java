@@ -1,5 +1,6 @@
 package io.tidemark.simulation.cli;
 
+import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.Simulation.FaultFilter;
 import io.tidemark.simulation.Simulation.Setup;
@@ -47,7 +48,7 @@ record SimulationResult(
       simulation.run();
     } catch (InvariantViolation found) {
       violation = found;
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InvariantError e) {
       violation = new InvariantViolation("core", "a check threw " + e, e);
     }
     EventTrace trace = simulation.trace;

@@ -1,0 +1,144 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.invariant.Invariant.COMMIT_NEEDS_MAJORITY;
+import static io.tidemark.internal.invariant.Invariant.COMMIT_NEEDS_RECORD_OF_OWN_EPOCH;
+import static io.tidemark.internal.invariant.Invariant.NEW_ROLE_COMMITS_NOTHING;
+import static io.tidemark.internal.invariant.Invariant.ONLY_FOLLOWERS_TRUNCATE;
+import static io.tidemark.internal.invariant.Invariant.TRUNCATION_KEEPS_COMMITTED_RECORDS;
+
+import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.quorum.leader.QuorumLeader;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.leader.LeaderInvariants;
+import java.util.List;
+
+/**
+ * Checks a member of the controller quorum before its effects are executed: what it commits, what
+ * it truncates and, through {@link ElectionInvariants}, how it votes.
+ *
+ * <p>One step may process many queued inputs, and change the role or the voters in between. The
+ * checks therefore run after each input rather than at the end of the step.
+ */
+final class RaftInvariants {
+  private final int self;
+  private final RoleTransitions roles;
+  private final ElectionInvariants elections;
+  private QuorumLeader leader;
+  private QuorumFollower follower;
+  private long epochStart;
+  private long leaderHighWatermark;
+  private long committedBeforeFollowing;
+
+  /** The highest high watermark in any role, or in the log. */
+  private long highestCommitted;
+
+  RaftInvariants(QuorumMember me, RoleTransitions roles) {
+    this.self = me.self();
+    this.roles = roles;
+    this.elections = new ElectionInvariants(me);
+  }
+
+  /** Checks the state after an input, and the effects from the index {@code firstEffect} on. */
+  void checkInput(QuorumInput input, List<QuorumEffect> effects, int firstEffect) {
+    LogState log = roles.voteStore.writer().log();
+    elections.observe(input, log);
+    elections.checkState(roles.voteStore.vote(), roles.state == QuorumState.LEADER, log);
+    observeRole(log);
+    if (leader != null) {
+      checkLeader(log);
+    }
+    for (int i = firstEffect; i < effects.size(); i++) {
+      elections.checkEffect(effects.get(i), log);
+      if (effects.get(i) instanceof QuorumEffect.Replicate replicate
+          && replicate.effect() instanceof ReplicaEffect.Persist persist) {
+        checkWrite(persist.event());
+      }
+    }
+  }
+
+  private void observeRole(LogState log) {
+    highestCommitted = Math.max(highestCommitted, log.highWatermark());
+    if (roles.leading != null && roles.leading != leader) {
+      epochStart = log.endOffset();
+      leaderHighWatermark = roles.leading.highWatermark();
+      checkInherited(leaderHighWatermark);
+    }
+    if (roles.following != null && roles.following != follower) {
+      committedBeforeFollowing = roles.following.highWatermark();
+      checkInherited(committedBeforeFollowing);
+    }
+    leader = roles.leading;
+    follower = roles.following;
+    if (follower != null) {
+      highestCommitted = Math.max(highestCommitted, follower.highWatermark());
+    }
+  }
+
+  private void checkInherited(long highWatermark) {
+    NEW_ROLE_COMMITS_NOTHING.check(
+        highWatermark <= highestCommitted,
+        "high watermark %s, but %s before this role",
+        highWatermark,
+        highestCommitted);
+  }
+
+  private void checkLeader(LogState log) {
+    long highWatermark = leader.highWatermark();
+    LeaderInvariants.checkHighWatermark(leaderHighWatermark, highWatermark, log);
+    if (highWatermark > leaderHighWatermark) {
+      List<Voter> voters = leader.voters().list();
+      int copies = countCopies(voters, highWatermark);
+      COMMIT_NEEDS_MAJORITY.check(
+          2 * copies > voters.size(),
+          "high watermark %s, which %s of %s voters have reached",
+          highWatermark,
+          copies,
+          voters.size());
+      COMMIT_NEEDS_RECORD_OF_OWN_EPOCH.check(
+          highWatermark > epochStart,
+          "high watermark %s, but epoch %s starts at offset %s",
+          highWatermark,
+          leader.epoch(),
+          epochStart);
+    }
+    leaderHighWatermark = highWatermark;
+    highestCommitted = Math.max(highestCommitted, highWatermark);
+  }
+
+  private int countCopies(List<Voter> voters, long endOffset) {
+    int copies = 0;
+    for (Voter voter : voters) {
+      if (voter.id() == self || leader.flushed(voter) >= endOffset) {
+        copies++;
+      }
+    }
+    return copies;
+  }
+
+  private void checkWrite(LogEvent event) {
+    if (event instanceof LogEvent.LogTruncated truncated) {
+      checkNewEnd(truncated.endOffset());
+    }
+    if (event instanceof LogEvent.SnapshotInstalled installed) {
+      checkNewEnd(installed.snapshot().endOffset());
+    }
+  }
+
+  private void checkNewEnd(long endOffset) {
+    ONLY_FOLLOWERS_TRUNCATE.check(
+        follower != null, "truncating to offset %s as %s", endOffset, roles.state);
+    if (follower != null) {
+      long committed = Math.max(committedBeforeFollowing, follower.highWatermark());
+      TRUNCATION_KEEPS_COMMITTED_RECORDS.check(
+          endOffset >= committed,
+          "truncating to offset %s, high watermark %s",
+          endOffset,
+          committed);
+    }
+  }
+}
