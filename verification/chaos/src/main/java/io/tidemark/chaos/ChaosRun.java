@@ -124,6 +124,9 @@ public final class ChaosRun {
     } finally {
       nemesis.close();
     }
+    for (int id = 1; id <= nodes.count(); id++) {
+      InvariantLogScan.scan(id, nodes.logOf(id), log.findingsOf(CLUSTER));
+    }
   }
 
   private void start(ProcessCluster cluster) throws Exception {

@@ -16,6 +16,7 @@ public enum ViolationKind {
   OVERLAP("overlap", "work of an entity's former owner"),
   NOT_LINEARIZABLE("notLinearizable", "keys or locks that are not linearizable"),
   HEALTHY_NODES_ENDED("healthyNodesEnded", "healthy nodes that exited"),
+  INVARIANTS("invariants", "log lines that report a violated invariant"),
   STUCK("stuck", "not recovered, or not readable");
 
   private final String field;
