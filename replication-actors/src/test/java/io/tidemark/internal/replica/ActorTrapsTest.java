@@ -17,6 +17,7 @@ import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
@@ -28,8 +29,6 @@ import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.replica.actor.LocalReplicas;
-import io.tidemark.internal.replica.actor.LogAccess;
-import io.tidemark.internal.replica.actor.LogTailCache;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.replica.actor.ThreadSafeThrottle;
 import io.tidemark.internal.replica.model.PartitionView;
@@ -56,7 +55,7 @@ class ActorTrapsTest {
   private static final int SELF = 1;
   private static final int PEER = 2;
   private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
-  private static final String CONFIG =
+  static final String CONFIG =
       """
       test.journal {
         class = "io.tidemark.internal.replica.HeldJournal"
@@ -113,14 +112,7 @@ class ActorTrapsTest {
                 .retentionCheckMs(60_000)
                 .build(),
             ThreadSafeThrottle.at(0, 2, MemoryBudget.unlimited()),
-            new LogAccess.StorageContext(
-                "test.journal",
-                "akka.persistence.no-snapshot-store",
-                disk,
-                new LogTailCache.Budget(new MemoryBudget(10 << 20)),
-                () -> diskFull,
-                () -> Long.MAX_VALUE,
-                (persistenceId, offset) -> {}),
+            disk.storage(() -> diskFull),
             (id, request) -> peer.getRef().tell(request),
             new LocalReplicas(),
             broker.getRef(),
@@ -436,6 +428,26 @@ class ActorTrapsTest {
 
     assertEquals(3, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
+  }
+
+  @Test
+  void a_leader_that_violates_an_invariant_acknowledges_nothing_and_is_reported_to_its_broker()
+      throws ReflectiveOperationException {
+    lead(3, SELF);
+    disk.hold();
+    produce(Acks.ALL, batch("m"));
+    awaitHeldWrite();
+
+    LogState ofLaterEpoch =
+        LogState.EMPTY.apply(ScenarioBatches.appended(0, stored(/* epoch= */ 4, 0, "m")));
+    replica.tell(ForgedLogNotices.persisted(PartitionReplica.class, ofLaterEpoch));
+
+    ReplicaNotice.ReplicaFailed failure = expectSent(ReplicaNotice.ReplicaFailed.class);
+    assertThat(failure.reason())
+        .contains("LEADER_WRITES_IN_ITS_OWN_EPOCH (the log ends in epoch 4, leader epoch 3)");
+    assertFalse(failure.damaged());
+    broker.expectTerminated(replica);
+    produced.expectNoMessage(Duration.ZERO);
   }
 
   @Test

@@ -6,6 +6,9 @@ import akka.persistence.journal.japi.AsyncWriteJournal;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.actor.LogTailCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
@@ -27,6 +31,17 @@ public final class HeldJournal extends AsyncWriteJournal {
     private boolean holding;
     private boolean failing;
     private volatile boolean unreadable;
+
+    LogAccess.StorageContext storage(Supplier<String> diskFull) {
+      return new LogAccess.StorageContext(
+          "test.journal",
+          "akka.persistence.no-snapshot-store",
+          this,
+          new LogTailCache.Budget(new MemoryBudget(10 << 20)),
+          diskFull,
+          () -> Long.MAX_VALUE,
+          (persistenceId, offset) -> {});
+    }
 
     synchronized void hold() {
       holding = true;

@@ -1,14 +1,25 @@
 package io.tidemark.internal.standby;
 
+import static io.tidemark.internal.invariant.Invariant.STATE_HAS_ONLY_COMMITTED_RECORDS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
+import io.tidemark.internal.clock.AgreedTimeOffsets;
+import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.coordinator.MemoryReplica;
+import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
+import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -31,7 +42,9 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,11 +53,14 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class StateExceptionGuardTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
 
   /** Stores each command as a key. Some words have a bug. */
@@ -92,6 +108,8 @@ class StateExceptionGuardTest {
     }
 
     private ByteBuffer echo(ByteBuffer word) {
+      STATE_HAS_ONLY_COMMITTED_RECORDS.check(
+          !text(word).equals("violation"), "%s in %s", text(word), PARTITION);
       if (text(word).equals("bug")) {
         throw new IllegalStateException("a bug");
       }
@@ -165,8 +183,12 @@ class StateExceptionGuardTest {
         PARTITION, session, 0, acknowledged, acknowledged, CommandTimeouts.UNLIMITED, batch);
   }
 
+  private static ByteBuffer batchOf(String... words) {
+    return LengthPrefixedList.join(Stream.of(words).map(UTF_8::encode).toList());
+  }
+
   private SessionResponse call(OperationKind kind, String... words) {
-    ByteBuffer batch = LengthPrefixedList.join(Stream.of(words).map(UTF_8::encode).toList());
+    ByteBuffer batch = batchOf(words);
     return send(
         kind == OperationKind.COMMAND
             ? commands(batch)
@@ -190,6 +212,75 @@ class StateExceptionGuardTest {
     return LengthPrefixedList.split(call(kind, words).replies()).stream()
         .map(StateExceptionGuardTest::text)
         .toList();
+  }
+
+  @Test
+  void a_violated_invariant_in_a_query_is_not_turned_into_an_error_reply() {
+    assertThatThrownBy(() -> call(Kind.READ_LOCAL, "violation")).isInstanceOf(InvariantError.class);
+  }
+
+  /** Separate, because source mutants load the outer class without Akka's test kit. */
+  @Nested
+  @Tag("long")
+  class InRealActor {
+    @Test
+    void a_violated_invariant_in_a_command_restarts_the_actor_and_leaves_no_record() {
+      call(Kind.COMMANDS, "before");
+      applied.clear();
+      ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
+      try {
+        ActorRef<CoordinatorRuntimeActor.Command> actor = spawnStandby(kit);
+        askUntilAccepted(kit, actor, "before");
+
+        Response response =
+            LoggingTestKit.error(InvariantError.class)
+                .expect(kit.system(), () -> ask(kit, actor, "before", "violation"));
+        askUntilAccepted(kit, actor, "before", "after");
+
+        assertEquals(ErrorCode.NOT_COORDINATOR, response.error());
+        assertThat(applied)
+            .as("the restart reads the log again")
+            .containsExactly("before", "before", "after");
+      } finally {
+        kit.shutdownTestKit();
+      }
+    }
+
+    private ActorRef<CoordinatorRuntimeActor.Command> spawnStandby(ActorTestKit kit) {
+      ClusterClock.get(kit.system())
+          .set(new AgreedTimeOffsets(0, 0, /* isKnown= */ true, /* isLone= */ false));
+      var words =
+          new Standby.Setup(
+              1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
+      var setup =
+          new CoordinatorRuntimeActor.Setup(
+              1,
+              firstRequestId -> new Standby(words, firstRequestId),
+              (request, answer) -> answer.accept(replica.answer(request)),
+              /* remote= */ null,
+              /* controller= */ null,
+              (partition, limit) -> {});
+      var actor =
+          kit.spawn(
+              ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)));
+      actor.tell(new CoordinatorRuntimeActor.ImageChanged(host.image()));
+      return actor;
+    }
+
+    private void askUntilAccepted(
+        ActorTestKit kit, ActorRef<CoordinatorRuntimeActor.Command> actor, String... words) {
+      kit.createTestProbe()
+          .awaitAssert(
+              TIMEOUT, () -> assertThat(ask(kit, actor, words).error()).isEqualTo(ErrorCode.NONE));
+    }
+
+    private Response ask(
+        ActorTestKit kit, ActorRef<CoordinatorRuntimeActor.Command> actor, String... words) {
+      TestProbe<Response> client = kit.createTestProbe();
+      actor.tell(
+          new CoordinatorRuntimeActor.Asked(commands(batchOf(words)), client.getRef()::tell));
+      return client.receiveMessage(TIMEOUT);
+    }
   }
 
   @Test

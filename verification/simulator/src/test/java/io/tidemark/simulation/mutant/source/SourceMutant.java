@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
  *
  * @param original matches the replaced code as group 1, however that code is formatted
  * @param testPrefix the beginning of the test method's name
+ * @param invariant the production check that must fail; null if any failure of the test counts
  */
 record SourceMutant(
     String description,
@@ -23,13 +24,15 @@ record SourceMutant(
     Pattern original,
     String replacement,
     String testClass,
-    String testPrefix) {
+    String testPrefix,
+    String invariant) {
   private static final Pattern ENTRY =
-      Pattern.compile("(.+)\n +(\\w+): (.*)\\[\\[(.+) => ?(.*)]](.*)\n +(\\w+)#(\\w*)");
+      Pattern.compile(
+          "(.+)\n +(\\w+): (.*)\\[\\[(.+) => ?(.*)]](.*)\n +(\\w+)#(\\w*)(?: violates (\\w+))?");
 
-  static List<SourceMutant> readAll() throws IOException {
+  static List<SourceMutant> readAll(String file) throws IOException {
     List<String> lines =
-        Files.readAllLines(Path.of("source-mutants.txt")).stream()
+        Files.readAllLines(Path.of(file)).stream()
             .filter(it -> !it.isBlank() && !it.startsWith("#"))
             .toList();
     List<SourceMutant> mutants = new ArrayList<>();
@@ -42,7 +45,7 @@ record SourceMutant(
   private static SourceMutant parse(String text) {
     Matcher entry = ENTRY.matcher(text);
     if (!entry.matches()) {
-      throw new IllegalArgumentException("source-mutants.txt has a malformed entry:\n" + text);
+      throw new IllegalArgumentException("A source mutant has a malformed entry:\n" + text);
     }
     String original =
         "%s\\s*+(%s)\\s*+%s"
@@ -54,7 +57,8 @@ record SourceMutant(
         Pattern.compile(original),
         entry.group(5),
         entry.group(7),
-        entry.group(8));
+        entry.group(8),
+        entry.group(9));
   }
 
   private static String anyLayout(String code) {
@@ -68,7 +72,7 @@ record SourceMutant(
     List<MatchResult> matches = original.matcher(source).results().toList();
     if (matches.size() != 1) {
       throw new IllegalArgumentException(
-          "The code of the mutant '%s' occurs %s times in %s instead of once. Update its entry in source-mutants.txt."
+          "The code of the mutant '%s' occurs %s times in %s instead of once. Update its entry in source-mutants.txt or invariant-mutants.txt."
               .formatted(description, matches.size(), mutatedClass));
     }
     return matches.get(0);

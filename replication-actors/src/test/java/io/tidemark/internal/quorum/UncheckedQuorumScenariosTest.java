@@ -1,0 +1,85 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.records;
+import static io.tidemark.internal.quorum.LoneMember.request;
+import static io.tidemark.internal.quorum.LoneMember.votedFor;
+
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.QuorumSettings;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Scenarios without assertions, which only the production checks can fail. {@code
+ * ProductionChecksTest} runs them again with deliberate bugs.
+ */
+class UncheckedQuorumScenariosTest {
+  private static final int EPOCH = 2;
+  private static final int LOG_END = 5;
+  private static final int PEER = 2;
+  private static final int OTHER_PEER = 3;
+
+  private final LoneMember member =
+      LoneMember.restartedWith(
+          votedFor(EPOCH, PEER), records(EPOCH, 0, LOG_END, /* highWatermark= */ 0));
+
+  @Test
+  void competing_candidates_cause_no_violation() {
+    requestVote(OTHER_PEER, EPOCH, EPOCH, LOG_END);
+    requestVote(OTHER_PEER, EPOCH + 1, EPOCH, LOG_END);
+    requestVote(PEER, EPOCH + 1, EPOCH, LOG_END);
+  }
+
+  @Test
+  void outdated_candidates_cause_no_violation() {
+    requestVote(PEER, EPOCH + 1, EPOCH, LOG_END - 1);
+    requestVote(PEER, EPOCH + 2, EPOCH - 1, LOG_END + 1);
+    requestVote(PEER, EPOCH, EPOCH, LOG_END);
+  }
+
+  @Test
+  void winning_an_election_with_uncommitted_records_causes_no_violation() {
+    member.pass(2L * QuorumSettings.DEFAULT.electionTimeoutMs());
+    member.give(
+        new QuorumInput.VoteAnswered(
+            answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ true)));
+    member.give(
+        new QuorumInput.VoteAnswered(
+            answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ false)));
+    member.give(
+        new QuorumInput.VoteAnswered(
+            answer(OTHER_PEER, EPOCH + 1, /* granted= */ false, /* preVote= */ false)));
+    member.give(
+        new QuorumInput.VoteAnswered(
+            answer(PEER, EPOCH + 1, /* granted= */ true, /* preVote= */ false)));
+
+    member.give(new QuorumInput.Asked(1, fetch(PEER, directory(PEER), EPOCH + 1, LOG_END, EPOCH)));
+    member.give(
+        new QuorumInput.Asked(
+            2, fetch(OTHER_PEER, new UUID(9, 9), EPOCH + 1, LOG_END + 1, EPOCH + 1)));
+  }
+
+  @Test
+  void a_leader_whose_disk_lost_committed_records_causes_no_violation() {
+    LoneMember follower =
+        LoneMember.restartedWith(
+            knewLeader(EPOCH + 1, PEER), records(EPOCH, 0, LOG_END, /* highWatermark= */ LOG_END));
+    long requestId = follower.sent(FetchRequest.class).get(0).requestId();
+
+    follower.give(
+        new QuorumInput.Answered(
+            requestId, FetchResponse.of(0, 0, PEER, EPOCH + 1).divergingAt(EPOCH, 0)));
+  }
+
+  private void requestVote(int candidate, int epoch, int lastEpoch, long endOffset) {
+    member.give(
+        new QuorumInput.VoteArrived(
+            1, request(epoch, candidate, lastEpoch, endOffset, /* preVote= */ false)));
+  }
+}
