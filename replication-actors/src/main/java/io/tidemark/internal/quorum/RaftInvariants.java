@@ -92,28 +92,32 @@ final class RaftInvariants {
     LeaderInvariants.checkHighWatermark(leaderHighWatermark, highWatermark, log);
     if (highWatermark > leaderHighWatermark) {
       List<Voter> voters = leader.voters().list();
-      int copies = countCopies(voters, highWatermark);
+      int copies = countCopies(voters, highWatermark, log);
       COMMIT_NEEDS_MAJORITY.check(
           2 * copies > voters.size(),
           "high watermark %s, which %s of %s voters have reached",
           highWatermark,
           copies,
           voters.size());
+      // The high watermark itself may stop before that record, if the followers have flushed it
+      // while this leader is still writing it.
+      int copiesOfFirstRecord = countCopies(voters, epochStart + 1, log);
       COMMIT_NEEDS_RECORD_OF_OWN_EPOCH.check(
-          highWatermark > epochStart,
-          "high watermark %s, but epoch %s starts at offset %s",
-          highWatermark,
-          leader.epoch(),
+          2 * copiesOfFirstRecord > voters.size(),
+          "%s of %s voters have the epoch's first record at offset %s",
+          copiesOfFirstRecord,
+          voters.size(),
           epochStart);
     }
     leaderHighWatermark = highWatermark;
     highestCommitted = Math.max(highestCommitted, highWatermark);
   }
 
-  private int countCopies(List<Voter> voters, long endOffset) {
+  private int countCopies(List<Voter> voters, long endOffset, LogState log) {
     int copies = 0;
     for (Voter voter : voters) {
-      if (voter.id() == self || leader.flushed(voter) >= endOffset) {
+      long flushed = voter.id() == self ? log.endOffset() : leader.flushed(voter);
+      if (flushed >= endOffset) {
         copies++;
       }
     }

@@ -10,8 +10,10 @@ import static io.tidemark.internal.quorum.LoneMember.votedFor;
 
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumSettings;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -45,10 +47,7 @@ class UncheckedQuorumScenariosTest {
 
   @Test
   void winning_an_election_with_uncommitted_records_causes_no_violation() {
-    member.pass(2L * QuorumSettings.DEFAULT.electionTimeoutMs());
-    member.give(
-        new QuorumInput.VoteAnswered(
-            answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ true)));
+    becomeCandidate();
     member.give(
         new QuorumInput.VoteAnswered(
             answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ false)));
@@ -75,6 +74,32 @@ class UncheckedQuorumScenariosTest {
     follower.give(
         new QuorumInput.Answered(
             requestId, FetchResponse.of(0, 0, PEER, EPOCH + 1).divergingAt(EPOCH, 0)));
+  }
+
+  @Test
+  void followers_that_flush_the_first_record_before_the_leader_cause_no_violation() {
+    becomeCandidate();
+    member.flushesAtOnce = false;
+    member.give(
+        new QuorumInput.VoteAnswered(
+            answer(PEER, EPOCH + 1, /* granted= */ true, /* preVote= */ false)));
+    // Only the election's result and the start of the epoch become durable.
+    member.flush().flush();
+
+    for (int peer : List.of(PEER, OTHER_PEER)) {
+      member.give(
+          new QuorumInput.Asked(
+              peer, fetch(peer, directory(peer), EPOCH + 1, LOG_END + 1, EPOCH + 1)));
+    }
+
+    member.only(QuorumEffect.HighWatermarkMoved.class);
+  }
+
+  private void becomeCandidate() {
+    member.pass(2L * QuorumSettings.DEFAULT.electionTimeoutMs());
+    member.give(
+        new QuorumInput.VoteAnswered(
+            answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ true)));
   }
 
   private void requestVote(int candidate, int epoch, int lastEpoch, long endOffset) {
