@@ -113,7 +113,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
         return false;
       }
       group.forEach(it -> activeLogs.add(it.log()));
-      EntryFormat.seal(records, active.header.salt(), last, lastFlushed);
+      EntryFormat.seal(records, active.header.salt(), active.end(), last, lastFlushed);
       active.append(records, true);
       last += group.size();
       active.force();

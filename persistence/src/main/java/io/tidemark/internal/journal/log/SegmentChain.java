@@ -74,7 +74,8 @@ final class SegmentChain {
    */
   Segment prepareAppend(EncodedAtomicWrite write, LogEndSequenceNumbers end) throws IOException {
     Segment segment = context.files().opening(() -> segmentFor(write, end));
-    EntryFormat.seal(write.bytes(), segment.header.salt(), end.highest(), end.durable());
+    EntryFormat.seal(
+        write.bytes(), segment.header.salt(), segment.end(), end.highest(), end.durable());
     unforced.add(segment);
     unforcedBytes += write.size();
     return segment;

@@ -64,7 +64,8 @@ public final class EntryCursor {
       return false;
     }
     at = (int) (position - chunkAt);
-    int crc = EntryFormat.crc(chunk, at, length, segment.header.salt());
+    int crc =
+        EntryFormat.crc(chunk, at, length, EntryFormat.saltAt(segment.header.salt(), position));
     if (crc != chunk.getInt(at + EntryFormat.CRC)) {
       return false;
     }

@@ -47,14 +47,18 @@ public final class EntryFormat {
   /**
    * Completes encoded entries with the fields that are known only at the write: their place in the
    * log, and the checksums.
+   *
+   * @param position where the first entry will be in the segment
    */
-  public static void seal(ByteBuffer entries, int salt, long previous, long durable) {
+  public static void seal(
+      ByteBuffer entries, int segmentSalt, long position, long previous, long durable) {
     long before = previous;
     int at = entries.position();
     while (at < entries.limit()) {
       int length = entries.getInt(at + LENGTH);
       entries.putLong(at + PREVIOUS, before);
       entries.putLong(at + DURABLE, durable);
+      int salt = saltAt(segmentSalt, position + at - entries.position());
       int crc =
           hasPrecomputedChecksum(entries.getInt(at + PAYLOAD_LENGTH))
               ? crcAround(entries, at, length, salt)
@@ -63,6 +67,15 @@ public final class EntryFormat {
       before = entries.getLong(at + SEQUENCE_NR);
       at += length;
     }
+  }
+
+  /**
+   * Returns the salt for the checksum of the entry at a position. If a disk writes a block to the
+   * wrong place in a segment, the entries in that block are therefore invalid, like any other
+   * damage.
+   */
+  static int saltAt(int segmentSalt, long position) {
+    return segmentSalt ^ Long.hashCode(position);
   }
 
   /** The last sequence number in these entries. */

@@ -64,7 +64,7 @@ public final class RepairedSegment implements AutoCloseable {
         into -> into.put(entry.payload().duplicate()));
     ByteBuffer bytes = encoder.finish();
     // Each entry can declare the whole segment durable, because the file is flushed before its use.
-    EntryFormat.seal(bytes, draft.salt(), next - 1, last);
+    EntryFormat.seal(bytes, draft.salt(), size, next - 1, last);
     int length = bytes.remaining();
     DurableFiles.writeFully(channel, bytes, size);
     buffers.giveBack(bytes);
@@ -109,6 +109,7 @@ public final class RepairedSegment implements AutoCloseable {
             Files.deleteIfExists(SegmentFiles.indexOf(old));
             Files.deleteIfExists(old);
             files.forget(old);
+            files.forget(SegmentFiles.indexOf(old));
           }
         }
         DurableFiles.forceDirectory(folder);

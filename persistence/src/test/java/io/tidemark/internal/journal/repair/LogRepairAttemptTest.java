@@ -21,6 +21,7 @@ import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.record.RecordBatch;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replicas have the same batches in different events, between batches that they have truncated. */
 class LogRepairAttemptTest {
@@ -127,6 +130,26 @@ class LogRepairAttemptTest {
     assertEquals(FINISHED, replica.mendFrom(replica(true)));
 
     replica.recover();
+    replica.assertWhole(batches);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 5", "5, 1"})
+  void a_block_that_a_misdirected_write_has_overwritten_is_repaired(
+      int sourceBlock, int targetBlock) throws IOException {
+    int blockBytes = 4096;
+    produce(600, 200, 1);
+    MendedReplica replica = replica(false);
+    List<Path> segments = replica.segments();
+    try (FileChannel channel = DurableFiles.openOrCreate(segments.get(segments.size() - 2))) {
+      assertThat(channel.size()).isGreaterThan(6L * blockBytes);
+      ByteBuffer block = ByteBuffer.allocate(blockBytes);
+      DurableFiles.readFully(channel, block, (long) sourceBlock * blockBytes);
+      DurableFiles.writeFully(channel, block.flip(), (long) targetBlock * blockBytes);
+    }
+
+    assertEquals(FINISHED, replica.mendFrom(replica(false)));
+
     replica.assertWhole(batches);
   }
 

@@ -49,12 +49,13 @@ class EntryEncoderTest {
     encoder.add(8, 1, 4, "", "", "", false, into -> into.put(payload));
     ByteBuffer bytes = encoder.finish();
 
-    EntryFormat.seal(bytes, 42, 6, 5);
+    EntryFormat.seal(bytes, 42, SegmentHeader.SIZE, 6, 5);
 
     int second = bytes.getInt(EntryFormat.LENGTH);
     for (int at : new int[] {0, second}) {
       int entryLength = bytes.getInt(at + EntryFormat.LENGTH);
-      int crc = EntryFormat.crc(bytes, at, entryLength, 42);
+      int crc =
+          EntryFormat.crc(bytes, at, entryLength, EntryFormat.saltAt(42, SegmentHeader.SIZE + at));
       assertEquals(crc, bytes.getInt(at + EntryFormat.CRC), "entry at " + at);
     }
   }
