@@ -24,6 +24,7 @@ import io.tidemark.internal.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -34,6 +35,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -122,20 +124,24 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
         ? inOrder(
             persistenceId,
             () ->
-                on(disk, () -> load(persistenceId, criteria))
+                on(disk, () -> load(persistenceId, criteria, damaged -> {}))
                     .thenApplyAsync(stored -> stored.map(this::deserialize), serializers))
         : Futures.future(
-            () -> upToDate(persistenceId, load(persistenceId, criteria).map(this::deserialize)),
+            () -> recoverLogState(persistenceId, criteria),
             ExecutionContext.fromExecutor(RECOVERIES));
   }
 
   /**
    * Returns a snapshot of the log's current state, so that the log's actor has no events to replay.
    */
-  private Optional<SelectedSnapshot> upToDate(
-      String persistenceId, Optional<SelectedSnapshot> stored) throws IOException {
+  private Optional<SelectedSnapshot> recoverLogState(
+      String persistenceId, SnapshotSelectionCriteria criteria) throws IOException {
+    List<SnapshotFiles.Key> damaged = new ArrayList<>();
+    Optional<SelectedSnapshot> stored =
+        load(persistenceId, criteria, damaged::add).map(this::deserialize);
     LogState old = stored.map(it -> (LogState) it.snapshot()).orElse(LogState.EMPTY);
     LogState state = logStates.upToDate(persistenceId, old);
+    logStates.deleteDamagedSnapshots(persistenceId, damaged, state);
     if (state == old) {
       return stored;
     }
@@ -152,7 +158,10 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
             .get());
   }
 
-  private Optional<Stored> load(String persistenceId, SnapshotSelectionCriteria criteria)
+  private Optional<Stored> load(
+      String persistenceId,
+      SnapshotSelectionCriteria criteria,
+      Consumer<SnapshotFiles.Key> onDamaged)
       throws IOException {
     List<SnapshotFiles.Key> candidates = select(persistenceId, matching(criteria));
     for (SnapshotFiles.Key key : candidates) {
@@ -160,6 +169,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
       if (content.isPresent()) {
         return Optional.of(new Stored(metadata(persistenceId, key), content.get()));
       }
+      onDamaged.accept(key);
       LOG.warn(
           "Snapshot of [{}] in {} is damaged; trying the previous one",
           persistenceId,

@@ -59,6 +59,28 @@ public final class LogStateRecovery {
     }
   }
 
+  /**
+   * Deletes damaged snapshots whose events are all part of the recovered state. Otherwise, every
+   * start and every scrub would report them again, and {@link #save} would not replace them.
+   */
+  public void deleteDamagedSnapshots(
+      String persistenceId, List<SnapshotFiles.Key> damaged, LogState recovered) {
+    List<SnapshotFiles.Key> obsolete =
+        damaged.stream().filter(key -> key.sequenceNr() <= recovered.sequenceNr()).toList();
+    if (obsolete.isEmpty()) {
+      return;
+    }
+    try {
+      snapshots.delete(persistenceId, obsolete);
+      LOG.info("Recovered [{}] without its damaged snapshots, and deleted them", persistenceId);
+    } catch (IOException e) {
+      LOG.warn(
+          "Cannot delete the damaged snapshots of [{}]. The log has recovered without them, and the next start tries again: {}",
+          persistenceId,
+          e.toString());
+    }
+  }
+
   private LogState replay(String persistenceId, LogState snapshot) throws IOException {
     LogState[] state = {snapshot};
     logs.read(

@@ -304,13 +304,16 @@ class PartitionLogTest {
   }
 
   @Test
-  void a_log_with_all_its_events_recovers_without_a_readable_snapshot() throws IOException {
+  void a_log_with_all_its_events_recovers_without_its_damaged_snapshots_and_deletes_them()
+      throws IOException {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
-    for (Path snapshot : snapshots()) {
+    List<Path> damaged = snapshots();
+    for (Path snapshot : damaged) {
       Files.write(snapshot, new byte[] {1});
     }
 
     assertEquals(written, inSystem(kit -> start(kit).state()));
+    assertThat(snapshots()).doesNotContainAnyElementsOf(damaged);
   }
 
   private static LogState appendUntil(Started log, LogState from, long bytes) {
