@@ -149,8 +149,8 @@ public final class LogRecovery {
       throw damage(oldest, 0, checkpoint.deleted() + 1, "the previous segment is missing");
     }
     LOG.warn(
-        "Log of [{}]: truncated all entries after sequence number {} in {}, because earlier entries were not"
-            + " flushed before a crash",
+        "Log of [{}]: truncated all entries after sequence number {} in {}, because the previous"
+            + " segment is missing. Either it was not flushed before a crash, or the disk has lost it",
         persistenceId,
         checkpoint.durable(),
         oldest);
@@ -325,8 +325,11 @@ public final class LogRecovery {
     }
     if (truncatedBytes > 0) {
       LOG.warn(
-          "Log of [{}]: truncated an unfinished write after sequence number {} in {} at position {};"
-              + " it was not flushed before a crash, and was acknowledged only if the flush policy is os",
+          "Log of [{}]: truncated the unreadable end after sequence number {} in {} at position {}."
+              + " Usually, a crash or an I/O error has interrupted a write before it was flushed."
+              + " The write may have been acknowledged if the flush policy is os, or if the disk"
+              + " lost or damaged it after the flush. A partition's replica fetches missing records"
+              + " from the other replicas, if there are any",
           persistenceId,
           highest,
           last.file,
