@@ -276,6 +276,7 @@
                 <user>1000</user>
                 <jvmFlags>
                   <jvmFlag>-XX:+ExitOnOutOfMemoryError</jvmFlag>
+                  <jvmFlag>-XX:+PerfDisableSharedMem</jvmFlag>
                   <jvmFlag>-Dsun.misc.unsafe.memory.access=allow</jvmFlag>
                 </jvmFlags>
               </container>

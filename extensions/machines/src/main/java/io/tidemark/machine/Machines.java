@@ -19,13 +19,12 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
-import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machine.internal.CodecContext;
+import io.tidemark.machine.internal.ConfiguredTimerCrashGuard;
 import io.tidemark.machine.internal.ExternalCallExecutor;
 import io.tidemark.machine.internal.ExternalCallShutdown;
 import io.tidemark.machine.internal.ExternalSessions;
 import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.RunningTimersFile;
 import io.tidemark.machine.internal.core.MachineHost;
 import io.tidemark.machine.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machine.internal.core.timers.TimerCrashGuard;
@@ -94,10 +93,7 @@ public final class Machines implements Extension {
     this.guard =
         standbys == null
             ? TimerCrashGuard.NONE
-            : new RunningTimersFile(
-                system.settings().config(),
-                Node.of(system).storage().directory().path(),
-                EscapingLogger.of(Machines.class)::warn);
+            : new ConfiguredTimerCrashGuard(system.settings().config());
     this.pool = ApplicationDispatcher.pool(system);
     this.codec = new CodecContext(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.machine.Command;
@@ -14,12 +16,14 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.ParkedWork;
 import io.tidemark.machine.Query;
+import io.tidemark.machine.internal.ConfiguredTimerCrashGuard;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 @Tag("long")
 @Tag("share-state-machine-crashes")
@@ -55,7 +59,7 @@ class FatalTimerTest {
           .onEvent(Rang.class, (count, it) -> count + 1);
 
   @Test
-  void the_next_start_names_a_timer_that_has_ended_the_jvm_and_a_setting_parks_it() {
+  void the_debug_log_names_a_timer_that_crashes_the_jvm_and_a_setting_parks_it() {
     AtomicReference<String> settings = new AtomicReference<>("");
     try (TidemarkProcesses nodes =
         TidemarkProcesses.singleNode(FatalTimerTest.class)
@@ -66,12 +70,12 @@ class FatalTimerTest {
       ProcessHandle first = nodes.process(1);
       bell.ask(new Plan());
       await().atMost(ConditionPoller.TIMEOUT).until(() -> !first.isAlive());
+      assertTrue(nodes.log(1).contains("Running the timer bell/door/fatal"));
 
       nodes.kill(1);
       settings.set("tidemark.paused-timers = [\"bell/door/fatal\"]");
       nodes.restart(1);
 
-      nodes.awaitLog(1, settings.get());
       nodes.awaitReady(1);
       await()
           .atMost(ConditionPoller.TIMEOUT)
@@ -84,6 +88,7 @@ class FatalTimerTest {
   }
 
   public static void main(String[] args) {
+    ((Logger) LoggerFactory.getLogger(ConfiguredTimerCrashGuard.class)).setLevel(Level.DEBUG);
     ActorSystem<Void> system =
         ActorSystem.create(Behaviors.empty(), "counter", ConfigFactory.load("counter"));
     Tidemark.get(system).joinCluster(system::terminate);

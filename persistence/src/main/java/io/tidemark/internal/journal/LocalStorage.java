@@ -29,6 +29,7 @@ import io.tidemark.internal.journal.segment.WriteBufferPool;
 import io.tidemark.internal.journal.snapshot.SnapshotFiles;
 import io.tidemark.internal.log.actor.LatestLogStates;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.settings.SettingNameValidator;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
@@ -59,6 +60,9 @@ public final class LocalStorage implements Extension {
   private static final Logger LOG = EscapingLogger.of(LocalStorage.class);
   private static final Duration DISK_SPACE_INTERVAL = Duration.ofMillis(250);
 
+  /** The size of the cache for index files, relative to {@code tidemark.memory}. */
+  private static final double INDEX_CACHE_SHARE = 0.05;
+
   public static final class Id extends AbstractExtensionId<LocalStorage> {
     static final Id INSTANCE = new Id();
 
@@ -76,6 +80,8 @@ public final class LocalStorage implements Extension {
               FatalFailureMonitor.get(system),
               BackgroundFailures.get(system));
       system.registerOnTermination(storage::close);
+      storage.logs.limitIndexCache(
+          (long) (MemoryBudgetExtension.bytesIn(config) * INDEX_CACHE_SHARE));
       return storage;
     }
   }

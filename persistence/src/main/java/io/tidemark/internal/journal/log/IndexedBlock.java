@@ -28,7 +28,8 @@ record IndexedBlock(Segment segment, IndexRow row) {
         entry != null && entry.getKey() < search.until();
         entry = log.segments().higherEntry(entry.getKey())) {
       IndexRow row =
-          IndexFile.lookUp(entry.getValue(), log.failures(), index -> index.rowFor(search));
+          IndexFile.lookUp(
+              entry.getValue(), log.indexCache(), log.failures(), index -> index.rowFor(search));
       if (row == null) {
         break;
       }

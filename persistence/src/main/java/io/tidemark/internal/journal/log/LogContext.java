@@ -3,6 +3,7 @@ package io.tidemark.internal.journal.log;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
+import io.tidemark.internal.journal.segment.IndexPageCache;
 import io.tidemark.internal.journal.segment.SegmentSizes;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
@@ -14,9 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Holds the resources that the logs of all persistence IDs ({@link SegmentLog}) in a storage
- * directory share: segment size settings, file handles, metrics, write-ahead files and the
- * background executor. It also lets many new logs share one flush of their parent directory. This
- * class is thread-safe.
+ * directory share: segment size settings, file handles, the index cache, metrics, write-ahead files
+ * and the background executor. It also lets many new logs share one flush of their parent
+ * directory. This class is thread-safe.
  */
 final class LogContext {
   private final Path folder;
@@ -24,6 +25,7 @@ final class LogContext {
   private final FileHandlePool files;
   private final StorageMetrics metrics;
   private final Executor background;
+  private final IndexPageCache indexCache = new IndexPageCache();
   private final List<LostWriteReplayer> lostWrites = new CopyOnWriteArrayList<>();
 
   /** Number of log folders created, and how many of them are flushed. */
@@ -82,6 +84,10 @@ final class LogContext {
 
   BackgroundFailures failures() {
     return failures;
+  }
+
+  IndexPageCache indexCache() {
+    return indexCache;
   }
 
   SegmentSizes sizes() {

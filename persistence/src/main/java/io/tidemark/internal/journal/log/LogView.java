@@ -2,6 +2,7 @@ package io.tidemark.internal.journal.log;
 
 import io.tidemark.internal.journal.segment.EntryCursor;
 import io.tidemark.internal.journal.segment.IndexFile;
+import io.tidemark.internal.journal.segment.IndexPageCache;
 import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.supervision.BackgroundFailures;
@@ -28,6 +29,7 @@ public record LogView(
     NavigableMap<Long, Segment> segments,
     long deleted,
     long upTo,
+    IndexPageCache indexCache,
     BackgroundFailures failures) {
   public interface Reader {
     /**
@@ -100,7 +102,8 @@ public record LogView(
   private boolean read(
       Segment segment, long from, long last, ByteBuffer buffer, boolean little, Reader reader)
       throws IOException {
-    long start = IndexFile.lookUp(segment, failures, index -> index.positionBefore(from));
+    long start =
+        IndexFile.lookUp(segment, indexCache, failures, index -> index.positionBefore(from));
     EntryCursor cursor = new EntryCursor(segment, start, segment.allocated(), buffer);
     if (little) {
       cursor.readLittleAhead();

@@ -358,7 +358,12 @@ public final class SegmentLog {
   LogView view() throws IOException {
     long upTo = acknowledged();
     return new LogView(
-        persistenceId, files.segments().all(), checkpoints.deleted(), upTo, context.failures());
+        persistenceId,
+        files.segments().all(),
+        checkpoints.deleted(),
+        upTo,
+        context.indexCache(),
+        context.failures());
   }
 
   /** Throws {@link DamagedLogException} if a segment's file is missing or has a wrong header. */

@@ -47,6 +47,11 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     this.context = new LogContext(folder, sizes, files, metrics, background);
   }
 
+  /** Sets how much heap all logs together may use to cache their index files. */
+  public void limitIndexCache(long bytes) {
+    context.indexCache().limitTo(bytes);
+  }
+
   /** Sets where to report failures of background work, which no caller would otherwise see. */
   public void reportTo(BackgroundFailures failures) {
     context.reportTo(failures);

@@ -1,15 +1,15 @@
 package io.tidemark.internal.journal.segment;
 
 import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
+import java.io.EOFException;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -30,12 +30,6 @@ public final class IndexFile {
   private static final int FIXED = 32;
   private static final int CRC_AT = 24;
 
-  /** Smaller files are read into the heap, because they are not worth a memory mapping. */
-  private static final int MIN_MAPPED_BYTES = 8 << 10;
-
-  /** About half of Linux's default limit on a process's memory mappings, at which a JVM crashes. */
-  private static final int MAX_MAPPINGS = 32_000;
-
   private IndexFile() {}
 
   /**
@@ -48,7 +42,7 @@ public final class IndexFile {
     // A segment roll and a checkpoint may both write the index, through the same temporary file.
     synchronized (segment.index) {
       try {
-        if (segment.index.isComplete()) {
+        if (segment.index.isComplete() && !segment.index.isPagedOut()) {
           replace(segment);
         }
         return true;
@@ -79,6 +73,8 @@ public final class IndexFile {
         channel.truncate(0);
         DurableFiles.writeFully(channel, bytes, 0);
       }
+      // A pooled handle would keep reading the replaced file.
+      segment.files.forget(file);
       DurableFiles.rename(next, file);
       if (Files.notExists(segment.file)) {
         // The segment was deleted while a reader rebuilt its index.
@@ -92,35 +88,51 @@ public final class IndexFile {
 
   /** Runs a lookup in the segment's index, which is first loaded or rebuilt if necessary. */
   public static <T> T lookUp(
-      Segment segment, BackgroundFailures failures, Function<SparseIndex, T> lookup) {
+      Segment segment,
+      IndexPageCache cache,
+      BackgroundFailures failures,
+      Function<SparseIndex, T> lookup) {
     SparseIndex index = segment.index;
     synchronized (index) {
-      try {
-        if (!index.isComplete()) {
-          if (index.size() == 0) {
-            load(segment, true);
-          }
-          complete(segment, failures);
+      if (index.isComplete()) {
+        try {
+          return lookup.apply(index);
+        } catch (UncheckedIOException e) {
+          reportUnreadable(segment, e.getCause());
+          index.unload();
         }
-        return lookup.apply(index);
-      } catch (InternalError e) {
-        // This is how the JVM reports a disk error in a mapped file.
-        warnUnreadable(segment, e);
-        index.unload();
-        complete(segment, failures);
-        return lookup.apply(index);
+      } else if (index.size() == 0) {
+        load(segment);
       }
+      boolean isStored = complete(segment, failures);
+      T result = lookup.apply(index);
+      if (isStored) {
+        index.pageOut((position, length) -> readRows(segment, position, length), cache);
+      }
+      return result;
     }
   }
 
-  private static void complete(Segment segment, BackgroundFailures failures) {
+  /** Adds the entries that the index lacks, and returns whether the index file has them all. */
+  private static boolean complete(Segment segment, BackgroundFailures failures) {
     long storedEnd = segment.index.end();
-    if (addEntries(segment, segment.allocated())) {
-      segment.index.markComplete();
-      if (segment.index.end() > storedEnd && segment.index.size() > 1 && write(segment, failures)) {
-        load(segment, true);
-      }
+    if (!addEntries(segment, segment.allocated())) {
+      return false;
     }
+    segment.index.markComplete();
+    return segment.index.end() == storedEnd
+        || (segment.index.size() > 1 && write(segment, failures));
+  }
+
+  private static ByteBuffer readRows(Segment segment, int position, int length) throws IOException {
+    Path file = SegmentFiles.indexOf(segment.file);
+    ByteBuffer rows =
+        segment.files.use(
+            file, FileHandlePool.Access.READ, channel -> read(channel, FIXED + position, length));
+    if (rows.limit() < length) {
+      throw new EOFException("the file is truncated");
+    }
+    return rows;
   }
 
   /**
@@ -128,7 +140,7 @@ public final class IndexFile {
    * position that are missing from the index file. The caller adds the later entries.
    */
   public static void recover(Segment segment, long position) {
-    load(segment, false);
+    load(segment);
     addEntries(segment, position);
     segment.index.markComplete();
   }
@@ -152,7 +164,7 @@ public final class IndexFile {
     }
   }
 
-  private static void load(Segment segment, boolean mayMap) {
+  private static void load(Segment segment) {
     try (FileChannel channel =
         FileChannel.open(SegmentFiles.indexOf(segment.file), StandardOpenOption.READ)) {
       ByteBuffer header = read(channel, 0, FIXED);
@@ -163,16 +175,10 @@ public final class IndexFile {
           && header.getInt() == VERSION
           && header.getInt() == segment.header.salt()
           && header.getInt() == size) {
-        ByteBuffer rows =
-            mayMap && size >= MIN_MAPPED_BYTES && canMap(segment.file)
-                ? channel.map(FileChannel.MapMode.READ_ONLY, FIXED, size)
-                : read(channel, FIXED, (int) size);
-        segment.index.restore(rows, header.getLong());
+        segment.index.restore(read(channel, FIXED, (int) size), header.getLong());
       }
-    } catch (NoSuchFileException e) {
-      LOG.trace("{} has no index file", segment.file);
     } catch (IOException e) {
-      warnUnreadable(segment, e);
+      reportUnreadable(segment, e);
     }
   }
 
@@ -182,15 +188,11 @@ public final class IndexFile {
     return bytes.flip();
   }
 
-  private static boolean canMap(Path file) {
-    // Windows cannot delete or replace a file that is mapped.
-    return file.getFileSystem().equals(FileSystems.getDefault())
-        && file.getFileSystem().supportedFileAttributeViews().contains("posix")
-        && ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-            .noneMatch(pool -> pool.getName().equals("mapped") && pool.getCount() >= MAX_MAPPINGS);
-  }
-
-  private static void warnUnreadable(Segment segment, Throwable cause) {
+  private static void reportUnreadable(Segment segment, IOException cause) {
+    if (cause instanceof NoSuchFileException) {
+      LOG.trace("{} has no index file", segment.file);
+      return;
+    }
     LOG.warn(
         "Cannot read index {}; the segment is read instead: {}",
         SegmentFiles.indexOf(segment.file),

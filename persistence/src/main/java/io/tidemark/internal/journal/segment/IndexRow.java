@@ -41,7 +41,7 @@ public record IndexRow(
    * Writes this row. Its checksum includes the segment's salt, to detect rows of other segments.
    */
   void put(ByteBuffer rows, int number, int salt) {
-    ByteBuffer out = rows.slice(number * BYTES, BYTES);
+    ByteBuffer out = bytesOf(rows, number);
     RecordSlice part = slice == null ? NO_SLICE : slice;
     RecordSlice.ContinuedBatch batch = part.continued();
     out.putLong(sequenceNr).putLong(position).putLong(firstOffset);
@@ -52,10 +52,13 @@ public record IndexRow(
     out.putInt(checksum(out, number, salt));
   }
 
-  /** Returns null if the row is damaged. */
-  static IndexRow get(ByteBuffer rows, int number, int salt) {
-    // Copy the row first, because a disk error while checksumming mapped memory crashes the JVM.
-    ByteBuffer in = ByteBuffer.allocate(BYTES).put(0, rows, number * BYTES, BYTES);
+  /** Returns the bytes of one of several encoded rows. */
+  static ByteBuffer bytesOf(ByteBuffer rows, int number) {
+    return rows.slice(number * BYTES, BYTES);
+  }
+
+  /** Decodes the row that has this number in its index, or returns null if it is damaged. */
+  static IndexRow decode(ByteBuffer in, int number, int salt) {
     if (in.getInt(CRC_AT) != checksum(in, number, salt)) {
       return null;
     }

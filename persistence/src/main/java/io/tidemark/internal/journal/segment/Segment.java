@@ -24,7 +24,7 @@ import java.util.Arrays;
  */
 public class Segment implements FileRegion.Source {
 
-  private final FileHandlePool files;
+  final FileHandlePool files;
   public final Path file;
   public final SegmentHeader header;
 
@@ -251,5 +251,6 @@ public class Segment implements FileRegion.Source {
     Files.deleteIfExists(file);
     files.forget(file);
     Files.deleteIfExists(SegmentFiles.indexOf(file));
+    files.forget(SegmentFiles.indexOf(file));
   }
 }

@@ -15,8 +15,7 @@ import java.util.function.Predicate;
  * IndexRow}) about every 16 KiB for the kind of batch that they write: uncompressed, and without
  * flags or a producer ID. Other data is mostly read sequentially, and its rows are about 64 KiB
  * apart, or further if single events are larger. The rows are on the heap while the segment is
- * written. Later they are read from the {@link IndexFile} through the page cache, so that the heap
- * does not grow with the log.
+ * written. Later they are read from the {@link IndexFile} on demand ({@link PagedIndexRows}).
  *
  * <p>Invariant: a lookup never returns a damaged row. It returns an earlier row or none instead.
  */
@@ -27,6 +26,9 @@ public final class SparseIndex {
   private final int salt;
   private ByteBuffer rows = ByteBuffer.allocate(0);
   private int size;
+
+  /** Takes the place of {@link #rows} after {@link #pageOut}, and is null otherwise. */
+  private PagedIndexRows pagedRows;
 
   /** The position after the last indexed entry. */
   private long end = SegmentHeader.SIZE;
@@ -59,6 +61,10 @@ public final class SparseIndex {
   synchronized void add(ByteBuffer bytes, int at, long position) {
     if (position < end) {
       return;
+    }
+    if (isPagedOut()) {
+      // Rows in the file cannot be extended. Without them, reads merely start further back.
+      unload();
     }
     int length = bytes.getInt(at + EntryFormat.LENGTH);
     int payload = at + EntryFormat.FIXED + EntryFormat.stringsLength(bytes, at);
@@ -114,16 +120,18 @@ public final class SparseIndex {
 
   private void put(int number, IndexRow row) {
     int needed = (number + 1) * IndexRow.BYTES;
-    if (rows.isReadOnly() || needed > rows.capacity()) {
+    if (needed > rows.capacity()) {
       rows = ByteBuffer.allocate(needed + needed / 2).put(0, rows, 0, number * IndexRow.BYTES);
     }
     row.put(rows, number, salt);
   }
 
   private IndexRow row(int number) {
-    return openRun != null && number == size - 1
-        ? openRun.endingAt(end)
-        : IndexRow.get(rows, number, salt);
+    if (openRun != null && number == size - 1) {
+      return openRun.endingAt(end);
+    }
+    ByteBuffer bytes = isPagedOut() ? pagedRows.row(number) : IndexRow.bytesOf(rows, number);
+    return IndexRow.decode(bytes, number, salt);
   }
 
   /**
@@ -168,7 +176,7 @@ public final class SparseIndex {
     int low = 0;
     int high = size;
     while (low < high) {
-      int middle = (low + high) >>> 1;
+      int middle = PagedIndexRows.pivot(low, high);
       int next = middle;
       IndexRow row = null;
       while (row == null && next < high) {
@@ -197,14 +205,28 @@ public final class SparseIndex {
   synchronized void restore(ByteBuffer stored, long storedEnd) {
     int count = stored.limit() / IndexRow.BYTES;
     for (int i = 0; i < count; i++) {
-      if (IndexRow.get(stored, i, salt) == null) {
+      if (IndexRow.decode(IndexRow.bytesOf(stored, i), i, salt) == null) {
         return;
       }
     }
     rows = stored;
+    pagedRows = null;
     size = count;
     end = storedEnd;
     openRun = null;
+  }
+
+  /** Frees the rows if they exceed one page, and from then on reads them from a stored copy. */
+  synchronized void pageOut(PagedIndexRows.Source storedRows, IndexPageCache cache) {
+    if (size > IndexPageCache.PAGE_ROWS) {
+      closeRun();
+      pagedRows = new PagedIndexRows(encode(), storedRows, cache);
+      rows = ByteBuffer.allocate(0);
+    }
+  }
+
+  synchronized boolean isPagedOut() {
+    return pagedRows != null;
   }
 
   /**

@@ -163,11 +163,13 @@ class IndexedBlockTest {
 
   @Test
   void damage_to_an_index_that_is_in_use_loses_no_record() throws IOException {
+    // A cached page would hide the damage.
+    logs.limitIndexCache(0);
     append(5_000);
     assertEachRecordTakesOneSmallRead();
-    Path mapped = indexFiles().get(1);
+    Path index = indexFiles().get(1);
     for (int i = 0; i < 30; i++) {
-      LogFixture.damage(mapped, random.nextLong(Files.size(mapped)));
+      LogFixture.damage(index, random.nextLong(Files.size(index)));
     }
 
     BatchReader reader = new BatchReader(logs, ID);
@@ -175,6 +177,10 @@ class IndexedBlockTest {
       assertThat(reader.batchAt(state, batch.baseOffset()).records())
           .contains(batch.records().get(0));
     }
+
+    Files.write(index, new byte[0]);
+    assertEachRecordTakesOneSmallRead();
+    assertThat(index).as("the rebuilt index").isNotEmptyFile();
   }
 
   @Test

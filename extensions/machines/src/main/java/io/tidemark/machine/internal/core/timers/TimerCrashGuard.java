@@ -5,10 +5,10 @@ import io.tidemark.machine.internal.core.model.MachineFailure;
 
 /**
  * Lets an operator break a crash loop caused by a state machine's timer. Timers are durable, so a
- * handler that crashes the JVM would run again on each new leader. The guard records which timers
- * are executing, and blocks those listed in {@code tidemark.paused-timers}. A timer's name is
- * {@code TYPE/MACHINE/KEY}: the state machine's type and ID, and the timer's key. Received messages
- * and external calls are guarded in the same way.
+ * handler that crashes the JVM would run again on each new leader. The guard logs which timers are
+ * executing, and blocks those listed in {@code tidemark.paused-timers}. A timer's name is {@code
+ * TYPE/MACHINE/KEY}: the state machine's type and ID, and the timer's key. Received messages and
+ * external calls are guarded in the same way.
  */
 public interface TimerCrashGuard {
   String SETTING = "tidemark.paused-timers";
@@ -32,8 +32,7 @@ public interface TimerCrashGuard {
   }
 
   /**
-   * Runs a timer's command and records its name meanwhile, so that the timer can be reported after
-   * a restart if the JVM crashes.
+   * Logs a timer's name and runs its command, so that an operator can identify it after a crash.
    */
   default void run(String name, Runnable command) {
     command.run();
