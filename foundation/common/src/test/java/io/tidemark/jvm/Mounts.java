@@ -35,14 +35,24 @@ public final class Mounts {
     run("umount", "-l", directory.toString());
   }
 
-  private static boolean run(String... arguments) {
+  /** Returns whether tests can create a mount namespace, and mount loop devices in it. */
+  public static boolean canUseLoopDevices() {
+    return run("unshare", "--mount", "test", "-w", "/dev/loop-control");
+  }
+
+  /** Returns the command, preceded by {@code sudo} if the environment asks for that. */
+  public static List<String> asRoot(String... arguments) {
     List<String> command = new ArrayList<>(List.of(arguments));
     if (Boolean.parseBoolean(System.getenv("TIDEMARK_TEST_SUDO"))) {
       command.addAll(0, List.of("sudo", "--non-interactive"));
     }
+    return command;
+  }
+
+  private static boolean run(String... arguments) {
     try {
       Process process =
-          new ProcessBuilder(command)
+          new ProcessBuilder(asRoot(arguments))
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
