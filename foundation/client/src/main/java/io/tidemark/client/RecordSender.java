@@ -10,6 +10,7 @@ import io.tidemark.client.internal.producer.SendQueue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.Uninterruptibly;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.record.RecordReader;
 import io.tidemark.internal.wire.ProducerClock;
@@ -37,7 +38,7 @@ final class RecordSender<K, V> {
       SendQueue sends, SendResultDispatcher results, ActorRef<ProducerActor.Command> actor) {
     void add(SendQueueItem item) {
       if (sends.add(item)) {
-        actor.tell(new ProducerActor.TakeSends());
+        Uninterruptibly.tell(actor, new ProducerActor.TakeSends());
       }
     }
 
@@ -263,7 +264,9 @@ final class RecordSender<K, V> {
 
   private Done end() {
     synchronized (topics) {
-      topics.values().forEach(topic -> topic.actor().tell(new ProducerActor.Close()));
+      topics
+          .values()
+          .forEach(topic -> Uninterruptibly.tell(topic.actor(), new ProducerActor.Close()));
       topics.clear();
     }
     return Done.getInstance();

@@ -5,6 +5,7 @@ import akka.actor.typed.Props;
 import io.tidemark.client.internal.core.producer.TransactionCore;
 import io.tidemark.client.internal.core.producer.TransactionEffect;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.Uninterruptibly;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
@@ -117,7 +118,7 @@ final class TransactionRunner {
       BiFunction<TransactionCore, Long, List<TransactionEffect>> input) {
     CompletableFuture<TransactionEffect> answer = new CompletableFuture<>();
     call = answer;
-    actor.tell(new TransactionActor.Call(input, answer));
+    Uninterruptibly.tell(actor, new TransactionActor.Call(input, answer));
     if (stopped.isDone()) {
       answer.complete(STOPPED);
     }
@@ -128,7 +129,7 @@ final class TransactionRunner {
   synchronized CompletionStage<Void> close() {
     if (!closed) {
       closed = true;
-      last.thenRun(() -> actor.tell(new TransactionActor.Close()));
+      last.thenRun(() -> Uninterruptibly.tell(actor, new TransactionActor.Close()));
     }
     return last.thenRun(() -> {});
   }

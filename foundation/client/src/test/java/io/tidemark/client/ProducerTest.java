@@ -525,4 +525,20 @@ class ProducerTest {
     assertEquals(
         1, replies.expectMessageClass(ProducerBehavior.Sent.class, TIMEOUT).metadata().offset());
   }
+
+  @Test
+  void the_first_send_on_an_interrupted_thread_is_written_and_keeps_the_interrupt()
+      throws Exception {
+    // Repeated, because the send must arrive before the producer's actor has started.
+    for (int attempt = 0; attempt < 20; attempt++) {
+      Producer<String, String> producer = Producer.create(settings);
+
+      Thread.currentThread().interrupt();
+      CompletionStage<RecordMetadata> written = producer.send(record("tea"));
+
+      assertTrue(Thread.interrupted());
+      get(written);
+      get(producer.close());
+    }
+  }
 }

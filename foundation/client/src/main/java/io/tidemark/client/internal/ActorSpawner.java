@@ -10,6 +10,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.dispatch.Uninterruptibly;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -86,7 +87,7 @@ public final class ActorSpawner {
     if (ended.isDone()) {
       fail(started);
     } else {
-      parent.tell(new Spawn<>(behavior, own, started));
+      Uninterruptibly.tell(parent, new Spawn<>(behavior, own, started));
     }
     // On another thread, because the application's code must not block the parent.
     return results.deliver(started.copy());
@@ -94,7 +95,7 @@ public final class ActorSpawner {
 
   /** Stops all spawned actors, and completes when they have terminated. */
   public CompletionStage<Done> stop() {
-    parent.tell(new Stop());
+    Uninterruptibly.tell(parent, new Stop());
     return results.deliver(ended.copy());
   }
 

@@ -33,6 +33,7 @@ public final class StandbyInbox {
 
   private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
   private final MemoryAccount memory;
+  private volatile boolean closed;
 
   public StandbyInbox(MemoryAccount memory) {
     this.memory = memory;
@@ -43,6 +44,13 @@ public final class StandbyInbox {
       SessionRequest request,
       Consumer<Response> answer,
       ActorRef<CoordinatorRuntimeActor.Command> actor) {
+    if (add(request, answer)) {
+      actor.tell(new CoordinatorRuntimeActor.Drain(this::poll));
+    }
+  }
+
+  /** Returns whether the request now waits for the actor. Otherwise it has been rejected. */
+  boolean add(SessionRequest request, Consumer<Response> answer) {
     long held = memory.bytes();
     // For a watch request, count the queued bytes twice, so that watches cannot fill more than half
     // of the queue and crowd out other requests.
@@ -51,11 +59,16 @@ public final class StandbyInbox {
       String reason =
           "too many requests are waiting for this partition; one of its handlers may block";
       answer.accept(request.refused(ErrorCode.REQUEST_TIMED_OUT, reason));
-      return;
+      return false;
     }
     memory.add(bytesOf(request));
     queue.add(new Waiting(request, answer, System.nanoTime()));
-    actor.tell(new CoordinatorRuntimeActor.Drain(this::poll));
+    // Checked after adding, because a concurrent close() may already have emptied the queue.
+    if (closed) {
+      rejectAll();
+      return false;
+    }
+    return true;
   }
 
   private static int bytesOf(SessionRequest request) {
@@ -71,10 +84,15 @@ public final class StandbyInbox {
     return new Asked(next.request().after(System.nanoTime() - next.since()), next.answer());
   }
 
-  /** Refuses the requests that are left when the actor stops. */
+  /** Rejects all waiting and later requests. Call this method when the actor stops. */
   public void close() {
+    closed = true;
     memory.close();
-    for (Asked next = poll(); next != null; next = poll()) {
+    rejectAll();
+  }
+
+  private void rejectAll() {
+    for (Waiting next = queue.poll(); next != null; next = queue.poll()) {
       next.answer().accept(next.request().refused(ErrorCode.NOT_COORDINATOR, "it has stopped"));
     }
   }

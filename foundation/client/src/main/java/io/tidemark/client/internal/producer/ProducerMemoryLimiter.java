@@ -51,7 +51,10 @@ public final class ProducerMemoryLimiter {
   }
 
   long used() {
-    return counts.get(RESERVED) - counts.get(RELEASED);
+    // In the other order, a reservation that is made and released between the two reads would count
+    // only as released, and the buffer could look empty while it still has records.
+    long released = counts.get(RELEASED);
+    return counts.get(RESERVED) - released;
   }
 
   public boolean isClosed() {
@@ -60,7 +63,15 @@ public final class ProducerMemoryLimiter {
 
   /** Returns false when the buffer is full or closed. Waiting callers have priority. */
   public boolean tryReserve(long bytes) {
-    return !anyWaits && take(bytes);
+    if (anyWaits || !take(bytes)) {
+      return false;
+    }
+    if (closed) {
+      // A concurrent close() may have missed this reservation, and reported an empty buffer.
+      release(bytes);
+      return false;
+    }
+    return true;
   }
 
   private boolean take(long bytes) {
@@ -71,10 +82,6 @@ public final class ProducerMemoryLimiter {
         return false;
       }
     } while (!counts.compareAndSet(RESERVED, before, before + bytes));
-    if (closed) {
-      release(bytes);
-      return false;
-    }
     return true;
   }
 
@@ -134,7 +141,10 @@ public final class ProducerMemoryLimiter {
 
   /** Rejects further reservations. Completes when all reserved memory is released. */
   public CompletionStage<Void> close() {
-    closed = true;
+    // With the lock, so that no waiter is granted memory after the buffer was found empty.
+    synchronized (waiters) {
+      closed = true;
+    }
     grant();
     if (used() == 0) {
       empty.complete(null);

@@ -19,6 +19,7 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.dispatch.Uninterruptibly;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -33,12 +34,9 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntUnaryOperator;
@@ -71,8 +69,7 @@ public final class SessionClient {
 
   private record Tick() implements DeadLetterSuppression {}
 
-  private final Queue<SessionOperation> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean woken = new AtomicBoolean();
+  private final SubmissionQueue<SessionOperation> queue = new SubmissionQueue<>(this::reject);
   private final OperationMemoryLimiter waiting;
   private final ReplyMemoryLimiter replies;
 
@@ -85,7 +82,6 @@ public final class SessionClient {
   private final CallbackBatcher results;
   private final ActorRef<Object> actor;
   private volatile AtomicLongArray positions = new AtomicLongArray(0);
-  private volatile boolean hasEnded;
   private final CompletableFuture<Done> stopped = new CompletableFuture<>();
 
   /**
@@ -127,23 +123,8 @@ public final class SessionClient {
       return;
     }
     waiting.add(waitsIn, OperationMemoryLimiter.sizeOf(call));
-    queue.add(call.with(new MemoryTrackingCallback(call, waitsIn)));
-    if (hasEnded) {
-      failQueued();
-    } else if (!woken.get() && woken.compareAndSet(false, true)) {
-      wake();
-    }
-  }
-
-  /**
-   * Notifies the actor with the thread's interrupt flag cleared. Until the actor has started, Akka
-   * throws on an interrupted thread, and the notification would be lost for good.
-   */
-  private void wake() {
-    boolean isInterrupted = Thread.interrupted();
-    actor.tell(new Wake());
-    if (isInterrupted) {
-      Thread.currentThread().interrupt();
+    if (queue.add(call.with(new MemoryTrackingCallback(call, waitsIn)))) {
+      Uninterruptibly.tell(actor, new Wake());
     }
   }
 
@@ -158,14 +139,12 @@ public final class SessionClient {
 
   /** Fails all unanswered and later calls, and completes when the actor has stopped. */
   public CompletionStage<Done> stop() {
-    actor.tell(new Stop());
+    Uninterruptibly.tell(actor, new Stop());
     return stopped.copy();
   }
 
-  private void failQueued() {
-    for (SessionOperation call = queue.poll(); call != null; call = queue.poll()) {
-      call.callback().failed(ErrorCode.CLIENT_CLOSED, false, ENDED);
-    }
+  private void reject(SessionOperation call) {
+    call.callback().failed(ErrorCode.CLIENT_CLOSED, false, ENDED);
     results.deliver();
   }
 
@@ -307,22 +286,18 @@ public final class SessionClient {
     }
 
     private Behavior<Object> onPostStop(PostStop signal) {
-      hasEnded = true;
       waiting.close();
       replies.close();
       core.failAll(ErrorCode.CLIENT_CLOSED, ENDED);
-      failQueued();
+      queue.close();
+      results.deliver();
       stopped.complete(Done.done());
       return this;
     }
 
     private Behavior<Object> flush() {
-      woken.set(false);
       long now = now();
-      for (int i = 0; i < MAX_SUBMITTED && !queue.isEmpty(); i++) {
-        core.submit(queue.remove(), now);
-      }
-      if (!queue.isEmpty() && woken.compareAndSet(false, true)) {
+      if (queue.take(MAX_SUBMITTED, call -> core.submit(call, now))) {
         getContext().getSelf().tell(new Wake());
       }
       waiting.updateAccount();

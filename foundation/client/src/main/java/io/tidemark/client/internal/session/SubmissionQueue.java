@@ -1,0 +1,59 @@
+package io.tidemark.client.internal.session;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Passes operations from application threads to the actor of a {@link SessionClient}, with one
+ * wake-up message for many operations. The callers limit its size. This class is thread-safe.
+ *
+ * <p>Invariant: each operation is either taken by the actor or rejected, exactly once.
+ */
+final class SubmissionQueue<T> {
+  private final Queue<T> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean woken = new AtomicBoolean();
+  private final Consumer<T> reject;
+  private volatile boolean closed;
+
+  SubmissionQueue(Consumer<T> reject) {
+    this.reject = reject;
+  }
+
+  /** Adds an operation, and returns whether the caller must wake the actor. */
+  boolean add(T operation) {
+    queue.add(operation);
+    // Checked after adding, because a concurrent close() may already have emptied the queue.
+    if (closed) {
+      rejectAll();
+      return false;
+    }
+    return claimWakeUp();
+  }
+
+  /** Passes waiting operations to the actor, and returns whether it must wake itself for more. */
+  boolean take(int limit, Consumer<T> receiver) {
+    woken.set(false);
+    for (int i = 0; i < limit && !queue.isEmpty(); i++) {
+      receiver.accept(queue.remove());
+    }
+    return !queue.isEmpty() && claimWakeUp();
+  }
+
+  /** Rejects all waiting and later operations. Only the actor calls this, when it stops. */
+  void close() {
+    closed = true;
+    rejectAll();
+  }
+
+  private boolean claimWakeUp() {
+    return !woken.get() && woken.compareAndSet(false, true);
+  }
+
+  private void rejectAll() {
+    for (T operation = queue.poll(); operation != null; operation = queue.poll()) {
+      reject.accept(operation);
+    }
+  }
+}
