@@ -132,6 +132,19 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- For InterleavingsTest. AssertJ brings a newer Byte Buddy. -->
+    <dependency>
+      <groupId>org.jetbrains.lincheck</groupId>
+      <artifactId>lincheck</artifactId>
+      <version>3.4</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>net.bytebuddy</groupId>
+          <artifactId>byte-buddy</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- ApiTest loads the tracing API, whose dependency is optional. -->
     <dependency>
       <groupId>io.opentelemetry</groupId>

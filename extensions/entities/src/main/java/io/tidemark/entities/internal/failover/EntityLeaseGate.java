@@ -61,7 +61,7 @@ public final class EntityLeaseGate implements Extension {
   private volatile Duration removalMargin;
   private volatile boolean enabled;
 
-  private EntityLeaseGate(Duration removalMargin) {
+  EntityLeaseGate(Duration removalMargin) {
     this.removalMargin = removalMargin;
   }
 

@@ -1,0 +1,51 @@
+package io.tidemark.client.internal.producer;
+
+import static io.tidemark.interleavings.Races.race;
+import static io.tidemark.interleavings.Races.require;
+
+import io.tidemark.client.internal.core.producer.SendQueueItem;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The scenarios for {@link SendQueue} that {@code InterleavingsTest} explores. */
+public final class SendQueueRaces {
+  private final SendQueue queue = new SendQueue();
+  private final AtomicInteger handled = new AtomicInteger();
+  private boolean isWakeUpPending;
+
+  public static List<Runnable> scenarios() {
+    return List.of(
+        () -> new SendQueueRaces().an_item_that_the_actor_has_missed_wakes_it_again(),
+        () -> new SendQueueRaces().each_item_is_rejected_once_when_the_actor_stops());
+  }
+
+  private void an_item_that_the_actor_has_missed_wakes_it_again() {
+    add();
+
+    race(() -> isWakeUpPending = add(), () -> queue.take(this::handle));
+    if (isWakeUpPending) {
+      queue.take(this::handle);
+    }
+
+    require(handled.get() == 2, "the actor takes each item once");
+  }
+
+  private void each_item_is_rejected_once_when_the_actor_stops() {
+    race(
+        this::add,
+        () -> {
+          add();
+          queue.end(this::handle);
+        });
+
+    require(handled.get() == 2, "each item is rejected once");
+  }
+
+  private boolean add() {
+    return queue.add(new SendQueueItem() {});
+  }
+
+  private void handle(SendQueueItem item) {
+    handled.incrementAndGet();
+  }
+}

@@ -1,0 +1,44 @@
+package io.tidemark.client.internal.session;
+
+import static io.tidemark.interleavings.Races.race;
+import static io.tidemark.interleavings.Races.require;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The scenarios for {@link SubmissionQueue} that {@code InterleavingsTest} explores. */
+public final class SubmissionQueueRaces {
+  private final AtomicInteger handled = new AtomicInteger();
+  private final SubmissionQueue<String> queue = new SubmissionQueue<>(this::handle);
+  private volatile boolean isWakeUpPending;
+
+  public static List<Runnable> scenarios() {
+    return List.of(
+        () -> new SubmissionQueueRaces().an_operation_that_the_actor_has_missed_wakes_it_again(),
+        () -> new SubmissionQueueRaces().an_operation_that_races_with_close_is_rejected_once());
+  }
+
+  private void an_operation_that_the_actor_has_missed_wakes_it_again() {
+    queue.add("first");
+
+    race(() -> wakeIf(queue.add("second")), () -> wakeIf(queue.take(1, this::handle)));
+
+    require(isWakeUpPending, "the actor is woken for the second operation");
+  }
+
+  private void an_operation_that_races_with_close_is_rejected_once() {
+    race(() -> queue.add("first"), queue::close);
+
+    require(handled.get() == 1, "the operation is rejected once");
+  }
+
+  private void wakeIf(boolean isNeeded) {
+    if (isNeeded) {
+      isWakeUpPending = true;
+    }
+  }
+
+  private void handle(String operation) {
+    handled.incrementAndGet();
+  }
+}
