@@ -9,9 +9,12 @@ import io.tidemark.machine.internal.codec.schema.SchemaHistory;
 import io.tidemark.machine.internal.core.model.MachineCall;
 import io.tidemark.machine.internal.core.model.MachineSettings;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -344,6 +347,23 @@ public final class MachineType<E, S> extends ReceiverType<S> {
 
   MachineTypeAdapter<E, S> logic(@Nullable ExternalCalls calls, CodecContext codec) {
     return new MachineTypeAdapter<>(name, empty, handlers, settings, calls, codec);
+  }
+
+  /** Checks that each external call with a result or failure handler has a function. */
+  void requireFunctions(ExternalCalls calls) {
+    Set<Class<?>> withFunction = ((ExternalCalls.Chain) calls).entries.keySet();
+    List<String> missing =
+        Stream.concat(handlers.results().keySet().stream(), handlers.failures().keySet().stream())
+            .filter(it -> ExternalCall.class.isAssignableFrom(it) && !withFunction.contains(it))
+            .map(Class::getSimpleName)
+            .distinct()
+            .sorted()
+            .toList();
+    if (!missing.isEmpty()) {
+      throw new IllegalArgumentException(
+          "machine type '%s' has handlers for the external calls %s, but no functions that perform them; start it with init(type, ExternalCalls.on(%s.class, ...))"
+              .formatted(name, missing, missing.get(0)));
+    }
   }
 
   private MachineTypeAdapter<E, S> start(@Nullable ExternalCalls calls, CodecContext codec) {

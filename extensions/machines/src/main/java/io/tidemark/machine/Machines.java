@@ -161,7 +161,9 @@ public final class Machines implements Extension {
    *     set
    * @throws IllegalArgumentException if another type with the same name was started here, a
    *     declared class or the empty state cannot be serialized, a schema change does not match its
-   *     class, or the {@linkplain MachineType#withPartitions number of partitions} has changed
+   *     class, or the {@linkplain MachineType#withPartitions number of partitions} has changed. A
+   *     node also rejects a type with a result or failure handler for an external call that has no
+   *     function
    */
   public <E, S> MachineSet<E, S> init(MachineType<E, S> type) {
     return init(type, ExternalCalls.none());
@@ -209,6 +211,7 @@ public final class Machines implements Extension {
     if (standbys == null) {
       return new MachineSet<>(system, logic, clients.apply(type.topic()), null, timeout);
     }
+    type.requireFunctions(calls);
     TopicDeclaration declared =
         new TopicDeclaration(
             type.topic(),

@@ -2,6 +2,7 @@ package io.tidemark.testkit;
 
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.Done;
@@ -130,6 +131,26 @@ class OutsideCallsTest {
           .atMost(Duration.ofMinutes(1))
           .until(() -> await(order.ask(new Get())) == 101);
       assertEquals(1, attempts.size());
+    }
+  }
+
+  @Test
+  void init_rejects_a_type_with_a_handler_for_a_call_that_has_no_function() {
+    MachineType<Added, Long> type =
+        MachineType.<Added, Long>of("incomplete", 0L)
+            .onResult(Charge.class, (sum, call, result, effects) -> effects.none())
+            .onFailure(Mail.class, (sum, call, failure, effects) -> effects.none());
+    ExternalCalls.Chain onlyCharge = ExternalCalls.on(Charge.class, call -> bank);
+    try (TidemarkTestKit single = TidemarkTestKit.singleNode().start()) {
+      Machines machines = Machines.get(single.node(1));
+
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> machines.init(type))
+          .withMessageContaining("'incomplete' has handlers for the external calls [Charge, Mail]");
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> machines.init(type, onlyCharge))
+          .withMessageContaining("external calls [Mail]");
+      machines.init(type, onlyCharge.on(Mail.class, call -> bank));
     }
   }
 }
