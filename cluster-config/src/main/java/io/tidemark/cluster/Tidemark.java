@@ -16,8 +16,10 @@ import io.tidemark.cluster.internal.node.NodeFailed;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.settings.ModuleSettingsChecks;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -103,8 +105,8 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Validates the settings of a node, its storage and its clients. Call this before creating the
-   * actor system, to report mistakes before anything starts.
+   * Validates the settings of a node and of all Tidemark modules on the class path. Call this
+   * before creating the actor system, to report mistakes before anything starts.
    *
    * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value
    *     and the allowed values
@@ -112,6 +114,9 @@ public final class Tidemark implements Extension {
   public static void checkSettings(Config config) {
     TidemarkSettings.check(config);
     HostSettingsCheck.check(config);
+    ClassLoader application = Thread.currentThread().getContextClassLoader();
+    ModuleSettingsChecks.run(
+        config, Objects.requireNonNullElse(application, Tidemark.class.getClassLoader()));
   }
 
   /**

@@ -28,6 +28,10 @@ public final class HostSettingsCheck {
   /** The cluster role of the members that have fast failover. */
   public static final String FAILOVER_ROLE = "tidemark-failover";
 
+  /** The library extension that starts fast failover. */
+  public static final String FAILOVER_EXTENSION =
+      "io.tidemark.entities.internal.failover.FastFailover";
+
   private static final String ROLES = "akka.cluster.roles";
   private static final String JOIN_GUARD = "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
 
@@ -68,7 +72,7 @@ public final class HostSettingsCheck {
       requireEntry(
           config,
           "akka.library-extensions",
-          "io.tidemark.entities.internal.failover.FastFailover",
+          FAILOVER_EXTENSION,
           "this member's role promises fast failover, and its entities could otherwise run twice");
     }
     checkRecordBinding(config);

@@ -242,7 +242,16 @@ public record TidemarkSettings(
         2 * (interval + upload) + Duration.ofMinutes(3).toMillis(),
         BackupSettings.HOLD_MS,
         upload,
-        read.text("tidemark.backup.new-cluster-address"));
+        newClusterAddress(read));
+  }
+
+  private static String newClusterAddress(SettingsReader read) {
+    String path = "tidemark.backup.new-cluster-address";
+    String address = read.text(path);
+    if (!address.isEmpty() && !HostAddresses.isHostAndPort(address)) {
+      read.fail(path, address, "empty, or host:port");
+    }
+    return address;
   }
 
   private static ArchiveSettings archive(SettingsReader read, long memory) {
@@ -316,7 +325,7 @@ public record TidemarkSettings(
         throw new IllegalArgumentException(problem);
       }
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("tidemark.topic-defaults: " + e.getMessage(), e);
+      throw new IllegalArgumentException("tidemark.topic-defaults." + e.getMessage(), e);
     }
     return defaults;
   }

@@ -91,7 +91,7 @@ class TidemarkSettingsTest {
         assertThrows(IllegalArgumentException.class, () -> TidemarkSettings.from(wrong));
 
     assertTrue(failure.getMessage().contains(setting + "; allowed: "), failure.getMessage());
-    assertThat(failure.getMessage()).startsWith("tidemark.topic-defaults: ");
+    assertThat(failure.getMessage()).startsWith("tidemark.topic-defaults.");
   }
 
   @ParameterizedTest

@@ -55,8 +55,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * {@link io.tidemark.machine.MachineException}.
  */
 public final class Locks implements Extension {
-  private static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);
-  private static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(1);
+  static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);
+  static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(1);
   private static final int RENEWALS = 4;
 
   private static final ExtensionId<Locks> ID =

@@ -1,14 +1,15 @@
 package io.tidemark.internal.journal;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigUtil;
 import io.tidemark.internal.journal.commit.FlushPolicy;
 import io.tidemark.internal.settings.SettingsReader;
 import java.util.List;
 
 /**
  * Reads and validates the settings of the local journal's Akka Persistence plugins, such as their
- * dispatchers and flush policies. Akka creates a plugin only on first use, so the built-in plugins
- * are checked in advance to reveal a wrong setting early.
+ * writer threads and flush policies. Akka creates a plugin only on first use, so the plugins are
+ * checked in advance to reveal a wrong setting early.
  */
 public final class PluginSettings {
   /**
@@ -22,16 +23,6 @@ public final class PluginSettings {
   public static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
 
   public static final String QUORUM = "tidemark.journal.quorum";
-  private static final List<String> JOURNALS =
-      List.of(QUORUM, "tidemark.journal.each-commit", "tidemark.journal.os");
-
-  /** Plugins that have no settings for writers and flush policy. */
-  private static final List<String> OTHERS =
-      List.of(
-          "tidemark.log-journal.each-commit",
-          "tidemark.log-journal.os",
-          "tidemark.snapshot-store",
-          LOG_SNAPSHOTS);
 
   private PluginSettings() {}
 
@@ -40,8 +31,8 @@ public final class PluginSettings {
    * @throws IllegalArgumentException with the setting's name, its value and the allowed values
    */
   static void check(Config config) {
-    for (String plugin : JOURNALS) {
-      checkDispatcher(config, plugin);
+    for (String name : config.getObject("tidemark.journal").keySet()) {
+      String plugin = ConfigUtil.joinPath("tidemark", "journal", name);
       writerCount(config, plugin);
       FlushPolicy policy = flushPolicy(config, plugin);
       if (plugin.equals(QUORUM) && policy != FlushPolicy.EACH_COMMIT) {
@@ -51,19 +42,8 @@ public final class PluginSettings {
                 + " twice. Only each-commit is allowed");
       }
     }
-    OTHERS.forEach(plugin -> checkDispatcher(config, plugin));
     snapshotsToKeep(config, "tidemark.snapshot-store");
     snapshotsToKeep(config, LOG_SNAPSHOTS);
-  }
-
-  private static void checkDispatcher(Config config, String plugin) {
-    String path = plugin + ".plugin-dispatcher";
-    String dispatcher = config.getString(path);
-    if (dispatcher.isEmpty() || !config.hasPath(dispatcher)) {
-      throw new IllegalArgumentException(
-          "%s is %s, but the configuration has no dispatcher of that name"
-              .formatted(path, dispatcher));
-    }
   }
 
   /**

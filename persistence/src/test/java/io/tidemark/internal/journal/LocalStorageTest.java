@@ -239,10 +239,6 @@ class LocalStorageTest {
           {"tidemark.storage.write-buffers = much", "tidemark.storage.write-buffers is much"},
           {"tidemark.storage.queue.max-wait = []", "tidemark.storage.queue.max-wait is []"},
           {"tidemark.journal.os.writers = few", "tidemark.journal.os.writers is few"},
-          {
-            "tidemark.log-journal.os.plugin-dispatcher = nope",
-            "tidemark.log-journal.os.plugin-dispatcher is nope"
-          },
           {"tidemark.snapshot-store.keep = -1", "tidemark.snapshot-store.keep is -1; allowed: 0"},
           {"tidemark.log-snapshot-store.keep = 1", "log-snapshot-store.keep is 1; allowed: 2"},
           {

@@ -56,6 +56,7 @@ import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.security.RequestGate;
 import io.tidemark.internal.security.RequestStatistics;
 import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.settings.ModuleSettingsChecks;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
@@ -153,6 +154,7 @@ public final class Node implements Extension {
     this.system = system;
     TidemarkSettings.check(system.settings().config());
     HostSettingsCheck.check(system.settings().config());
+    ModuleSettingsChecks.run(system.settings().config(), system.dynamicAccess().classLoader());
     HostSettingsCheck.warnings(system.settings().config()).forEach(LOG::warn);
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.address = BrokerShardAllocationStrategy.hostPort(unique.address());

@@ -72,6 +72,9 @@ public final class SettingNameValidator {
   /** A name with this many or more different letters is not suggested as a correction. */
   private static final int NEAR = 4;
 
+  /** The defaults of all libraries, or null before the first of the several checks at a start. */
+  private static Config cachedReference;
+
   private SettingNameValidator() {}
 
   /**
@@ -84,12 +87,7 @@ public final class SettingNameValidator {
    * @throws IllegalArgumentException with each unknown path, and a similar setting if there is one
    */
   public static void check(Config config) {
-    // Do not use the thread's class loader, because in some containers it cannot see the
-    // libraries. Load the unresolved configuration, because the resolved one includes system
-    // properties. Other libraries, such as Play, refer to those, so their settings stay unresolved.
-    Config all =
-        ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader());
-    Config reference = all.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+    Config reference = reference();
     if (!reference.hasPath("tidemark.memory")) {
       throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE_HINT);
     }
@@ -111,6 +109,19 @@ public final class SettingNameValidator {
     if (!errors.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", errors));
     }
+  }
+
+  private static synchronized Config reference() {
+    if (cachedReference == null) {
+      // Do not use the thread's class loader, because in some containers it cannot see the
+      // libraries. Load the unresolved configuration, because the resolved one includes system
+      // properties. Other libraries, such as Play, refer to those, so their settings stay
+      // unresolved.
+      Config all =
+          ConfigFactory.defaultReferenceUnresolved(SettingNameValidator.class.getClassLoader());
+      cachedReference = all.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+    }
+    return cachedReference;
   }
 
   private static Optional<String> missingModule(String path, Config reference) {

@@ -1,11 +1,14 @@
 package io.tidemark.internal.settings;
 
+import static java.util.stream.Collectors.joining;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Reads values from the HOCON configuration and checks their types and ranges, so that every
@@ -27,8 +30,43 @@ public final class SettingsReader {
   }
 
   public List<String> texts(String path, String allowed) {
-    List<String> values = read(path, allowed, () -> config.getStringList(path));
+    List<String> values = list(path, allowed);
     return values.isEmpty() ? fail(path, "[]", allowed) : values;
+  }
+
+  /** Reads a list of strings, which may be empty. */
+  public List<String> list(String path, String allowed) {
+    return read(path, allowed, () -> config.getStringList(path));
+  }
+
+  /** Reads a list of user names with their secrets, which an error must not quote. */
+  public List<String> credentials(String path) {
+    try {
+      return config.getStringList(path);
+    } catch (ConfigException e) {
+      return fail(path, "not a list of strings", "a list of \"name:secret\"");
+    }
+  }
+
+  public List<? extends Config> blocks(String path, String allowed) {
+    return read(path, allowed, () -> config.getConfigList(path));
+  }
+
+  /**
+   * Checks that a setting names an existing class, without the cost of loading that class.
+   *
+   * @param classes the application's class loader; Tidemark's own is searched too
+   * @param keywords the values that are allowed instead of a class name
+   */
+  public void checkClass(String path, ClassLoader classes, String... keywords) {
+    String name = text(path);
+    String file = name.replace('.', '/') + ".class";
+    if (!List.of(keywords).contains(name)
+        && classes.getResource(file) == null
+        && SettingsReader.class.getClassLoader().getResource(file) == null) {
+      String others = Stream.of(keywords).map(it -> ", or \"" + it + "\"").collect(joining());
+      fail(path, name, "the name of a class on the class path" + others);
+    }
   }
 
   /** All settings below a path as strings, by name. */

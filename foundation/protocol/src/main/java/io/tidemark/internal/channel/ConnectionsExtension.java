@@ -24,6 +24,7 @@ import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ActorSystemIdentity;
@@ -108,6 +109,7 @@ public final class ConnectionsExtension implements Extension {
       port.number(config);
     }
     ArterySettings.proxyPort(config);
+    new SettingsReader(config).text("tidemark.ports.bind-hostname");
     maximum(config);
   }
 

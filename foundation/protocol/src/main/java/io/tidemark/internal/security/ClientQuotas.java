@@ -46,7 +46,8 @@ public final class ClientQuotas {
     configured.put("", byteRatesOf(defaultRates));
     Config defaults = config.getConfig(PATH);
     String path = PATH + ".overrides";
-    for (Config override : config.getConfigList(path)) {
+    for (Config override :
+        new SettingsReader(config).blocks(path, "a list of blocks, each with a principal")) {
       SettingsReader read = new SettingsReader(override.withFallback(defaults).atPath(path));
       if (!defaults.root().keySet().containsAll(override.withoutPath(PRINCIPAL).root().keySet())) {
         read.fail(path, override.root().keySet(), "principal, bytes-in, bytes-out, requests");

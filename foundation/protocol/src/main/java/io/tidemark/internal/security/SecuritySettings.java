@@ -60,7 +60,7 @@ public record SecuritySettings(
       read.fail(PATH + "secret", "too short", "at least " + MIN_SECRET_LENGTH + " characters");
     }
     Map<String, String> users = new HashMap<>();
-    for (String user : config.getStringList(PATH + "users")) {
+    for (String user : read.credentials(PATH + "users")) {
       Login parsed = login(read, "users", user);
       users.put(parsed.user(), parsed.secret());
     }
@@ -77,7 +77,7 @@ public record SecuritySettings(
           "set",
           "empty with TLS, where certificates identify nodes and clients");
     }
-    Set<String> superUsers = Set.copyOf(config.getStringList(PATH + "super-users"));
+    Set<String> superUsers = Set.copyOf(read.list(PATH + "super-users", "a list of \"User:name\""));
     superUsers.forEach(it -> principal(read, PATH + "super-users", it));
     return new SecuritySettings(
         tls,

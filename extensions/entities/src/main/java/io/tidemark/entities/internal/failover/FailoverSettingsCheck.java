@@ -5,6 +5,8 @@ import akka.actor.Deployer;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.internal.settings.SettingsCheck;
+import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +26,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * to start the node if all entities would be unprotected, and warns if only some actors or streams
  * are affected.
  */
-final class FailoverSettingsCheck {
+final class FailoverSettingsCheck implements SettingsCheck {
   /** The phase of the shutdown after which other nodes may start this node's entities. */
   static final String END_OF_LEASE = "tidemark-end-lease";
 
@@ -49,7 +51,16 @@ final class FailoverSettingsCheck {
           "akka.stream.materializer.mailbox.mailbox-type",
               InheritedMailbox.ForStreams.class.getName());
 
-  private FailoverSettingsCheck() {}
+  @Override
+  public void validate(Config config, ClassLoader classes) {
+    new SettingsReader(config)
+        .millis("tidemark.entities.coordinator-timeout", Duration.ofMillis(1), Duration.ofHours(1));
+    if (config
+        .getStringList("akka.library-extensions")
+        .contains(HostSettingsCheck.FAILOVER_EXTENSION)) {
+      check(config);
+    }
+  }
 
   /**
    * @throws IllegalArgumentException when entities would not be stopped in time

@@ -39,7 +39,6 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
 
   private static void start(ExtendedActorSystem system) {
     Config config = system.settings().config();
-    FailoverSettingsCheck.check(config);
     FailoverSettingsCheck.warnings(config, system.provider().deployer()).forEach(LOG::warn);
     EntityLeaseGate gate = EntityLeaseGate.of(system);
     gate.enable();

@@ -22,12 +22,15 @@ import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
 import io.tidemark.internal.entityjournal.store.StateStore;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.settings.SettingsReader;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Holds what the persistence plugins and queries of one replicated journal share within an actor
@@ -92,13 +95,14 @@ public final class JournalStores {
                 .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
   }
 
-  private static JournalTopic journalOf(Config config, String block) {
+  static JournalTopic journalOf(Config config, String block) {
     String path = (config.hasPath(block + ".partitions") ? block : DEFAULT_BLOCK) + ".partitions";
-    int partitions = config.getInt(path);
-    if (partitions < 1 || JournalTopic.MAX_PARTITIONS % partitions != 0) {
-      throw new IllegalArgumentException(
-          "%s = %s; allowed: 1, 2, 4, 8 or 16".formatted(path, partitions));
-    }
+    List<String> allowed =
+        IntStream.rangeClosed(1, JournalTopic.MAX_PARTITIONS)
+            .filter(count -> JournalTopic.MAX_PARTITIONS % count == 0)
+            .mapToObj(Integer::toString)
+            .toList();
+    int partitions = Integer.parseInt(new SettingsReader(config).oneOf(path, allowed));
     String topic = TopicName.JOURNAL + (block.equals(DEFAULT_BLOCK) ? "" : "." + block);
     String problem = TopicName.problemOf(topic);
     if (problem != null) {
@@ -128,13 +132,15 @@ public final class JournalStores {
    *     without one of the standard suffixes counts as a block of its own
    */
   public static JournalStores of(ActorSystem<?> system, String path) {
-    String block =
-        path.replaceFirst(
-            "\\.(journal|snapshot-store|state-store|query|query-after-migration)$", "");
     return Id.INSTANCE
         .apply(system)
         .byBlock()
-        .computeIfAbsent(block, it -> new JournalStores(system, it));
+        .computeIfAbsent(blockOf(path), it -> new JournalStores(system, it));
+  }
+
+  static String blockOf(String pluginId) {
+    return pluginId.replaceFirst(
+        "\\.(journal|snapshot-store|state-store|query|query-after-migration)$", "");
   }
 
   public ActorSystem<?> system() {

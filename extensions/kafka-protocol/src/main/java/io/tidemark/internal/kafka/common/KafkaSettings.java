@@ -64,7 +64,7 @@ public record KafkaSettings(
                 read.number(PATH + "default-replication-factor", 1, 32_767),
                 read.all("tidemark.topic-defaults")),
             ConnectionLimits.Maximum.from(config, "tidemark.kafka"),
-            security(read, config.getStringList(PATH + "users")),
+            security(read, read.credentials(PATH + "users")),
             config.hasPath(DIRECTORY)
                 ? Path.of(config.getString(DIRECTORY)).toAbsolutePath().toString()
                 : "",
@@ -72,9 +72,10 @@ public record KafkaSettings(
     if (!settings.security.truststore().isEmpty() && settings.security.keystore().isEmpty()) {
       read.fail(PATH + "tls.keystore", "empty", "the node's own key, when there is a truststore");
     }
+    boolean allowInsecure = isOn(read, "allow-insecure");
     if (settings.port > 0) {
-      settings.check(read, isOn(read, "allow-insecure"));
-      if (!isOn(read, "allow-insecure")) {
+      settings.check(read, allowInsecure);
+      if (!allowInsecure) {
         settings.checkAgainst(SecuritySettings.from(config), read);
       }
     }
