@@ -231,10 +231,10 @@ class StorageDirectoryTest {
   void an_unreadable_identity_is_refused_and_kept() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
-    Files.writeString(meta, "format.version=5\n");
+    Files.writeString(meta, "format.version=6\n");
 
     assertThat(refusal(path(), NONE)).contains("directory.id");
-    assertEquals("format.version=5\n", Files.readString(meta));
+    assertEquals("format.version=6\n", Files.readString(meta));
   }
 
   @Test

@@ -95,7 +95,7 @@ class LogInspectionRunTest {
   }
 
   private static final String IDENTITY =
-      "DIR: formatVersion 5, directoryId 00000000-0000-0000-0000-000000000000, closed\n";
+      "DIR: formatVersion 6, directoryId 00000000-0000-0000-0000-000000000000, closed\n";
 
   @Test
   void a_list_has_a_line_for_each_persistence_id() throws IOException {
