@@ -216,7 +216,8 @@ class StateExceptionGuardTest {
 
   @Test
   void a_violated_invariant_in_a_query_is_not_turned_into_an_error_reply() {
-    assertThatThrownBy(() -> call(Kind.READ_LOCAL, "violation")).isInstanceOf(InvariantError.class);
+    assertThatThrownBy(() -> call(OperationKind.READ_LOCAL, "violation"))
+        .isInstanceOf(InvariantError.class);
   }
 
   /** Separate, because source mutants load the outer class without Akka's test kit. */
@@ -225,7 +226,7 @@ class StateExceptionGuardTest {
   class InRealActor {
     @Test
     void a_violated_invariant_in_a_command_restarts_the_actor_and_leaves_no_record() {
-      call(Kind.COMMANDS, "before");
+      call(OperationKind.COMMAND, "before");
       applied.clear();
       ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
       try {

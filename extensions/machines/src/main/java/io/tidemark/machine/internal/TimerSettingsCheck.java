@@ -2,8 +2,6 @@ package io.tidemark.machine.internal;
 
 import com.typesafe.config.Config;
 import io.tidemark.internal.settings.SettingsCheck;
-import io.tidemark.internal.settings.SettingsReader;
-import java.util.List;
 
 /**
  * Validates {@code tidemark.paused-timers}, which is otherwise read only when the application first
@@ -12,12 +10,6 @@ import java.util.List;
 final class TimerSettingsCheck implements SettingsCheck {
   @Override
   public void validate(Config config, ClassLoader classes) {
-    SettingsReader read = new SettingsReader(config);
-    String path = "tidemark.paused-timers";
-    String allowed = "a list of TYPE/MACHINE/KEY; a * at the end matches any suffix";
-    List<String> patterns = read.list(path, allowed);
-    if (!patterns.stream().allMatch(it -> it.matches("(?s).*\\*|.+/.+/.+"))) {
-      read.fail(path, patterns, allowed);
-    }
+    new ConfiguredTimerCrashGuard(config);
   }
 }
