@@ -25,6 +25,7 @@ import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +80,17 @@ class StateTopicChangesTest {
     }
     assertEquals(
         new ReassignmentPlan(List.of(), 0, Map.of()), ReassignmentPlanner.plan(cluster.image));
+  }
+
+  @Test
+  void a_process_that_has_registered_again_can_still_host_a_type() {
+    long process = cluster.image.brokers().get(1).incarnation().getLeastSignificantBits();
+    UUID incarnationAtStartup = new UUID(99, process);
+    var host = new StateMachineHosts.Host(1, incarnationAtStartup, DeclaredRetention.NONE);
+
+    cluster.ask(new HostState(new CreateTopic(cluster.topicId(), TOPIC, 1, 3, Map.of()), host));
+
+    assertEquals(List.of(host), cluster.image.hostsOf(TOPIC));
   }
 
   @Test
