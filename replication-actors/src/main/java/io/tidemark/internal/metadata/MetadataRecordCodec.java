@@ -94,7 +94,8 @@ public final class MetadataRecordCodec {
     "offline",
     "uncleanEpoch",
     "pinned",
-    "lastKnownElr"
+    "lastKnownElr",
+    "provisional"
   })
   private interface ByPosition {}
 }

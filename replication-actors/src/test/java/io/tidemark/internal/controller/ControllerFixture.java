@@ -205,6 +205,14 @@ public final class ControllerFixture {
         new Log(endOffset, lastEpoch < 0 ? List.of() : List.of(new EpochStart(lastEpoch, 0))));
   }
 
+  /** Lets the broker's replicas report that they have led this epoch without writing a record. */
+  public void startEpoch(int broker, int epoch) {
+    Log log = logEnds.get(broker);
+    List<EpochStart> epochs = new ArrayList<>(log.epochs());
+    epochs.add(new EpochStart(epoch, log.endOffset()));
+    logEnds.put(broker, new Log(log.endOffset(), epochs));
+  }
+
   /** Lets time pass with the controller's usual ticks, while these brokers send heartbeats. */
   public void run(long nanos, int... running) {
     for (long end = now + nanos; now < end; ) {

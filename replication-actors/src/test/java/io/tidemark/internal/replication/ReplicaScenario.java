@@ -209,7 +209,8 @@ public final class ReplicaScenario {
         state.offline(),
         uncleanEpoch,
         false,
-        state.lastKnownElr());
+        state.lastKnownElr(),
+        state.provisional());
   }
 
   /** The replica leaves the ISR for the ELR: it has all that is committed. */

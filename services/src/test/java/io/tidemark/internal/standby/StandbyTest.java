@@ -180,7 +180,8 @@ class StandbyTest {
                 List.of(),
                 uncleanEpoch,
                 false,
-                /* lastKnownElr= */ List.of())));
+                /* lastKnownElr= */ List.of(),
+                /* provisional= */ false)));
     fetch = null;
     take(standby.imageChanged(image));
   }

@@ -85,8 +85,20 @@ public final class PartitionLeaderElection {
     List<Integer> isr = replicas.stream().filter(this::eligible).toList();
     int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);
     return new PartitionState(
-        replicas, isr, List.of(), leader, 0, 0, false, List.of(), List.of(), List.of(), 0, pinned,
-        List.of());
+        replicas,
+        isr,
+        List.of(),
+        leader,
+        0,
+        0,
+        false,
+        List.of(),
+        List.of(),
+        List.of(),
+        0,
+        pinned,
+        List.of(),
+        /* provisional= */ false);
   }
 
   /**
@@ -112,6 +124,19 @@ public final class PartitionLeaderElection {
     isr.removeAll(leaving);
     return settle(
         state, ReplicaAssignment.of(state), isr, new Departure(leaving, loss), state.recovering());
+  }
+
+  /**
+   * Removes a restarted broker from the ISR. A provisional leader leaves it too, so that the
+   * returning log is compared with the leader's before it can be truncated to match it.
+   */
+  public Optional<PartitionState> restart(PartitionState state, int brokerId, Loss loss) {
+    if (!state.provisional()) {
+      return leave(state, Set.of(brokerId), loss);
+    }
+    Departure departure = new Departure(Set.of(brokerId), loss);
+    return settle(
+        state, ReplicaAssignment.of(state), /* isr= */ Set.of(), departure, state.recovering());
   }
 
   /**
@@ -149,7 +174,8 @@ public final class PartitionLeaderElection {
         state.offline(),
         state.uncleanEpoch(),
         state.pinned(),
-        state.lastKnownElr());
+        state.lastKnownElr(),
+        state.provisional());
   }
 
   public boolean allowsUncleanElection() {
@@ -192,7 +218,8 @@ public final class PartitionLeaderElection {
         state.offline(),
         epoch,
         state.pinned(),
-        List.of());
+        List.of(),
+        /* provisional= */ false);
   }
 
   /**
@@ -224,7 +251,8 @@ public final class PartitionLeaderElection {
         state.offline(),
         state.uncleanEpoch(),
         state.pinned(),
-        List.of());
+        List.of(),
+        state.provisional());
   }
 
   /** Changes the replicas after a validated reassignment request. */
@@ -274,6 +302,8 @@ public final class PartitionLeaderElection {
             : inOrder(replicas, id -> complete.contains(id) && !outcome.isr().contains(id));
     boolean sameEpoch =
         outcome.leader() == before.leader() && replicas.containsAll(before.replicas());
+    boolean isProvisional =
+        before.provisional() && outcome.isr().equals(before.isr()) && !elr.isEmpty();
     PartitionState after =
         new PartitionState(
             replicas,
@@ -290,7 +320,8 @@ public final class PartitionLeaderElection {
             next.pinned(),
             outcome.leader() == PartitionState.NO_LEADER
                 ? lastKnownElr(before, replicas, departure)
-                : List.of());
+                : List.of(),
+            isProvisional);
     return changed(before, after) ? Optional.of(after) : Optional.empty();
   }
 

@@ -152,7 +152,7 @@ public final class BrokerRegistration {
     for (PartitionId partition : changes.image().partitionsOn(id)) {
       boolean hasLostLog = hasOtherDirectory || missingLogs.contains(partition);
       Loss loss = hasLostLog ? Loss.WHOLE_LOG : lossOfRestart;
-      changes.reelect(partition, (election, state) -> election.leave(state, Set.of(id), loss));
+      changes.reelect(partition, (election, state) -> election.restart(state, id, loss));
       if (hasLostLog) {
         ForcedQuorumRecovery.logLost(id, partition, changes);
       }

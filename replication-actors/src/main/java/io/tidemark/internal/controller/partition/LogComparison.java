@@ -5,6 +5,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -36,21 +37,33 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
    * committed records that the complete replica's disk has lost.
    */
   Optional<ReplicaLogEnd> furthestComplete() {
-    return furthestOf(logs.stream().filter(log -> state.isComplete(log.brokerId())))
-        .map(this::furthestContinuationOf);
+    // A shortened log can be the furthest if it has led provisionally, so the other complete logs
+    // are searched for a continuation too. They go first, because any other log may have diverged.
+    return furthestOf(logs.stream().filter(this::isComplete))
+        .map(best -> furthestContinuationOf(best, this::isComplete))
+        .map(best -> furthestContinuationOf(best, log -> !bringsBackRecords(log, best)));
   }
 
-  private ReplicaLogEnd furthestContinuationOf(ReplicaLogEnd complete) {
-    return furthestOf(logs.stream().filter(log -> continues(log, complete))).orElse(complete);
+  private boolean isComplete(ReplicaLogEnd log) {
+    return state.isComplete(log.brokerId());
+  }
+
+  private ReplicaLogEnd furthestContinuationOf(
+      ReplicaLogEnd complete, Predicate<ReplicaLogEnd> isCandidate) {
+    return furthestOf(logs.stream().filter(isCandidate).filter(log -> continues(log, complete)))
+        .orElse(complete);
+  }
+
+  /**
+   * Returns whether a log may have records that were deleted, or given up in an unclean election.
+   */
+  private boolean bringsBackRecords(ReplicaLogEnd log, ReplicaLogEnd complete) {
+    return log.startOffset() < complete.startOffset() || log.lastEpoch() < state.uncleanEpoch();
   }
 
   /** Returns whether a log has the records of the complete log, and further records after them. */
-  private boolean continues(ReplicaLogEnd log, ReplicaLogEnd complete) {
-    if (log.endOffset() <= complete.endOffset() || log.lastEpoch() < complete.lastEpoch()) {
-      return false;
-    }
-    // Records that were deleted, or that an unclean election has given up, must not reappear.
-    if (log.startOffset() < complete.startOffset() || log.lastEpoch() < state.uncleanEpoch()) {
+  private static boolean continues(ReplicaLogEnd log, ReplicaLogEnd complete) {
+    if (log.endOffset() <= complete.endOffset()) {
       return false;
     }
     // Only committed records are deleted, so this log once had all that the complete log has.

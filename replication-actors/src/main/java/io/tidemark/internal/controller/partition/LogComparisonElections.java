@@ -248,7 +248,11 @@ public final class LogComparisonElections {
     if (winner.isEmpty()) {
       return;
     }
-    changes.reelect(partition, (election, state) -> election.electCleanly(state, winner.get()));
+    PartitionState elected =
+        changes.electionOf(partition).electCleanly(logs.state(), winner.get()).orElseThrow();
+    // The ELR is empty if the winner can commit by itself, which makes the election final.
+    boolean isProvisional = logs.missing().stream().anyMatch(elected.elr()::contains);
+    changes.add(new PartitionChanged(partition, isProvisional ? elected.asProvisional() : elected));
     // After most outages, all logs are equal. A line for each partition would hide those that
     // differ.
     if (!logs.haveSameEnd()) {

@@ -158,6 +158,7 @@ public final class ForcedQuorumRecovery {
         state.offline(),
         PartitionLeaderElection.EPOCH_TO_COME,
         state.pinned(),
-        List.of());
+        List.of(),
+        /* provisional= */ false);
   }
 }

@@ -136,6 +136,7 @@ public enum PlannerMutant {
         offline,
         0,
         pinned,
-        it.lastKnownElr());
+        it.lastKnownElr(),
+        it.provisional());
   }
 }

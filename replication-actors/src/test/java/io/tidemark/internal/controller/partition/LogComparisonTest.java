@@ -29,9 +29,9 @@ class LogComparisonTest {
   }
 
   @Test
-  void uncommitted_records_lose_against_an_eligible_replica_that_has_led_without_them() {
+  void a_longer_log_wins_against_an_eligible_replica_that_has_led_without_writing() {
     assertThat(winner(log(ELIGIBLE, 100, epoch(1, 0), epoch(2, 100)), log(OTHER, 105, epoch(1, 0))))
-        .isEqualTo(ELIGIBLE);
+        .isEqualTo(OTHER);
   }
 
   @Test

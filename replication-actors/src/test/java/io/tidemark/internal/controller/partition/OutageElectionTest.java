@@ -93,6 +93,41 @@ class OutageElectionTest {
   }
 
   @Test
+  void
+      a_shortened_log_that_was_elected_alone_loses_its_leadership_when_an_intact_replica_returns() {
+    loseLastWriteOn(1);
+    controller.failOver();
+    restart(1);
+    controller.run(EXTENDED_WAIT + MOMENT, 1);
+    assertThat(leaderOf(orders)).isEqualTo(1);
+    controller.startEpoch(1, controller.state(orders).leaderEpoch());
+    controller.failOver();
+    reportIntactLogs(2);
+
+    restart(2);
+    assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
+    controller.run(SESSION_TIMEOUT + MOMENT, 1, 2);
+
+    assertThat(leaderOf(orders)).isEqualTo(2);
+    assertThat(controller.state(orders).uncleanEpoch()).isZero();
+  }
+
+  @Test
+  void an_election_is_not_repeated_once_its_winner_could_commit() {
+    reportIntactLogs(1, 2);
+    controller.failOver();
+    restart(1, 2);
+    controller.run(SESSION_TIMEOUT + MOMENT, 1, 2);
+    controller.propose(orders, List.of(1, 2));
+    controller.die(2);
+
+    restart(3);
+
+    assertThat(leaderOf(orders)).isEqualTo(1);
+    assertThat(leaderOf(minIsrOne)).isEqualTo(1);
+  }
+
+  @Test
   void the_election_waits_longer_for_an_eligible_replica_that_is_still_recovering_its_log() {
     List.of(3, 2, 1).forEach(controller::die);
     loseLastWriteOn(1);

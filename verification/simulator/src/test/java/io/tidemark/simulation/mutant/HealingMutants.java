@@ -158,7 +158,8 @@ final class HealingMutants {
         state.offline(),
         uncleanEpoch,
         state.pinned(),
-        state.lastKnownElr());
+        state.lastKnownElr(),
+        state.provisional());
   }
 
   /** A node of another cluster is accepted, because its cluster ID is ignored. */

@@ -54,15 +54,15 @@ enum PlantedBug {
 
   /** Tidemark's former election, which took the first ELR member without comparing the logs. */
   ELECT_FIRST_ELIGIBLE_REPLICA(
-      "#define ranksHigher(a, b) (",
-      "#define ranksHigher(a, b) false && (",
+      "extendAnchor(responded);",
+      "anchor = 0; do :: !contains(responded & elr, anchor) -> anchor++ :: else -> break od;",
       new Bounds(/* records= */ 1, /* faults= */ 1, Disks.SILENT_LOSS),
       Step.Action.ELECT),
 
   /** The furthest log wins, even if it does not contain the log of an ELR member. */
   ELECT_FURTHEST_LOG(
-      " && extendsLog(each, anchor)",
-      "",
+      "extendsLog(each, anchor)",
+      "ranksHigher(each, anchor)",
       new Bounds(/* records= */ 1, /* faults= */ 3, Disks.INTACT),
       Step.Action.ELECT);
 

@@ -34,6 +34,8 @@ import java.util.List;
  *     leader (KIP-966). Unlike in the ELR, they stay listed after a restart that may have lost
  *     unflushed writes. Empty while the partition has a leader, and once one of them has lost its
  *     whole log
+ * @param provisional whether the leader was elected while an eligible replica was missing, and has
+ *     been unable to commit anything since. The election is then repeated when a replica returns
  */
 public record PartitionState(
     List<Integer> replicas,
@@ -48,7 +50,8 @@ public record PartitionState(
     List<Integer> offline,
     int uncleanEpoch,
     boolean pinned,
-    @OptionalField List<Integer> lastKnownElr)
+    @OptionalField List<Integer> lastKnownElr,
+    @OptionalField boolean provisional)
     implements PartitionDescription {
 
   /**
@@ -92,7 +95,8 @@ public record PartitionState(
         offline,
         recovering ? leaderEpoch : 0,
         false,
-        List.of());
+        List.of(),
+        /* provisional= */ false);
   }
 
   /** A partition without a reassignment and without offline replicas. */
@@ -132,7 +136,27 @@ public record PartitionState(
         replicasOffline,
         uncleanEpoch,
         pinned,
-        lastKnownElr);
+        lastKnownElr,
+        provisional);
+  }
+
+  /** Returns the same state with a {@linkplain #provisional provisional} leader. */
+  public PartitionState asProvisional() {
+    return new PartitionState(
+        replicas,
+        isr,
+        elr,
+        leader,
+        leaderEpoch,
+        partitionEpoch,
+        recovering,
+        adding,
+        removing,
+        offline,
+        uncleanEpoch,
+        pinned,
+        lastKnownElr,
+        /* provisional= */ true);
   }
 
   /**

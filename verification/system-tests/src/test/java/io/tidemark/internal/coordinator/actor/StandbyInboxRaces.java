@@ -5,6 +5,7 @@ import static io.tidemark.interleavings.Races.require;
 
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.SessionRequest;
@@ -16,13 +17,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class StandbyInboxRaces {
   private static final long UNUSED = 0;
   private static final SessionRequest REQUEST =
-      new SessionRequest(
+      new SessionRequest.RunCommands(
           new PartitionId(new UUID(0, 1), 0),
-          SessionRequest.Kind.COMMANDS,
           UNUSED,
           UNUSED,
           UNUSED,
           UNUSED,
+          CommandTimeouts.UNLIMITED,
           LengthPrefixedList.NONE);
 
   private final StandbyInbox inbox =

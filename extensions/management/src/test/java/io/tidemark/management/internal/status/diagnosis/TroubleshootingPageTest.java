@@ -3,6 +3,7 @@ package io.tidemark.management.internal.status.diagnosis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.invariant.Invariant;
 import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,9 +41,10 @@ class TroubleshootingPageTest {
   @Test
   void each_code_on_the_page_exists() throws IOException {
     List<String> kinds = namesOf(Stream.of(Problem.Kind.values()));
+    List<String> invariants = namesOf(Stream.of(Invariant.values()));
 
     assertThat(codesOnPage())
-        .filteredOn(code -> !kinds.contains(code))
+        .filteredOn(code -> !kinds.contains(code) && !invariants.contains(code))
         .isSubsetOf(namesOf(Stream.of(ErrorCode.values())));
   }
 
