@@ -26,7 +26,9 @@ import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -78,6 +80,10 @@ public class BrokerCore {
   private final ReadinessReporter readiness;
   private final BrokerTickSchedule ticks = new BrokerTickSchedule();
   private final DeletedTopicNames deletedTopics = new DeletedTopicNames();
+
+  /** The replicas being removed whose logs may be the last copy of committed records. */
+  private final Set<PartitionId> logsToKeep = new HashSet<>();
+
   private MetadataImage image = MetadataImage.EMPTY;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
   private final RetryState reporting = new RetryState(ids);
@@ -176,10 +182,7 @@ public class BrokerCore {
     } else if (notice instanceof ReplicaNotice.DiskIsSlow) {
       disk.onSlowWrite(now);
     } else if (notice instanceof ReplicaNotice.ReplicaRemoved removed) {
-      if (views.stopped(removed.partition())) {
-        repairs.removed(removed.partition(), out);
-        out.add(new BrokerEffect.EraseLog(removed.partition()));
-      }
+      replicaRemoved(removed, out);
     } else {
       throw new IllegalArgumentException("unknown notice " + notice);
     }
@@ -221,7 +224,7 @@ public class BrokerCore {
     for (PartitionId obsolete : views.obsolete(image, viewEpoch(image), now)) {
       out.add(
           views.isErasing(obsolete)
-              ? new BrokerEffect.EraseLog(obsolete)
+              ? new BrokerEffect.EraseLog(obsolete, logsToKeep.contains(obsolete))
               : new BrokerEffect.Remove(obsolete));
     }
     sendViews(now, out);
@@ -441,7 +444,23 @@ public class BrokerCore {
     }
   }
 
+  private void replicaRemoved(ReplicaNotice.ReplicaRemoved removed, List<BrokerEffect> out) {
+    PartitionId partition = removed.partition();
+    if (!views.stopped(partition)) {
+      return;
+    }
+    if (removed.wasAheadOfLeader() && !image.isDeleted(partition)) {
+      logsToKeep.add(partition);
+      String message =
+          "The replica of %s was removed from broker %s, but has committed records that its leader lacks. The broker moves its log to the folder 'kept' in its storage directory, and never deletes it";
+      out.add(new Report(true, message.formatted(nameOf(partition), self())));
+    }
+    repairs.removed(partition, out);
+    out.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
+  }
+
   private void erased(PartitionId partition, List<BrokerEffect> out) {
+    logsToKeep.remove(partition);
     views.removed(partition);
     logFailures.removed(partition);
     repairs.removed(partition, out);

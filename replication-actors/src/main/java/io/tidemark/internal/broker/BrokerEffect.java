@@ -32,8 +32,12 @@ public sealed interface BrokerEffect {
   /** Stops a replica for ever. Repeated until {@code ReplicaNotice.ReplicaRemoved} confirms it. */
   record Remove(PartitionId partition) implements BrokerEffect {}
 
-  /** Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}. */
-  record EraseLog(PartitionId partition) implements LogFileEffect {}
+  /**
+   * Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}.
+   *
+   * @param keepsFiles whether the files move to the folder {@code kept}, for an operator to inspect
+   */
+  record EraseLog(PartitionId partition, boolean keepsFiles) implements LogFileEffect {}
 
   /** Stops a replica normally. */
   record Stop(PartitionId partition) implements BrokerEffect {}

@@ -233,17 +233,35 @@ class BrokerCoreTest {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
-    give(new ReplicaNotice.ReplicaRemoved(BAD));
+    give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
 
     apply(led(BAD, 3, List.of()));
     passTo(3_000);
     assertEquals(List.of(), views());
-    assertThat(effects.stream().filter(new BrokerEffect.EraseLog(BAD)::equals).count())
+    assertThat(
+            effects.stream()
+                .filter(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ false)::equals)
+                .count())
         .isGreaterThan(1);
 
     give(new BrokerInput.ReplicaErased(BAD));
     passTo(4_100);
     assertTrue(views().contains(BAD));
+  }
+
+  @Test
+  void a_removed_replica_keeps_its_files_if_it_has_committed_records_that_the_leader_lacks() {
+    PartitionState elsewhere =
+        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
+    apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
+
+    give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ true));
+    passTo(3_000);
+
+    assertThat(effects)
+        .filteredOn(BrokerEffect.EraseLog.class::isInstance)
+        .hasSizeGreaterThan(1)
+        .containsOnly(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ true));
   }
 
   @Test
@@ -254,8 +272,8 @@ class BrokerCoreTest {
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
     assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
 
-    give(new ReplicaNotice.ReplicaRemoved(BAD));
-    assertTrue(effects.contains(new BrokerEffect.EraseLog(BAD)));
+    give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
+    assertTrue(effects.contains(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ false)));
     give(new BrokerInput.ReplicaErased(BAD));
 
     assertFalse(core.isDamaged(BAD));

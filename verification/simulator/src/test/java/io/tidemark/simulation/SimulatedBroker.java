@@ -362,7 +362,7 @@ public final class SimulatedBroker {
         sim.random.below(3 * MS),
         Kind.LOCAL,
         "removed",
-        () -> give(new ReplicaNotice.ReplicaRemoved(partition)));
+        () -> give(new ReplicaNotice.ReplicaRemoved(partition, /* wasAheadOfLeader= */ false)));
   }
 
   private void erase(PartitionId partition) {

@@ -106,8 +106,11 @@ final class LogFileEffectExecutor {
       supply(supply);
     } else if (effect instanceof BrokerEffect.QuarantineLog) {
       whenStopped(effect, disk::quarantine, new BrokerInput.LogQuarantined(partition));
-    } else if (effect instanceof BrokerEffect.EraseLog) {
-      whenStopped(effect, disk::erase, new BrokerInput.ReplicaErased(partition));
+    } else if (effect instanceof BrokerEffect.EraseLog erase) {
+      whenStopped(
+          effect,
+          erase.keepsFiles() ? this::keepFilesAndErase : disk::erase,
+          new BrokerInput.ReplicaErased(partition));
     } else if (effect instanceof BrokerEffect.DeleteQuarantined) {
       once(effect, disk::deleteQuarantined, null);
     } else if (effect instanceof BrokerEffect.KeepQuarantined) {
@@ -117,6 +120,12 @@ final class LogFileEffectExecutor {
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
+  }
+
+  private CompletionStage<Void> keepFilesAndErase(PartitionId partition) {
+    return disk.quarantine(partition)
+        .thenCompose(moved -> disk.keepQuarantined(partition))
+        .thenCompose(kept -> disk.erase(partition));
   }
 
   private CompletionStage<RepairProgress> repair(BrokerEffect.RepairLog repair) {

@@ -152,6 +152,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private boolean removed;
 
+  /** Whether the replica had committed records that its leader lacked when it was removed. */
+  private boolean wasAheadOfLeader;
+
   /**
    * The topic's name, cached so that it is still known after the topic's deletion; null until the
    * first metadata arrives.
@@ -438,6 +441,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onRemove(Remove remove) {
     if (!removed) {
       removed = true;
+      wasAheadOfLeader = core.isAheadOfLeader();
       run(new ReplicaInput.Removed());
       log.stop();
     }
@@ -474,7 +478,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     backup.close();
     log.close();
     if (removed) {
-      node.broker().tell(new ReplicaRemoved(partition));
+      node.broker().tell(new ReplicaRemoved(partition, wasAheadOfLeader));
     }
     return this;
   }

@@ -25,8 +25,12 @@ public sealed interface ReplicaNotice extends BrokerMessage.Local {
   /** Tells the broker that this replica has started and recovered its log. */
   record ReplicaRecovered(PartitionId partition) implements ReplicaNotice {}
 
-  /** Tells the broker that this replica has stopped as requested, so its log can be deleted. */
-  record ReplicaRemoved(PartitionId partition) implements ReplicaNotice {}
+  /**
+   * Tells the broker that this replica has stopped as requested, so its log can be deleted.
+   *
+   * @param wasAheadOfLeader whether the log has committed records that the partition's leader lacks
+   */
+  record ReplicaRemoved(PartitionId partition, boolean wasAheadOfLeader) implements ReplicaNotice {}
 
   /** Tells the broker that this leader's disk is much slower than those of its followers. */
   record DiskIsSlow() implements ReplicaNotice {}
