@@ -10,16 +10,24 @@ import io.tidemark.internal.settings.SettingsCheck;
  * class of their plugin.
  */
 final class JournalSettingsCheck implements SettingsCheck {
+  private static final String PLUGIN_PACKAGE = "io.tidemark.entities.";
+
   @Override
   public void validate(Config config, ClassLoader classes) {
     String suffix = ".class";
     for (var setting : config.entrySet()) {
       String path = setting.getKey();
-      if (path.endsWith(suffix)
-          && JournalPlugin.class.getName().equals(setting.getValue().unwrapped())) {
-        String block = JournalStores.blockOf(path.substring(0, path.length() - suffix.length()));
-        JournalStores.journalOf(config, block);
-        ActorSettingsCheck.validateBlock(config, block, classes);
+      if (!path.endsWith(suffix)) {
+        continue;
+      }
+      String plugin = path.substring(0, path.length() - suffix.length());
+      String className = String.valueOf(setting.getValue().unwrapped());
+      if (className.equals(JournalPlugin.class.getName())) {
+        JournalStores.journalOf(config, JournalStores.blockOf(plugin));
+      }
+      // The settings beside a copied plugin may be the application's own, with any meaning.
+      if (className.startsWith(PLUGIN_PACKAGE)) {
+        ActorSettingsCheck.validateBlock(config, plugin, classes);
       }
     }
   }
