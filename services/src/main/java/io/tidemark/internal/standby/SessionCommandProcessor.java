@@ -229,7 +229,7 @@ final class SessionCommandProcessor {
     } else if (session == null || session.secret() != request.secret()) {
       return SessionResponse.failed(
           ErrorCode.SESSION_EXPIRED,
-          "the session has ended, because its leader heard nothing from it for %s s"
+          "the session has ended, because its leader heard nothing from it for %s s, or because an unclean election has lost it"
               .formatted(timeoutNanos / 1_000_000_000));
     } else if (request.firstSequence()
             < Math.max(session.acknowledged(), request.acknowledgedBelow())

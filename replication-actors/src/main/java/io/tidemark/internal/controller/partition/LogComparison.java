@@ -44,6 +44,11 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
         .map(best -> furthestContinuationOf(best, log -> !bringsBackRecords(log, best)));
   }
 
+  /** Returns whether the winner has all committed records even if one disk has lost some. */
+  boolean hasTwoCompleteLogs() {
+    return logs.stream().filter(this::isComplete).count() >= 2;
+  }
+
   private boolean isComplete(ReplicaLogEnd log) {
     return state.isComplete(log.brokerId());
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Elects leaders on the active controller for partitions that have no live in-sync replica, for
@@ -39,8 +40,8 @@ public final class LogComparisonElections {
   /** Keeps the requests for thousands of partitions from overflowing the transport's queues. */
   static final int MAX_POLLS_PER_TICK = 250;
 
-  /** The session timeouts that a clean election waits if it has too few logs to compare. */
-  static final int EXTENDED_WAIT_TIMEOUTS = 5;
+  /** How long a clean election waits if it has only one complete log, which may be the bad one. */
+  static final long EXTENDED_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The session timeouts that the nodes have to start after a forced quorum recovery. */
   static final int RECOVERY_WAIT_TIMEOUTS = 15;
@@ -161,11 +162,10 @@ public final class LogComparisonElections {
       return;
     }
     Reason reason = found.get();
-    List<Integer> live = election.liveReplicas(state);
     LogEndPoll poll = polls.computeIfAbsent(partition, id -> new LogEndPoll(id, now));
-    LogComparison logs = poll.compare(live, image);
+    LogComparison logs = poll.compare(election.liveReplicas(state), image);
     boolean allResponded = logs.missing().isEmpty();
-    if (!allResponded && poll.waitedNanos(now) < maxWaitNanos(reason, logs, live)) {
+    if (!allResponded && poll.waitedNanos(now) < maxWaitNanos(reason, logs)) {
       return;
     }
     requested.remove(partition);
@@ -210,16 +210,12 @@ public final class LogComparisonElections {
   }
 
   /** Returns how long the election waits for the next replica before it decides without it. */
-  private long maxWaitNanos(Reason reason, LogComparison logs, List<Integer> live) {
+  private long maxWaitNanos(Reason reason, LogComparison logs) {
     return switch (reason) {
-      case COMPLETE_REPLICA_IS_LIVE -> {
-        // A single log cannot reveal its own loss. A live replica is probably still recovering its
-        // log, and is worth waiting for if it is complete.
-        boolean awaitsCompleteReplica =
-            logs.missing().stream().filter(live::contains).anyMatch(logs.state()::isComplete);
-        boolean hasTooFewLogs = logs.logs().size() < 2 || awaitsCompleteReplica;
-        yield sessionTimeoutNanos * (hasTooFewLogs ? EXTENDED_WAIT_TIMEOUTS : 1);
-      }
+      case COMPLETE_REPLICA_IS_LIVE ->
+          logs.hasTwoCompleteLogs()
+              ? sessionTimeoutNanos
+              : Math.max(sessionTimeoutNanos, EXTENDED_WAIT_NANOS);
       case LOSS_IS_ACCEPTED -> sessionTimeoutNanos;
       case QUORUM_WAS_RECOVERED -> sessionTimeoutNanos * RECOVERY_WAIT_TIMEOUTS;
       // Any replica may be the only one that has flushed a record, and nobody has accepted its

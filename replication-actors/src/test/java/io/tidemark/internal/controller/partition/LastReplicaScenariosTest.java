@@ -243,7 +243,7 @@ class LastReplicaScenariosTest {
   /** Runs the controller until no election can still be waiting for another broker than these. */
   private void electWithEqualLogs(int... running) {
     controller.compareEqualLogs(running);
-    controller.run(TIMEOUT_NANOS * (LogComparisonElections.EXTENDED_WAIT_TIMEOUTS + 1), running);
+    controller.run(LogComparisonElections.EXTENDED_WAIT_NANOS + TIMEOUT_NANOS, running);
   }
 
   private void allRestartUncleanly() {

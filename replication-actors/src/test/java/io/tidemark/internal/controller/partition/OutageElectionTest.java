@@ -20,8 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests how the controller elects leaders after all in-sync replicas have failed together. */
 class OutageElectionTest {
   private static final long SESSION_TIMEOUT = ControllerSettings.DEFAULT.sessionTimeout().toNanos();
-  private static final long EXTENDED_WAIT =
-      SESSION_TIMEOUT * LogComparisonElections.EXTENDED_WAIT_TIMEOUTS;
+  private static final long EXTENDED_WAIT = LogComparisonElections.EXTENDED_WAIT_NANOS;
   private static final long MOMENT = SESSION_TIMEOUT / 8;
   private static final long COMMITTED_END = 150;
 
@@ -128,13 +127,14 @@ class OutageElectionTest {
   }
 
   @Test
-  void the_election_waits_longer_for_an_eligible_replica_that_is_still_recovering_its_log() {
+  void an_outdated_log_does_not_shorten_the_wait_for_a_second_eligible_replica() {
     List.of(3, 2, 1).forEach(controller::die);
     loseLastWriteOn(1);
     controller.logEnds(3, /* lastEpoch= */ 0, COMMITTED_END / 2);
-    restart(1, 2, 3);
-    controller.run(EXTENDED_WAIT / 2, 1, 2, 3);
+    restart(1, 3);
+    controller.run(EXTENDED_WAIT / 2, 1, 3);
 
+    restart(2);
     reportIntactLogs(2);
     controller.run(2 * MOMENT, 1, 2, 3);
 
