@@ -276,7 +276,11 @@ public class ReplicaCore {
         older != null
             && newer.state().leaderEpoch() == older.state().leaderEpoch()
             && newer.brokerEpoch() == older.brokerEpoch();
-    if (!sameRole) {
+    // A restore usually ends with a new leader epoch. After a forced quorum recovery, it ends
+    // without
+    // one, and the replica must become idle to take part in the election.
+    boolean restoreHasEnded = role instanceof RestoringCore && newer.restore().source() == null;
+    if (!sameRole || restoreHasEnded) {
       endRole("the leadership has moved; it is unknown whether the record was written", step);
       writer.dropQueued();
       takeRole(step);

@@ -4,7 +4,10 @@ import static io.tidemark.internal.protocol.metadata.PartitionState.NO_LEADER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Acks;
+import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaScenario;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +29,21 @@ class LogEndReportTest {
 
     assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();
     assertThat(scenario.replica(FOLLOWER).core.logEnd()).isEmpty();
+  }
+
+  @Test
+  void a_replica_reports_its_log_end_when_its_restore_ends_without_a_new_leader_epoch() {
+    scenario.shell = (replica, effect) -> effect instanceof ReplicaEffect.ReadBackup;
+    RestoreState source = RestoreState.NONE.in(RestoreState.Phase.FILLING, /* newFencedBelow= */ 0);
+    scenario.restore =
+        new TopicRestoreState(source, /* sealed= */ false, /* kept= */ false, /* fencedBelow= */ 0);
+    scenario.elect(NO_LEADER, /* leaderEpoch= */ 2);
+    assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();
+
+    scenario.restore = TopicRestoreState.NONE;
+    scenario.sendViews();
+
+    assertThat(scenario.replica(LEADER).core.logEnd()).isPresent();
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.compaction.CleanerProgress;
 import io.tidemark.internal.log.compaction.LogCleaner;
+import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
@@ -115,6 +116,9 @@ public final class ReplicaScenario {
   /** The epoch of the last unclean election. */
   public int uncleanEpoch;
 
+  /** Whether and from where the replicas restore a backup. */
+  public TopicRestoreState restore = TopicRestoreState.NONE;
+
   public ReplicaScenario(ReplicaSettings settings, int... ids) {
     this.settings = settings;
     List<Integer> assignment = new ArrayList<>();
@@ -164,6 +168,13 @@ public final class ReplicaScenario {
    */
   public void elect(int leader, int leaderEpoch, Integer... isr) {
     decide(leader, leaderEpoch, isr);
+    sendViews();
+  }
+
+  /** Elects a leader as the only in-sync replica, in an election that may be repeated. */
+  public void electProvisionally(int leader, int leaderEpoch) {
+    decide(leader, leaderEpoch, leader);
+    state = state.asProvisional();
     sendViews();
   }
 
@@ -246,7 +257,7 @@ public final class ReplicaScenario {
       }
     }
     return new PartitionView(
-        PARTITION, withUncleanEpoch(), self.brokerEpoch, self.rack, topic, peers);
+        PARTITION, withUncleanEpoch(), self.brokerEpoch, self.rack, topic, peers, restore);
   }
 
   private void start(ScenarioReplica replica) {
