@@ -71,8 +71,8 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
     if (log.endOffset() <= complete.endOffset()) {
       return false;
     }
-    // Only committed records are deleted, so this log once had all that the complete log has.
-    if (log.startOffset() >= complete.endOffset()) {
+    // If the logs do not overlap, the shorter one ends in deleted records, which were committed.
+    if (Math.max(log.startOffset(), complete.startOffset()) >= complete.endOffset()) {
       return true;
     }
     // Two logs that have the same epoch at an offset are equal up to that offset.

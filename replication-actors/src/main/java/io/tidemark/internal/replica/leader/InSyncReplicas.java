@@ -144,6 +144,10 @@ public class InSyncReplicas implements CommitRule {
 
   /** The lowest log start offset of the in-sync followers; −1 while one of them is unknown. */
   long lowestStart(Map<Integer, FollowerProgress> followers) {
+    if (view.state().provisional()) {
+      // A returning replica may still replace this leader, and would bring deleted records back.
+      return -1;
+    }
     long lowest = Long.MAX_VALUE;
     for (int replica : maximalIsr) {
       FollowerProgress progress = followers.get(replica);

@@ -35,6 +35,17 @@ class LogComparisonTest {
   }
 
   @Test
+  void a_longer_eligible_log_wins_against_a_provisional_leader_whose_records_have_all_expired() {
+    var logs = List.of(log(ELIGIBLE, 100, epoch(2, 100)), log(OTHER, 101, epoch(1, 0)));
+
+    assertThat(
+            new LogComparison(
+                    state(List.of(ELIGIBLE, OTHER), /* afterUncleanElection= */ false), logs)
+                .furthestComplete())
+        .contains(logs.get(1));
+  }
+
+  @Test
   void the_eligible_replica_wins_a_tie() {
     assertThat(winner(log(OTHER, 100, epoch(1, 0)), log(ELIGIBLE, 100, epoch(1, 0))))
         .isEqualTo(ELIGIBLE);
@@ -55,7 +66,9 @@ class LogComparisonTest {
   void a_longer_log_loses_if_an_unclean_election_has_given_up_its_records() {
     var logs = List.of(log(ELIGIBLE, 100, epoch(1, 0)), log(OTHER, 101, epoch(1, 0)));
 
-    assertThat(new LogComparison(state(/* afterUncleanElection= */ true), logs).furthestComplete())
+    assertThat(
+            new LogComparison(state(List.of(ELIGIBLE), /* afterUncleanElection= */ true), logs)
+                .furthestComplete())
         .contains(logs.get(0));
   }
 
@@ -63,22 +76,25 @@ class LogComparisonTest {
   void there_is_no_clean_winner_without_the_report_of_an_eligible_replica() {
     var logs = List.of(log(OTHER, 100, epoch(1, 0)));
 
-    assertThat(new LogComparison(state(/* afterUncleanElection= */ false), logs).furthestComplete())
+    assertThat(
+            new LogComparison(state(List.of(ELIGIBLE), /* afterUncleanElection= */ false), logs)
+                .furthestComplete())
         .isEmpty();
   }
 
   private static int winner(ReplicaLogEnd... logs) {
-    return new LogComparison(state(/* afterUncleanElection= */ false), List.of(logs))
+    return new LogComparison(
+            state(List.of(ELIGIBLE), /* afterUncleanElection= */ false), List.of(logs))
         .furthestComplete()
         .orElseThrow()
         .brokerId();
   }
 
-  private static PartitionState state(boolean afterUncleanElection) {
+  private static PartitionState state(List<Integer> elr, boolean afterUncleanElection) {
     return new PartitionState(
         List.of(ELIGIBLE, OTHER),
         /* isr= */ List.of(),
-        /* elr= */ List.of(ELIGIBLE),
+        elr,
         PartitionState.NO_LEADER,
         CURRENT_EPOCH,
         CURRENT_EPOCH,

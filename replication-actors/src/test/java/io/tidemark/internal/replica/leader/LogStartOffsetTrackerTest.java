@@ -19,6 +19,7 @@ import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +47,20 @@ class LogStartOffsetTrackerTest {
 
   private void checkRetention(int replica, long wallClockMs) {
     scenario.input(replica, new ReplicaInput.CheckRetention(wallClockMs, false));
+  }
+
+  @Test
+  void a_provisional_leader_does_not_confirm_a_deletion_that_its_successor_could_undo() {
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
+    scenario.isolate(A);
+    scenario.minInsync(2).electProvisionally(A, /* leaderEpoch= */ 1);
+    scenario.tell(A);
+    scenario.settle();
+
+    long request = scenario.deleteBefore(A, 5);
+    scenario.pass(Duration.ofMinutes(1).toMillis());
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deletion(request).error());
   }
 
   @Test
