@@ -261,15 +261,9 @@ public record MetadataImage(
     return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
   }
 
-  /**
-   * Returns whether the host's process is registered. A process that has registered again, for
-   * example after a long network partition, has a new incarnation ID with the same lower 64 bits.
-   */
   public boolean isRegistered(StateMachineHosts.Host host) {
     RegisteredBroker broker = brokers.get(host.brokerId());
-    return broker != null
-        && broker.incarnation().getLeastSignificantBits()
-            == host.incarnation().getLeastSignificantBits();
+    return broker != null && host.isProcessOf(broker.incarnation());
   }
 
   /**

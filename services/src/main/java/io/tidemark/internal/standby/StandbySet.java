@@ -84,7 +84,7 @@ public final class StandbySet {
     boolean mayStart =
         !TopicName.isOfMachines(topic)
             || image.hostsOf(topic).stream()
-                .anyMatch(host -> host.incarnation().equals(incarnation));
+                .anyMatch(host -> host.brokerId() == self && host.isProcessOf(incarnation));
     return image.partitionsOf(topic).stream().filter(id -> mayStart || running.containsKey(id));
   }
 

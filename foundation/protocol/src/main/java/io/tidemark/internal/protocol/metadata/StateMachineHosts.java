@@ -28,7 +28,15 @@ public record StateMachineHosts(int removals, DeclaredRetention newest, List<Hos
   private static final int OFFSET_BITS = 48;
 
   /** A node's process that has started the state machine type or the journal. */
-  public record Host(int brokerId, UUID incarnation, DeclaredRetention retention) {}
+  public record Host(int brokerId, UUID incarnation, DeclaredRetention retention) {
+    /**
+     * Returns whether an incarnation ID belongs to this host's process. A process that registers
+     * again, for example after a long network partition, keeps only the lower 64 bits of its ID.
+     */
+    public boolean isProcessOf(UUID otherIncarnation) {
+      return incarnation.getLeastSignificantBits() == otherIncarnation.getLeastSignificantBits();
+    }
+  }
 
   public StateMachineHosts {
     hosts = List.copyOf(hosts);
