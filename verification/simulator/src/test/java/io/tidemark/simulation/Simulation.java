@@ -297,11 +297,11 @@ public final class Simulation {
       step();
     }
     faults.heal();
-    comeToRest();
     if (restored != null) {
-      // A forced recovery may have lost the operator's first call.
+      // A forced recovery may have lost the operator's first call, and paused work would never end.
       RestoredCluster.finish(this);
     }
+    comeToRest();
     workloads.forEach(Workload::probe);
     for (Workload workload : workloads) {
       comeToRest();
