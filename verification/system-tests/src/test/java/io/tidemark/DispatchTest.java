@@ -100,7 +100,8 @@ class DispatchTest {
               "MetadataInvariants ControllerRequest",
               "the others must not expand an ISR, and must wait for their commit",
               "ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
-                  + " AlterTopicConfigs BrokerDied ConfirmForeignEpoch ConfirmSession"
+                  + " AlterTopicConfigs BrokerDied CheckMachineTypeRemoval"
+                  + " ConfirmForeignEpoch ConfirmSession"
                   + " CreateInternalTopic CreatePartitions CreateTopic DeleteTopic DescribeBackups"
                   + " DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader FinishRestore"
                   + " HostState InitProducerId ListAcls RaiseLevel RegisterBroker"

@@ -25,9 +25,10 @@ public final class ConfiguredTimerCrashGuard implements TimerCrashGuard {
    * @throws IllegalArgumentException if the setting is invalid
    */
   public ConfiguredTimerCrashGuard(Config config) {
-    pausedPatterns = config.getStringList(SETTING);
+    SettingsReader read = new SettingsReader(config);
+    pausedPatterns = read.list(SETTING, ALLOWED);
     if (!pausedPatterns.stream().allMatch(it -> it.matches("(?s).*\\*|.+/.+/.+"))) {
-      new SettingsReader(config).fail(SETTING, pausedPatterns, ALLOWED);
+      read.fail(SETTING, pausedPatterns, ALLOWED);
     }
   }
 
