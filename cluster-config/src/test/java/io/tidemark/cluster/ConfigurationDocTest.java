@@ -25,7 +25,11 @@ class ConfigurationDocTest {
   private static final Path PAGE = ProjectTree.path("docs/reference/configuration.md");
 
   /** The headings of the parts on these files. */
-  private static final String NODE = "### tidemark-standalone.conf";
+  private static final String NODE = "### tidemark-node.conf";
+
+  private static final String LOGGING = "### tidemark-logging.conf";
+
+  private static final String STANDALONE = "### tidemark-standalone.conf";
 
   private static final String CLIENT = "### tidemark-client.conf";
 
@@ -106,10 +110,18 @@ class ConfigurationDocTest {
   }
 
   @Test
-  void every_setting_of_the_command_line_s_nodes_and_clients_is_described_with_its_value()
+  void every_setting_of_the_includes_for_nodes_and_clients_is_described_with_its_value()
       throws IOException {
-    assertSame(
-        defined(resource("cluster-config", "tidemark-standalone.conf")), documented(NODE, CLIENT));
+    Map<String, String> node = defined(resource("cluster-config", "tidemark-node.conf"));
+    Map<String, String> logging = defined(resource("cluster-config", "tidemark-logging.conf"));
+    Map<String, String> standalone =
+        defined(resource("cluster-config", "tidemark-standalone.conf"));
+    standalone.entrySet().removeAll(node.entrySet());
+    standalone.entrySet().removeAll(logging.entrySet());
+
+    assertSame(node, documented(NODE, LOGGING));
+    assertSame(logging, documented(LOGGING, STANDALONE));
+    assertSame(standalone, documented(STANDALONE, CLIENT));
     assertSame(
         defined(resource("cluster-config", "tidemark-client.conf")), documented(CLIENT, ENTITIES));
   }

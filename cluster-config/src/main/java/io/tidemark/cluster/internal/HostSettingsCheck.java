@@ -34,6 +34,7 @@ public final class HostSettingsCheck {
 
   private static final String ROLES = "akka.cluster.roles";
   private static final String JOIN_GUARD = "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
+  private static final String MAX_RESTARTS = "akka.remote.artery.advanced.outbound-max-restarts";
 
   /** The direct memory for Akka's socket buffers and the JDK's copies of heap buffers. */
   private static final long OTHER_DIRECT_BYTES = 3 << 20;
@@ -167,6 +168,12 @@ public final class HostSettingsCheck {
           "%s is %s in tidemark-node.conf, so Akka drops larger messages to your own large-message-destinations. Set it yourself, for example to Akka's default of 2 MiB"
               .formatted(largeFrame, config.getString(largeFrame)));
     }
+    long neededRestarts = restartsWhileAPeerIsDown(config);
+    if (config.getInt(MAX_RESTARTS) < neededRestarts) {
+      warnings.add(
+          "%s is %s, which is too low for the outbound-restart-backoff, so Akka can terminate this node while another node is down. Set it to at least %s"
+              .formatted(MAX_RESTARTS, config.getInt(MAX_RESTARTS), neededRestarts));
+    }
     String version = config.getString("akka.version");
     if (!version.matches(TESTED_VERSIONS)) {
       warnings.add(
@@ -174,5 +181,17 @@ public final class HostSettingsCheck {
               .formatted(version));
     }
     return warnings;
+  }
+
+  /**
+   * Returns how often Artery can restart its streams to a peer that refuses connections, within the
+   * period in which it counts restarts. The ordinary and the large-message stream each restart
+   * after three retries, which take one, two and four times the backoff.
+   */
+  private static long restartsWhileAPeerIsDown(Config config) {
+    Config artery = config.getConfig("akka.remote.artery.advanced");
+    long periodMs = artery.getDuration("outbound-restart-timeout").toMillis();
+    long backoffMs = Math.max(1, artery.getDuration("outbound-restart-backoff").toMillis());
+    return 2 * (periodMs / (7 * backoffMs) + 1);
   }
 }

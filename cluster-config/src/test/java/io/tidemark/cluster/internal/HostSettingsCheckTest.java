@@ -24,6 +24,7 @@ class HostSettingsCheckTest {
   @CsvSource({
     "akka.cluster.downing-provider-class, '\"\"'",
     "akka.remote.artery.large-message-destinations, []",
+    "akka.remote.artery.advanced.outbound-max-restarts, 5",
     "akka.version, 0.9.1"
   })
   void a_risky_choice_of_the_application_causes_one_warning(String path, String value) {

@@ -129,10 +129,6 @@ public final class ApplicationNodes {
         settings
             .of(id)
             .withFallback(ConfigFactory.parseMap(Map.of("tidemark.broker.rack", "rack-" + id)))
-            // Several cold JVMs on one host can need longer than Akka allows by default.
-            .withFallback(
-                ConfigFactory.parseString(
-                    "akka { logger-startup-timeout = 60s, remote.artery.bind.bind-timeout = 30s }"))
             .resolve();
     for (String setting :
         Stream.concat(
