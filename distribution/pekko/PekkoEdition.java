@@ -145,7 +145,8 @@ public final class PekkoEdition {
                   + " before and <!-- /akka --> after a text that is only about Akka."),
           new Trap(
               ".*",
-              "\\bakka\\.io\\b(?!/docs/akka-(projection|management)/)",
+              // A further dotted name belongs to a class or a setting of Akka I/O.
+              "\\bakka\\.io\\b(?!\\.\\w|/docs/akka-(projection|management)/)",
               "This page is about Akka. Add a rule with Pekko's page to "
                   + HOME
                   + ", or write"

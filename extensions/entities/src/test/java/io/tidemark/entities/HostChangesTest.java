@@ -35,6 +35,7 @@ class HostChangesTest {
       actor.RepointableActorRef
       actor.typed.internal.BehaviorImpl
       actor.typed.internal.Supervisor
+      cluster.ClusterActorRefProvider
       cluster.InternalClusterAction
       cluster.Reachability
       cluster.sharding.ClusterShardingGuardian
@@ -43,6 +44,7 @@ class HostChangesTest {
       cluster.sharding.ShardCoordinator.RebalanceWorker
       cluster.sharding.ShardRegion
       cluster.singleton.ClusterSingletonManager.Internal
+      io.TcpOutgoingConnection
       persistence.JournalProtocol
       persistence.NonPersistentRepr
       persistence.PersistentEnvelope

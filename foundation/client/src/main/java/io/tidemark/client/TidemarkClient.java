@@ -26,6 +26,7 @@ import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.artery.ArteryConnectionMonitor;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.protocol.NodeTag;
@@ -117,6 +118,7 @@ public final class TidemarkClient {
   public static TidemarkClient connectByRemoting(
       ClassicActorSystemProvider system, List<String> bootstrap) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    ArteryConnectionMonitor.start(typed);
     return new TidemarkClient(typed, new ClusterNodes(typed, bootstrap));
   }
 

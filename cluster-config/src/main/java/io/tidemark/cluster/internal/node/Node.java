@@ -42,6 +42,7 @@ import io.tidemark.internal.broker.actor.LocalBroker;
 import io.tidemark.internal.channel.ConnectionsExtension;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.channel.LimitingProxies;
+import io.tidemark.internal.channel.artery.ArteryConnectionMonitor;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.JournalTopic;
@@ -195,6 +196,7 @@ public final class Node implements Extension {
         new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
     this.replicas = new NodeReplicas(system, settings, storage, metadataCache, gate);
     LimitingProxies.forArtery(system);
+    ArteryConnectionMonitor.start(system);
     this.crashDetector =
         new PeerCrashDetector(ConnectionsExtension.get(system), this::resolve, this::peerDied);
     DataChannels.get(system).listen(replicas.peers()::received);

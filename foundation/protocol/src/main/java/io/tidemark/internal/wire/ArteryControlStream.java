@@ -34,7 +34,7 @@ public final class ArteryControlStream {
   }
 
   public void tell(ActorSelection to, ControlMessage message) {
-    boolean hasPriority = isReachablePeer(to.anchorPath().address());
+    boolean hasPriority = isReachableMember(system, to.anchorPath().address());
     to.tell(hasPriority ? new Priority(message) : message, akka.actor.ActorRef.noSender());
   }
 
@@ -43,7 +43,7 @@ public final class ArteryControlStream {
    * so that it cannot reach a later actor with the same path.
    */
   public <T extends ControlMessage> void tell(ActorRef<T> to, T message) {
-    if (isReachablePeer(to.path().address())) {
+    if (isReachableMember(system, to.path().address())) {
       var selection =
           new ActorSelectionMessage(new Priority(message), List$.MODULE$.empty(), false);
       Adapter.toClassic(to).tell(selection, akka.actor.ActorRef.noSender());
@@ -52,7 +52,8 @@ public final class ArteryControlStream {
     }
   }
 
-  private boolean isReachablePeer(Address node) {
+  /** Returns whether the address is that of another cluster member, which this node can reach. */
+  public static boolean isReachableMember(ActorSystem<?> system, Address node) {
     if (node.hasLocalScope()) {
       return false;
     }

@@ -21,7 +21,7 @@ import javax.net.ssl.SSLException;
 
 /**
  * A non-blocking TCP connection that carries length-prefixed frames in both directions, optionally
- * over TLS. It sends pings, and closes if the peer is silent for ten seconds. A proxy can also use
+ * over TLS. It sends pings, and closes if the peer is silent for six seconds. A proxy can also use
  * it for the raw bytes of another protocol, without frames or pings.
  *
  * <p>A connection starts with a handshake, during which the frame size and the time are tightly
@@ -30,8 +30,11 @@ import javax.net.ssl.SSLException;
  * SelectorLoop}).
  */
 public final class FramedConnection implements SelectorLoop.Selectable {
-  /** A connection is closed when the other side has sent nothing for this long, not even a ping. */
-  private static final long SILENCE_NANOS = 10_000_000_000L;
+  /**
+   * A connection is closed when the other side has sent nothing for this long, not even a ping.
+   * This bounds how long a client waits for a vanished host before it looks for the replacement.
+   */
+  private static final long SILENCE_NANOS = 6_000_000_000L;
 
   /**
    * The maximum number of consecutive reads, so that a busy connection cannot starve the others on

@@ -1,0 +1,90 @@
+package io.tidemark.internal.channel.artery;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Decides which of Artery's outgoing connections to one peer address no longer lead to the process
+ * that has this address.
+ *
+ * <p>When a host vanishes, nothing closes the connections to it. Artery never reads from an
+ * outgoing connection, so it keeps writing until TCP gives up, which takes about 15 minutes on
+ * Linux. If another pod has inherited the IP address, it keeps writing forever. Meanwhile, the
+ * peer's replacement gets no response.
+ *
+ * <p>Silence alone is no reason to close a connection, because the peer may only be paused, and the
+ * application's messages in that connection would be lost. A connection is stale if a new process
+ * has introduced itself at the peer's address, or if the peer is silent and its host name now has
+ * another IP address.
+ *
+ * <p>Invariant: while the same process stays reachable and all connections to it use one IP
+ * address, none of them is closed, whatever DNS answers.
+ *
+ * @param <C> identifies a connection
+ */
+final class StaleConnectionDetector<C> {
+
+  /**
+   * A younger connection may be the one through which the new process has just been reached. If it
+   * belongs to the old process after all, then the IP address reveals that, or the new host resets
+   * it.
+   */
+  static final long MIN_AGE_NANOS = 3_000_000_000L;
+
+  /** Stands for the UID of a peer that has not completed Artery's handshake. */
+  static final long UNKNOWN_PROCESS = 0;
+
+  /** When each open connection was first seen while the current process was reachable. */
+  private final Map<C, Long> usedSince = new HashMap<>();
+
+  private long process = UNKNOWN_PROCESS;
+
+  /**
+   * Records the peer's current state, and returns the connections that belong to its predecessor.
+   *
+   * @param uid the UID of the actor system that has last introduced itself at the peer's address
+   * @param isReachable whether the peer is a cluster member that responds to heartbeats
+   * @param now a monotonic time in nanoseconds
+   */
+  List<C> ofReplacedProcess(long uid, boolean isReachable, Set<C> open, long now) {
+    usedSince.keySet().retainAll(open);
+    if (uid != process) {
+      List<C> stale =
+          usedSince.keySet().stream()
+              .filter(connection -> now - usedSince.get(connection) >= MIN_AGE_NANOS)
+              .toList();
+      usedSince.clear();
+      process = uid;
+      return stale;
+    }
+    if (isReachable && process != UNKNOWN_PROCESS) {
+      open.forEach(connection -> usedSince.putIfAbsent(connection, now));
+    }
+    return List.of();
+  }
+
+  /**
+   * Returns whether the peer's host name should be resolved again. Each of Artery's streams
+   * resolves the name by itself, so heartbeats can arrive while another stream has the old address.
+   *
+   * @param open the IP address of each connection
+   */
+  static boolean needsLookup(boolean isReachable, Map<?, String> open) {
+    return !isReachable || open.values().stream().distinct().count() > 1;
+  }
+
+  /**
+   * Returns the connections to IP addresses that the peer's host name no longer has.
+   *
+   * @param open the IP address of each connection that was open before the lookup began
+   * @param resolved the result of the lookup, which proves nothing if it is empty
+   */
+  static <C> List<C> toFormerAddresses(Map<C, String> open, Set<String> resolved) {
+    if (resolved.isEmpty()) {
+      return List.of();
+    }
+    return open.keySet().stream().filter(it -> !resolved.contains(open.get(it))).toList();
+  }
+}

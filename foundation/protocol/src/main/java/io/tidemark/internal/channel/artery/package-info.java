@@ -1,0 +1,8 @@
+/**
+ * Closes connections of Akka's remoting (Artery) that no longer lead to their peer, so that a node
+ * whose host has vanished can be replaced within seconds.
+ *
+ * <p>{@code StaleConnectionDetector} decides which connections are stale, and {@link
+ * ArteryConnectionMonitor} feeds it and closes them.
+ */
+package io.tidemark.internal.channel.artery;
