@@ -35,7 +35,12 @@
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-stream_${scala.binary}</artifactId>
     </dependency>
-    <!-- For the dashboard, its log levels, and tracing. The metrics need none of them. -->
+    <!-- For /metrics, the dashboard, its log levels, and tracing. TidemarkMetrics needs none of them. -->
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>com.lightbend.akka.management</groupId>
       <artifactId>akka-management_${scala.binary}</artifactId>
@@ -73,11 +78,6 @@
         <dependency>
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-testkit</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.micrometer</groupId>
-          <artifactId>micrometer-registry-prometheus</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

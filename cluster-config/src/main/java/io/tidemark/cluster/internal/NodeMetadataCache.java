@@ -84,6 +84,12 @@ public final class NodeMetadataCache {
     return voters.stream().map(voter -> addressOf(voter, image)).toList();
   }
 
+  /** Returns the addresses of the recorded voters, or the configured ones until there are any. */
+  public List<String> votersOr(List<String> configured) {
+    List<String> recorded = voters();
+    return recorded.isEmpty() ? configured : recorded;
+  }
+
   /** Returns the addresses of the brokers that are not fenced. */
   public List<String> unfenced() {
     return image.brokers().values().stream()
@@ -128,13 +134,20 @@ public final class NodeMetadataCache {
 
   public boolean isReady() {
     MetadataImage known = image;
-    // A node that does not vote never forgets the last leader of the quorum, so only recent
-    // metadata proves that a controller is still active.
     return controllerAddress != null
-        && System.nanoTime() - changedAt < SILENCE_NANOS
+        && !isControllerSilent()
         && isRegistered(known)
         && !known.backups().isClosed()
         && !known.brokers().get(brokerId).fenced();
+  }
+
+  /**
+   * Returns whether no new metadata has arrived for several seconds. A node that does not vote
+   * never forgets the last leader of the quorum, so only recent metadata proves that a controller
+   * is still active.
+   */
+  public boolean isControllerSilent() {
+    return System.nanoTime() - changedAt >= SILENCE_NANOS;
   }
 
   /**

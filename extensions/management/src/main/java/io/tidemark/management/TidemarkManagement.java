@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Opens Akka Management's HTTP port, which serves the health checks and the dashboard, with a limit
- * on open connections. Use it instead of {@code AkkaManagement.start()}, so that clients that leave
- * connections idle cannot lock out health checks. A proxy in the same JVM enforces the limit. The
- * port does not use TLS.
+ * Opens Akka Management's HTTP port, which serves the health checks, the metrics and the dashboard,
+ * with a limit on open connections. Use it instead of {@code AkkaManagement.start()}, so that
+ * clients that leave connections idle cannot lock out health checks. A proxy in the same JVM
+ * enforces the limit. The port does not use TLS.
  *
  * <pre>{@code
  * TidemarkManagement.start(system)

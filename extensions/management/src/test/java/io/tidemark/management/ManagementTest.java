@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.typed.javadsl.Adapter;
 import akka.management.javadsl.AkkaManagement;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.client.Producer;
@@ -19,6 +23,7 @@ import io.tidemark.jvm.ProjectTree;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
+import io.tidemark.management.internal.HealthRouteProvider;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
@@ -33,14 +38,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
 
 /** Metrics and health of three nodes while one of them is down. */
 class ManagementTest {
@@ -64,8 +75,10 @@ class ManagementTest {
               akka.management.http { hostname = "127.0.0.1", port = %s }
               # By default, a health check fails if a busy host delays it by one second.
               akka.management.health-checks.check-timeout = 60 s
+              akka.management.health-checks.readiness-checks.application = "%s"
+              tidemark.management.password = "a password for the dashboard"
               """
-                  .formatted(HTTP));
+                  .formatted(HTTP, ApplicationCheck.class.getName()));
 
   private final List<PrometheusMeterRegistry> registries = new ArrayList<>();
 
@@ -211,25 +224,72 @@ class ManagementTest {
   }
 
   @Test
-  void a_node_is_ready_while_it_has_a_controller() throws Exception {
-    AkkaManagement management = AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3)));
-    management.start().toCompletableFuture().join();
+  void a_failing_readiness_probe_gives_its_reason_and_logs_it_once() throws Exception {
     awaitStatus("ready", 200);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    Logger logger = (Logger) LoggerFactory.getLogger(HealthRouteProvider.class);
+    logger.setLevel(Level.INFO);
+    logger.addAppender(log);
 
     TIDEMARK.isolate(3);
-    awaitStatus("ready", 500);
-    assertEquals(200, statusOf("alive"));
-    TIDEMARK.heal();
+    try {
+      awaitStatus("ready", 500);
+      for (int probe = 0; probe < 10; probe++) {
+        assertThat(get("ready").body()).matches("Node 3 is not ready: it waits for .*controller.*");
+      }
+      assertEquals(200, get("alive").statusCode());
+      // The reason changes when the node gives up on the last controller.
+      assertThat(log.list).hasSizeBetween(1, 3);
+      assertThat(log.list.get(0).getFormattedMessage()).startsWith("/ready fails. Node 3 is not");
+    } finally {
+      logger.detachAppender(log);
+      TIDEMARK.heal();
+    }
+    awaitStatus("ready", 200);
+  }
+
+  @Test
+  void the_readiness_checks_of_the_application_still_count() throws Exception {
+    awaitStatus("ready", 200);
+    ApplicationCheck.passes = false;
+    try {
+      assertEquals(500, get("ready").statusCode());
+    } finally {
+      ApplicationCheck.passes = true;
+    }
+  }
+
+  @Test
+  void the_management_port_serves_metrics_without_the_password_of_the_dashboard() throws Exception {
+    assertThat(get("metrics").body()).contains("\ntidemark_controller_active ");
+    assertEquals(401, get("tidemark/api/status").statusCode());
+  }
+
+  public static final class ApplicationCheck implements Supplier<CompletionStage<Boolean>> {
+    private static volatile boolean passes = true;
+
+    @Override
+    public CompletionStage<Boolean> get() {
+      return CompletableFuture.completedFuture(passes);
+    }
+  }
+
+  @BeforeEach
+  void openManagementPort() {
+    AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3))).start().toCompletableFuture().join();
   }
 
   private static void awaitStatus(String path, int status) {
-    polling().alias(path + " answers " + status).until(() -> statusOf(path), it -> it == status);
+    polling()
+        .alias(path + " answers " + status)
+        .until(() -> get(path).statusCode(), it -> it == status);
   }
 
-  private static int statusOf(String path) throws IOException, InterruptedException {
+  private static HttpResponse<String> get(String path) throws IOException, InterruptedException {
     URI uri = URI.create("http://127.0.0.1:%s/%s".formatted(HTTP, path));
     return HttpClient.newHttpClient()
-        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-        .statusCode();
+        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
   }
 }

@@ -117,6 +117,7 @@ public final class Node implements Extension {
   private final BrokerApi broker;
   private final StandbyHost standbys;
   private final NodeJournalRegistry journals;
+  private final NodeReadiness readiness;
   private final FailoverHistory failovers = new FailoverHistory();
   private final CompletableFuture<NodeFailure> failed = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
@@ -233,6 +234,7 @@ public final class Node implements Extension {
     metadataCache.observe(standbys);
     this.journals = new NodeJournalRegistry(system, settings, broker, standbys, registered);
     metadataCache.observe(journals);
+    this.readiness = new NodeReadiness(system, settings, metadataCache, replicas, standbys);
     // With authorization, serve clients only after the registration, because until then this node's
     // ACLs may be missing or outdated.
     clientPorts.serve(
@@ -262,7 +264,7 @@ public final class Node implements Extension {
                     ? CompletableFuture.completedFuture(Done.done())
                     : standbys.writeCheckpoints());
     replicas.whenStartable().thenRun(this::reportReady);
-    lifecycleLogger.startWaitsFor(this::awaitedForStart);
+    lifecycleLogger.startWaitsFor(() -> readiness.awaitedToStart().orElse(null));
   }
 
   /** Returns the node's shared client for producers, consumers and administration. */
@@ -309,10 +311,13 @@ public final class Node implements Extension {
 
   /** Whether the controller has accepted this node, is reachable, and replicas can run here. */
   public boolean isReady() {
-    return metadataCache.isReady()
-        && replicas.canStart()
-        && !failureMonitor.hasFailed()
-        && !isTerminated();
+    // The broker's actor can call this before the constructor has finished.
+    return readiness != null && readiness.awaitedToServe().isEmpty();
+  }
+
+  /** Returns the conditions of this node's readiness, which say what it waits for. */
+  public NodeReadiness readiness() {
+    return readiness;
   }
 
   /**
@@ -351,7 +356,7 @@ public final class Node implements Extension {
 
   /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
   public boolean runsAllReplicas() {
-    return isMember() && replicas.haveStarted(metadataCache.image());
+    return readiness.isMember() && replicas.haveStarted(metadataCache.image());
   }
 
   /**
@@ -362,11 +367,6 @@ public final class Node implements Extension {
     return replicas.findTieredRecords(metadataCache.image());
   }
 
-  private boolean isMember() {
-    MemberStatus status = Cluster.get(system).selfMember().status();
-    return status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp());
-  }
-
   private boolean isLeaving() {
     Cluster cluster = Cluster.get(system);
     return cluster.isTerminated()
@@ -375,38 +375,11 @@ public final class Node implements Extension {
   }
 
   /**
-   * Describes, for the log, what the node's start is waiting for, or returns null if it is
-   * complete.
-   */
-  private String awaitedForStart() {
-    if (metadataCache.image().backups().isClosed()) {
-      return "the restore from tidemark.restore.from, which 'tidemark status' shows";
-    }
-    if (!ready.isDone() && !metadataCache.isReady()) {
-      String controller = metadataCache.controllerAddress();
-      return controller == null
-          ? "a controller, which the voters %s must elect".formatted(voterAddresses())
-          : "the controller at %s to accept it".formatted(controller);
-    }
-    if (!isMember()) {
-      return "the Akka cluster to let it join. Until then, no replica, state machine or persistent"
-          + " actor can recover here. Join through seed nodes, Cluster Bootstrap or"
-          + " Tidemark.joinCluster, and do not wait for Tidemark before joining";
-    }
-    if (!replicas.canStart()) {
-      return "the shard coordinator of the replicas, which runs on the oldest member with the role"
-          + " 'tidemark'. Check that all members with this role are reachable and run a node";
-    }
-    return runsAllReplicas() ? null : "its replicas to start and recover their logs";
-  }
-
-  /**
    * Returns the addresses of the current voters, or of the configured voters until the node has
    * metadata.
    */
   public List<String> voterAddresses() {
-    List<String> recorded = metadataCache.voters();
-    return recorded.isEmpty() ? settings.voters() : recorded;
+    return metadataCache.votersOr(settings.voters());
   }
 
   /**

@@ -18,6 +18,7 @@ import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.internal.text.HostAddresses;
+import io.tidemark.management.TidemarkManagement;
 import io.tidemark.management.internal.monitor.NodeReporter;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -196,7 +197,11 @@ final class NodeCommand implements Callable<Integer> {
       // Even a node without a management port must report to the other nodes' dashboards.
       NodeReporter.get(system);
       if (http != 0) {
-        NodeManagementServer.open(system);
+        int port = TidemarkManagement.start(system).toCompletableFuture().join().port();
+        EscapingPrinter.out()
+            .printf(
+                "Dashboard: http://%s:%s/tidemark/%n",
+                system.address().getHost().orElseThrow(), port);
       }
     } catch (RuntimeException e) {
       // Startup also throws if the node was downed, failed or asked to rejoin meanwhile. Those
@@ -271,8 +276,9 @@ final class NodeCommand implements Callable<Integer> {
       fromOptions.put("tidemark.kafka.allow-insecure", insecure);
     }
     if (http != 0) {
-      fromOptions.putAll(
-          NodeManagementServer.settings(host, checkPort("--http", http), httpAllowChanges));
+      fromOptions.put("akka.management.http.hostname", host);
+      fromOptions.put("akka.management.http.port", checkPort("--http", http));
+      fromOptions.put("akka.management.http.route-providers-read-only", !httpAllowChanges);
     }
     if (backup != null) {
       fromOptions.put("tidemark.backup.url", BackupTaskClient.absolute(backup));

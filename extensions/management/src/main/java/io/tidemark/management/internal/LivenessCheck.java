@@ -2,6 +2,7 @@ package io.tidemark.management.internal;
 
 import akka.actor.ActorSystem;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -21,5 +22,17 @@ public final class LivenessCheck implements Supplier<CompletionStage<Boolean>> {
   @Override
   public CompletionStage<Boolean> get() {
     return CompletableFuture.completedFuture(!fatalFailures.hasFailed());
+  }
+
+  /**
+   * Returns why the check fails, or nothing if it passes. The failure's message is left to the log,
+   * because it can quote an exception with the application's data, and a probe needs no password.
+   */
+  Optional<String> failure() {
+    return Optional.ofNullable(fatalFailures.failure().toCompletableFuture().getNow(null))
+        .map(
+            failure ->
+                "The node has failed with %s, and needs a restart. Its log has the details"
+                    .formatted(failure.reason()));
   }
 }

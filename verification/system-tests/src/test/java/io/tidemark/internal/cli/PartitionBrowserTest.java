@@ -38,9 +38,6 @@ class PartitionBrowserTest {
       TidemarkProcesses.threeNodes(ShopNode.class)
           .withManagement()
           .withSettings(
-              "akka.management.http.routes.tidemark-metrics = "
-                  + NodeManagementServer.class.getName())
-          .withSettings(
               """
           tidemark.replication { slow-follower-time-max = 1h, replica-lag-time-max = 1h }
           tidemark.controller { session-timeout = 5m, leader-balance-interval = 1h }

@@ -82,22 +82,6 @@ public record ClusterHealth(
     return image.partitions().values().stream().filter(it -> it.leader() == broker).count();
   }
 
-  /**
-   * Returns whether the broker is in the ISR of all its partitions, ignoring partitions that are
-   * still being moved to it or that have no leader.
-   */
-  public static boolean isInSync(int broker, MetadataImage image) {
-    var assigned = image.assignments().get(broker);
-    return assigned == null
-        || assigned.stream()
-            .map(image::partition)
-            .allMatch(
-                partition ->
-                    partition.isr().contains(broker)
-                        || partition.adding().contains(broker)
-                        || partition.leader() == PartitionState.NO_LEADER);
-  }
-
   public static long replicasOn(int broker, MetadataImage image) {
     var assigned = image.assignments().get(broker);
     return assigned == null ? 0 : assigned.size();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.cluster.internal.node.NodeReadiness;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
@@ -36,9 +37,9 @@ class ClusterHealthTest {
 
   @Test
   void a_broker_is_in_sync_when_all_its_replicas_are() {
-    assertTrue(ClusterHealth.isInSync(3, image(1, 1, 2, 3)));
-    assertFalse(ClusterHealth.isInSync(3, image(1, 1, 2)));
-    assertTrue(ClusterHealth.isInSync(4, image(1, 1, 2)));
+    assertTrue(NodeReadiness.isInSync(3, image(1, 1, 2, 3)));
+    assertFalse(NodeReadiness.isInSync(3, image(1, 1, 2)));
+    assertTrue(NodeReadiness.isInSync(4, image(1, 1, 2)));
   }
 
   @Test

@@ -1,0 +1,154 @@
+package io.tidemark.cluster.internal.node;
+
+import akka.actor.typed.ActorSystem;
+import akka.cluster.MemberStatus;
+import akka.cluster.typed.Cluster;
+import io.tidemark.cluster.internal.NodeMetadataCache;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.cluster.internal.hosting.StandbyHost;
+import io.tidemark.cluster.internal.replica.NodeReplicas;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.util.Optional;
+
+/**
+ * Decides whether a node is ready, and says what it waits for if it is not. {@code /ready}, {@code
+ * Tidemark.isReady} and the log of a slow start all ask this class, so that every condition has a
+ * reason that an operator can read. This class is thread-safe, and contacts no other node.
+ *
+ * <p>There are two levels. A node can <em>serve</em> while a controller has accepted it and it can
+ * run replicas. It is <em>ready</em> when it can also stand in for another node, so that a rolling
+ * update may stop the next one. For that, it must have caught up once since it started. A replica
+ * that falls behind later does not make the node unready.
+ *
+ * <p>Each reason completes the sentence "The node waits for". It must not contain a counter or a
+ * time, because a reason is logged whenever it changes, and no data of the application, because
+ * {@code /ready} needs no password.
+ */
+public final class NodeReadiness {
+  private final ActorSystem<?> system;
+  private final TidemarkSettings settings;
+  private final NodeMetadataCache metadata;
+  private final NodeReplicas replicas;
+  private final StandbyHost standbys;
+  private final FatalFailureMonitor failures;
+  private volatile boolean hasCaughtUp;
+
+  NodeReadiness(
+      ActorSystem<?> system,
+      TidemarkSettings settings,
+      NodeMetadataCache metadata,
+      NodeReplicas replicas,
+      StandbyHost standbys) {
+    this.system = system;
+    this.settings = settings;
+    this.metadata = metadata;
+    this.replicas = replicas;
+    this.standbys = standbys;
+    this.failures = FatalFailureMonitor.get(system);
+  }
+
+  /** Returns what the node waits for until {@code /ready} succeeds, or nothing if it is ready. */
+  public Optional<String> awaitedToBeReady() {
+    Optional<String> awaited = awaitedToServe();
+    if (awaited.isPresent()) {
+      return awaited;
+    }
+    if (metadata.awaitsVote()) {
+      return Optional.of("the controller to make it a voter, because its data directory is new");
+    }
+    if (!hasCaughtUp) {
+      awaited = awaitedToCatchUp();
+      if (awaited.isEmpty()) {
+        hasCaughtUp = true;
+      }
+    }
+    return awaited;
+  }
+
+  /** Returns what the node's start waits for, or nothing once the node has been ready. */
+  Optional<String> awaitedToStart() {
+    return hasCaughtUp ? Optional.empty() : awaitedToBeReady();
+  }
+
+  /** Returns what the node waits for until {@code Tidemark.isReady} is true. */
+  Optional<String> awaitedToServe() {
+    if (failures.hasFailed() || system.whenTerminated().isCompleted()) {
+      return Optional.of("a restart, because it has failed or shut down");
+    }
+    if (metadata.image().backups().isClosed()) {
+      return Optional.of("the restore from tidemark.restore.from, which 'tidemark status' shows");
+    }
+    if (!metadata.isReady()) {
+      return Optional.of(awaitedFromController());
+    }
+    if (!replicas.canStart()) {
+      return Optional.of(awaitedToRunReplicas());
+    }
+    return Optional.empty();
+  }
+
+  private String awaitedFromController() {
+    String controller = metadata.controllerAddress();
+    if (controller == null) {
+      return "a controller, which the voters %s must elect"
+          .formatted(metadata.votersOr(settings.voters()));
+    }
+    if (metadata.isRegistered(metadata.image()) && metadata.isControllerSilent()) {
+      return "the controller at %s, which has stopped answering, or a new controller"
+          .formatted(controller);
+    }
+    return "the controller at %s to accept it".formatted(controller);
+  }
+
+  private String awaitedToRunReplicas() {
+    if (!isMember()) {
+      return "the Akka cluster to let it join. Until then, no replica, state machine or persistent"
+          + " actor can recover here. Join through seed nodes, Cluster Bootstrap or"
+          + " Tidemark.joinCluster, and do not wait for Tidemark before joining";
+    }
+    return "the shard coordinator of the replicas, which runs on the oldest member with the role"
+        + " 'tidemark'. Check that all members with this role are reachable and run a node";
+  }
+
+  private Optional<String> awaitedToCatchUp() {
+    MetadataImage image = metadata.image();
+    if (!isMember()) {
+      return Optional.of(awaitedToRunReplicas());
+    }
+    if (!replicas.haveStarted(image)) {
+      return Optional.of("its replicas to start and recover their logs");
+    }
+    if (!replicas.findTieredRecords(image)) {
+      return Optional.of(
+          "its tiered records to be found in the object store at tidemark.backup.url");
+    }
+    if (!isInSync(settings.brokerId(), image)) {
+      return Optional.of("its replicas to catch up with their leaders");
+    }
+    if (!standbys.haveLoaded()) {
+      return Optional.of("its state machines and the replicated journal to load");
+    }
+    return Optional.empty();
+  }
+
+  boolean isMember() {
+    MemberStatus status = Cluster.get(system).selfMember().status();
+    return status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp());
+  }
+
+  /**
+   * Returns whether the broker is in the ISR of all its partitions, ignoring partitions that are
+   * still being moved to it or that have no leader.
+   */
+  public static boolean isInSync(int broker, MetadataImage image) {
+    return image.partitionsOn(broker).stream()
+        .map(image::partition)
+        .allMatch(
+            partition ->
+                partition.isr().contains(broker)
+                    || partition.adding().contains(broker)
+                    || partition.leader() == PartitionState.NO_LEADER);
+  }
+}

@@ -1,0 +1,69 @@
+package io.tidemark.management;
+
+import akka.actor.ExtendedActorSystem;
+import akka.http.javadsl.server.Directives;
+import akka.http.javadsl.server.Rejections;
+import akka.http.javadsl.server.Route;
+import akka.management.javadsl.ManagementRouteProvider;
+import akka.management.javadsl.ManagementRouteProviderSettings;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tidemark.cluster.Tidemark;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Serves the node's metrics to Prometheus at {@code /metrics} of the management port, if the
+ * application has Micrometer's registry for Prometheus on its class path.
+ *
+ * <p>The route does not ask for the dashboard's password. Prometheus would otherwise have to store
+ * a password that can read records and change the cluster, while the metrics contain only figures
+ * and the names of topics and consumer groups.
+ */
+final class MetricsRouteProvider implements ManagementRouteProvider {
+  private static final String REGISTRY = "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
+
+  private final Supplier<Route> answer;
+
+  /** The constructor that Akka Management calls by reflection. */
+  MetricsRouteProvider(ExtendedActorSystem system) {
+    if (system.dynamicAccess().classIsOnClasspath(REGISTRY)) {
+      this.answer = new Scrape(system);
+    } else {
+      this.answer = MetricsRouteProvider::nameMissingDependency;
+    }
+  }
+
+  @Override
+  public Route routes(ManagementRouteProviderSettings settings) {
+    return Directives.path("metrics", () -> Directives.get(answer));
+  }
+
+  /** Rejects rather than answers, because the application may have its own route for this path. */
+  private static Route nameMissingDependency() {
+    return Directives.reject(
+        Rejections.validationRejection(
+            "To serve metrics here, add the dependency"
+                + " io.micrometer:micrometer-registry-prometheus, version 1.13 or later"));
+  }
+
+  /** A class of its own, so that the optional dependency is loaded only if it is present. */
+  private static final class Scrape implements Supplier<Route> {
+    private final PrometheusMeterRegistry registry =
+        new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final Executor blocking;
+
+    Scrape(ExtendedActorSystem system) {
+      this.blocking = system.dispatchers().lookup("tidemark.blocking-dispatcher");
+      new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);
+    }
+
+    @Override
+    public Route get() {
+      return Directives.onSuccess(
+          CompletableFuture.supplyAsync(registry::scrape, blocking),
+          text -> Directives.complete(text));
+    }
+  }
+}
