@@ -25,8 +25,9 @@ import java.util.function.Function;
  *
  * <p>It keeps an idle TCP connection to a port that each peer keeps open for this purpose. When a
  * process exits, its operating system closes that connection and refuses the next one. A power
- * failure or network partition gives no such signal, and is left to the session timeout. A false
- * alarm moves leaderships but loses no data.
+ * failure or network partition gives no such signal, and is left to the session timeout. A proxy
+ * that restarts in front of a running node gives a false alarm, so a report only moves leaderships,
+ * and never ends a lease.
  */
 public final class PeerCrashDetector {
   /** The maximum backoff between attempts to connect to a peer. */
@@ -141,6 +142,8 @@ public final class PeerCrashDetector {
               opened -> {
                 opened.keepIdle();
                 dead.remove(link.broker);
+                // After a false alarm, a real crash must be reported again.
+                link.isReported = false;
                 link.pause.reset();
               });
       link.connection.closed().thenRun(() -> lost(link));

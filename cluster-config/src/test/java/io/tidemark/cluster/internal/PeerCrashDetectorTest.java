@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -151,5 +152,32 @@ class PeerCrashDetectorTest {
 
   private static Peer peerAt(UUID incarnation, int port) {
     return new Peer(incarnation, HOST, port);
+  }
+
+  @Test
+  void a_peer_that_returns_after_a_false_alarm_is_reported_again_when_it_exits() throws Exception {
+    int port = FreePorts.find(1).get(0);
+    UUID incarnation = UUID.randomUUID();
+    ServerSocket proxy = listen(port);
+    watcher.watch(Map.of(2, peerAt(incarnation, port)));
+    Socket link = proxy.accept();
+    proxy.close();
+    link.close();
+    assertEquals(new Death(2, incarnation), deathOf(2));
+
+    ActorTestKit other =
+        ActorTestKit.create(
+            ConfigFactory.parseString(
+                "akka.remote.artery.bind.hostname = %s, tidemark.ports.liveness = %s"
+                    .formatted(HOST, port)));
+    try {
+      new PeerCrashDetector(
+          ConnectionsExtension.get(other.system()), this::resolve, (broker, id) -> {});
+      await().atMost(60, TimeUnit.SECONDS).until(() -> watcher.dead().isEmpty());
+    } finally {
+      other.shutdownTestKit();
+    }
+
+    assertEquals(new Death(2, incarnation), deathOf(2));
   }
 }

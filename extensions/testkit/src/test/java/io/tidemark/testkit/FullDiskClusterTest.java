@@ -29,7 +29,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -147,9 +146,6 @@ class FullDiskClusterTest {
         }
         last = image.nextOffset();
       }
-
-      @Override
-      public void processEnded(UUID incarnation) {}
     };
   }
 

@@ -203,6 +203,7 @@ final class ActiveController {
   void tick(long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     attempt(changes, effects, () -> liveness.fenceFailedBrokers(changes, nowNanos));
+    attempt(changes, effects, () -> liveness.expireSuspectedBrokers(changes, nowNanos));
     attempt(
         changes,
         effects,
@@ -422,7 +423,7 @@ final class ActiveController {
       sessions.recordHeartbeat(broker.id(), nowNanos);
       if (broker.fenced() && !heartbeat.wantShutdown()) {
         // Unfence the broker despite the overload, because other nodes down a node that stays
-        // fenced. The broker learns the result from the metadata.
+        // fenced for silence. The broker learns the result from the metadata.
         MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
         answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects));
         append(changes, effects);

@@ -132,6 +132,10 @@ public record MetadataImage(
     } else if (record instanceof BrokerFenced r) {
       RegisteredBroker fenced = broker(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
       draft.brokers = brokers.plus(r.brokerId(), fenced);
+    } else if (record instanceof MetadataRecord.SessionExpired r) {
+      RegisteredBroker suspected = broker(r.brokerId(), r.brokerEpoch());
+      require(suspected.isSuspected(), "broker %s was not reported dead", r.brokerId());
+      draft.brokers = brokers.plus(r.brokerId(), suspected.asExpiredWhileFenced());
     } else if (record instanceof BrokerUnfenced r) {
       draft.brokers =
           brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asUnfenced());
@@ -315,7 +319,8 @@ public record MetadataImage(
         r.expired(),
         r.kafkaAddress(),
         r.clientPort(),
-        r.revoked());
+        r.revoked(),
+        /* expiredWhileFenced= */ false);
   }
 
   private static RegisteredBroker registered(long offset, BrokerRegistered r) {
@@ -334,7 +339,8 @@ public record MetadataImage(
         false,
         r.kafkaAddress(),
         r.clientPort(),
-        false);
+        false,
+        /* expiredWhileFenced= */ false);
   }
 
   private RegisteredBroker broker(int id, long epoch) {

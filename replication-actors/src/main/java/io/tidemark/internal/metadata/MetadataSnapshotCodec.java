@@ -52,6 +52,9 @@ public final class MetadataSnapshotCodec {
               build.version(),
               build.minLevel(),
               build.maxLevel()));
+      if (broker.expiredWhileFenced()) {
+        records.add(new MetadataRecord.SessionExpired(broker.id(), broker.epoch()));
+      }
     }
     for (TopicImage topic : image.topicsByName().values()) {
       records.add(

@@ -28,6 +28,8 @@ import java.util.UUID;
  * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
  * @param revoked whether the broker's lease for running entities has been revoked, so that other
  *     nodes may take them over. This registration never gets a lease again
+ * @param expiredWhileFenced whether it is fenced on a report of its death, and its session has
+ *     timed out since
  */
 public record RegisteredBroker(
     int id,
@@ -44,7 +46,8 @@ public record RegisteredBroker(
     boolean expired,
     String kafkaAddress,
     int clientPort,
-    boolean revoked) {
+    boolean revoked,
+    boolean expiredWhileFenced) {
 
   /**
    * Returns the host part of the broker's address, which also applies to its liveness and client
@@ -71,30 +74,43 @@ public record RegisteredBroker(
     return !fenced && !shuttingDown;
   }
 
-  /** Returns whether it may get a session lease. */
+  /** Returns whether it is in service, so that it may get shards and take over from other nodes. */
   public boolean mayHoldLease() {
     return !fenced && !revoked;
   }
 
-  /** Returns whether it is fenced now because its session timed out. It has no valid lease then. */
+  /** Returns whether it is fenced and its session has timed out. It has no valid lease then. */
   public boolean isSilent() {
-    return fenced && expired;
+    return fenced && (expired || expiredWhileFenced);
+  }
+
+  /**
+   * Returns whether it is fenced only because it was reported dead, for example after a refused
+   * connection. The report may be wrong, so the broker keeps its ID and its lease until its session
+   * times out.
+   */
+  public boolean isSuspected() {
+    return fenced && interrupted && !isSilent();
   }
 
   public RegisteredBroker asFenced(boolean forSilence) {
-    return with(true, shuttingDown, forSilence, revoked, true);
+    return with(true, shuttingDown, forSilence, revoked, true, false);
+  }
+
+  public RegisteredBroker asExpiredWhileFenced() {
+    return with(fenced, shuttingDown, expired, revoked, interrupted, true);
   }
 
   RegisteredBroker asUnfenced() {
-    return with(false, shuttingDown, expired, revoked, interrupted);
+    return with(false, shuttingDown, expired, revoked, interrupted, false);
   }
 
   public RegisteredBroker withShuttingDown() {
-    return with(fenced, true, expired, revoked, interrupted);
+    return with(fenced, true, expired, revoked, interrupted, expiredWhileFenced);
   }
 
   public RegisteredBroker asRevoked() {
-    return with(fenced, shuttingDown, expired, true, interrupted);
+    return with(fenced, shuttingDown, expired, true, interrupted, expiredWhileFenced);
   }
 
   private RegisteredBroker with(
@@ -102,7 +118,8 @@ public record RegisteredBroker(
       boolean isShuttingDown,
       boolean hasExpired,
       boolean isRevoked,
-      boolean wasFenced) {
+      boolean wasFenced,
+      boolean hasExpiredWhileFenced) {
     return new RegisteredBroker(
         id,
         epoch,
@@ -118,6 +135,7 @@ public record RegisteredBroker(
         hasExpired,
         kafkaAddress,
         clientPort,
-        isRevoked);
+        isRevoked,
+        hasExpiredWhileFenced);
   }
 }

@@ -15,8 +15,10 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.quorum.model.ElectionReason;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumSettings;
@@ -210,7 +212,11 @@ final class ElectionMessageHandler {
             new QuorumEffect.SendEnd(
                 voter.id(),
                 new EndQuorumEpoch(
-                    roles.epoch(), NO_NODE, voter.directoryId(), List.of(voter.id()))));
+                    roles.epoch(),
+                    NO_NODE,
+                    voter.directoryId(),
+                    List.of(voter.id()),
+                    ResignationCause.OUTDATED_EPOCH)));
       }
     }
   }
@@ -232,6 +238,11 @@ final class ElectionMessageHandler {
         || !roles.isReachable(message.epoch(), step)) {
       return;
     }
+    // A member that ends an outdated epoch sends this message to the leader, and names no leader.
+    int resigned = message.leaderId() == NO_NODE ? me.self() : message.leaderId();
+    if (roles.state != LEADER || message.epoch() > roles.epoch()) {
+      roles.reasons.leaderResigned(resigned, message.cause());
+    }
     int turn = message.successors().indexOf(me.self());
     long standAt =
         turn < 0
@@ -252,6 +263,7 @@ final class ElectionMessageHandler {
     if (roles.leading != null) {
       roles.leading.suspected(voter);
     } else if (roles.state == FOLLOWER && roles.following.leader() == voter) {
+      roles.reasons.leaderLost(new ElectionReason.ConnectionRefused(voter));
       long spread = settings.electionTimeoutNanos() / SUSPICION_SPREAD;
       roles.following.suspect(step.now() + roles.voters.turnOf(me.self(), spread, step));
     }

@@ -9,6 +9,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
@@ -114,7 +115,7 @@ public class QuorumCore {
     }
     processWaiting(step);
     if (roles.leading != null && roles.leading.isRemoved(step)) {
-      roles.resign(step);
+      roles.resign(ResignationCause.REMOVED_AS_VOTER, step);
     } else if (roles.leading != null && roles.leading.isHeldUpByDisk(nowNanos)) {
       roles.resignForDisk("holds up records that the other voters have flushed", step);
     }
@@ -294,6 +295,9 @@ public class QuorumCore {
         && roles.following.awaitsFetch(requestId)
         && !handleNewerEpoch(response.currentLeader(), step)) {
       roles.following.fetchAnswered(requestId, response, step);
+      if (roles.following.trustsLeader()) {
+        roles.reasons.leaderFound();
+      }
       if (response.error() == ErrorCode.FENCED_LEADER_EPOCH && !roles.mayBeElected()) {
         // The old leader does not know its successor yet. Fetching has stopped, and a new leader
         // announces itself only to voters, so this observer must search for it.
@@ -420,7 +424,9 @@ public class QuorumCore {
     snapshots.askWhenDue(step);
     boolean usable = roles.leading != null && roles.leading.isUsable();
     if (usable && !wasLeader) {
-      step.add(new QuorumEffect.BecameLeader(roles.leading.epoch(), roles.leading.endOffset()));
+      step.add(
+          new QuorumEffect.BecameLeader(
+              roles.leading.epoch(), roles.leading.endOffset(), roles.reasons.won()));
     }
     wasLeader = usable;
   }

@@ -9,6 +9,7 @@ import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.quorum.model.ElectionReason;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;
@@ -38,6 +39,7 @@ final class QuorumFollower {
   private final long committed;
   private final RequestIdGenerator ids;
   private long fetchDeadline;
+  private long heardAt;
   private boolean fetched;
   private boolean suspected;
 
@@ -192,6 +194,12 @@ final class QuorumFollower {
     return now >= fetchDeadline && !writer.isBusy();
   }
 
+  /** Describes for how long the leader has not answered. */
+  ElectionReason silence(long now) {
+    return new ElectionReason.LeaderSilent(
+        leader(), (now - heardAt) / 1_000_000, settings.fetchTimeoutMs());
+  }
+
   /**
    * Keeps trying a silent leader, but no longer trusts it. This member may be a new voter whose log
    * does not say so yet, and the others may need its vote.
@@ -207,6 +215,7 @@ final class QuorumFollower {
    */
   private void renewFetchDeadline(QuorumStep step) {
     if (!suspected) {
+      heardAt = step.now();
       long timeout = settings.fetchTimeoutNanos();
       int self = core.following().self();
       fetchDeadline = step.now() + timeout + voters.turnOf(self, timeout / 4, step);

@@ -2,6 +2,7 @@ package io.tidemark.internal.quorum;
 
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
@@ -44,7 +45,7 @@ final class QuorumTimeoutHandler {
   void retire(QuorumStep step) {
     retiring = true;
     if (roles.leading != null) {
-      roles.resign(step);
+      roles.resign(ResignationCause.SHUTDOWN, step);
     }
   }
 
@@ -111,7 +112,7 @@ final class QuorumTimeoutHandler {
   private void leaderTime(QuorumStep step) {
     roles.leading.timePassed(step);
     if (roles.leading.hasLostMajority(step.now())) {
-      roles.resign(step);
+      roles.resignWithoutMajority(step);
     }
   }
 
@@ -122,6 +123,7 @@ final class QuorumTimeoutHandler {
   private void followerTime(QuorumStep step) {
     boolean fetchTimedOut = roles.following.isFetchTimedOut(step.now());
     if (fetchTimedOut && mayBecomeCandidate()) {
+      roles.reasons.leaderLost(roles.following.silence(step.now()));
       roles.prospective(step);
       return;
     }

@@ -15,6 +15,7 @@ import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
 import io.tidemark.internal.quorum.leader.MajorityCommitRule;
 import io.tidemark.internal.quorum.leader.QuorumLeader;
@@ -47,6 +48,7 @@ class RoleTransitions {
   private final QuorumMember me;
   private final QuorumSettings settings;
   final VoteStore voteStore = new VoteStore();
+  final ElectionReasonTracker reasons = new ElectionReasonTracker();
   QuorumState state = QuorumState.RECOVERING;
   VoterSet voters = VoterSet.UNKNOWN;
   QuorumBootstrap bootstrap;
@@ -354,6 +356,9 @@ class RoleTransitions {
   void follow(int epoch, int leader, QuorumStep step) {
     become(FOLLOWER, step);
     slowVotersNanos = 0;
+    if (epoch != epoch() || leader != voteStore.vote().leaderId()) {
+      reasons.leaderFound();
+    }
     QuorumVote vote = epoch == epoch() ? voteStore.vote() : inEpoch(epoch);
     voteStore.keep(
         new QuorumVote(epoch, leader, vote.votedFor(), vote.votedDirectory()),
@@ -375,11 +380,20 @@ class RoleTransitions {
         "broker %s resigns as the controller, and another voter takes over: its disk %s"
             .formatted(me.self(), problem),
         step);
-    resign(step);
+    resign(ResignationCause.SLOW_DISK, step);
   }
 
-  void resign(QuorumStep step) {
-    leading.sendEnd(step);
+  /** Logs a warning, because the other voters may not hear of this resignation, and resigns. */
+  void resignWithoutMajority(QuorumStep step) {
+    String message =
+        "broker %s resigns as the controller, because no majority of the voters has fetched from it for %s ms. The voters elect a controller when a majority of them is connected again";
+    warn(message.formatted(me.self(), leading.majoritySilenceMs(step.now())), step);
+    resign(ResignationCause.LOST_MAJORITY, step);
+  }
+
+  void resign(ResignationCause cause, QuorumStep step) {
+    reasons.leaderResigned(me.self(), cause);
+    leading.sendEnd(cause, step);
     become(RESIGNED, step);
     deadline = electionDeadline(step);
   }
@@ -395,7 +409,8 @@ class RoleTransitions {
    */
   void fail(QuorumStep step) {
     if (leading != null) {
-      leading.sendEnd(step);
+      reasons.leaderResigned(me.self(), ResignationCause.FAILED_LOG);
+      leading.sendEnd(ResignationCause.FAILED_LOG, step);
     }
     become(QuorumState.FAILED, step);
     voteStore.abandon();

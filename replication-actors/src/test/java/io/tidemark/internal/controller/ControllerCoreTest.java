@@ -158,7 +158,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void no_session_is_confirmed_for_a_fenced_broker_or_another_incarnation() {
+  void no_session_is_confirmed_for_a_silent_broker_or_another_incarnation() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
@@ -166,7 +166,7 @@ class ControllerCoreTest {
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
         controller.error(new ConfirmSession(2, new UUID(2, 1))));
-    controller.die(1);
+    controller.tickAt(controller.now + 3 * SECOND);
     assertEquals(
         ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
     controller.beat(1);
@@ -280,6 +280,7 @@ class ControllerCoreTest {
     PartitionId partition = controller.create("orders", 1, Map.of());
     controller.die(1);
     assertEquals(List.of(1), controller.state(partition).elr());
+    controller.tickAt(controller.now + 3 * SECOND);
     controller.register(1, 2, true, 9);
     assertEquals(List.of(), controller.state(partition).elr());
   }

@@ -40,6 +40,7 @@ public final class BrokerFixtures {
         expired,
         "",
         0,
+        false,
         false);
   }
 

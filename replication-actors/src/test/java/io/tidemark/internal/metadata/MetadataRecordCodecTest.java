@@ -74,6 +74,7 @@ class MetadataRecordCodecTest {
               2),
           new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)),
           new MetadataRecord.LeaseRevoked(2, 9),
+          new MetadataRecord.SessionExpired(2, 9),
           new MetadataRecord.AclCreated(RULE),
           new MetadataRecord.AclDeleted(RULE),
           new TopicCreated("orders", ID, Map.of("min-insync-replicas", "2")),

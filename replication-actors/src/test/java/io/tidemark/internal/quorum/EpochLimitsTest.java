@@ -18,6 +18,7 @@ import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -76,7 +77,8 @@ class EpochLimitsTest {
                 sent, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END)),
             new QuorumInput.BeginArrived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1))),
             new QuorumInput.EndArrived(
-                new EndQuorumEpoch(NEAR_THE_END, 2, directory(1), List.of(1))))) {
+                new EndQuorumEpoch(
+                    NEAR_THE_END, 2, directory(1), List.of(1), ResignationCause.SHUTDOWN)))) {
       member.give(message);
       assertEquals(5, member.core.epoch(), message.toString());
     }

@@ -15,6 +15,7 @@ import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.ElectionReason;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.record.RecordBatch;
@@ -43,7 +44,9 @@ class LeadingTest {
     leader.give(fetched(2, directory(2), 0));
     assertFalse(leader.core.isLeader());
     leader.give(fetched(2, directory(2), 1));
-    assertEquals(new QuorumEffect.BecameLeader(1, 1), leader.only(QuorumEffect.BecameLeader.class));
+    assertEquals(
+        new QuorumEffect.BecameLeader(1, 1, new ElectionReason.Startup()),
+        leader.only(QuorumEffect.BecameLeader.class));
     assertEquals(1, leader.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
     assertTrue(leader.core.isLeader());
   }

@@ -5,6 +5,7 @@ import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
@@ -159,7 +160,12 @@ final class QuorumFaultInjector {
                   new BeginQuorumEpoch(epoch, from, node.member.directoryId()));
           case 2 ->
               new QuorumInput.EndArrived(
-                  new EndQuorumEpoch(epoch, from, node.member.directoryId(), List.of()));
+                  new EndQuorumEpoch(
+                      epoch,
+                      from,
+                      node.member.directoryId(),
+                      List.of(),
+                      ResignationCause.SHUTDOWN));
           case 3 ->
               new QuorumInput.VoteAnswered(
                   new VoteResponse(ErrorCode.NONE, from, epoch, from, false, random.nextBoolean()));

@@ -20,6 +20,7 @@ import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -170,7 +171,9 @@ class VotingTest {
   void the_first_successor_starts_an_election_at_once_when_its_leader_resigns() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member
-        .give(new QuorumInput.EndArrived(new EndQuorumEpoch(5, 3, directory(1), List.of(1, 2))))
+        .give(
+            new QuorumInput.EndArrived(
+                new EndQuorumEpoch(5, 3, directory(1), List.of(1, 2), ResignationCause.SHUTDOWN)))
         .pass(0);
     assertEquals(2, member.all(QuorumEffect.SendVote.class).size());
   }
@@ -180,7 +183,9 @@ class VotingTest {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
 
     member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(8, 2, new UUID(9, 9))));
-    member.give(new QuorumInput.EndArrived(new EndQuorumEpoch(8, 2, new UUID(9, 9), List.of(1))));
+    member.give(
+        new QuorumInput.EndArrived(
+            new EndQuorumEpoch(8, 2, new UUID(9, 9), List.of(1), ResignationCause.SHUTDOWN)));
 
     assertEquals(5, member.core.epoch());
     assertEquals(3, member.core.leaderId());
@@ -309,7 +314,11 @@ class VotingTest {
         new QuorumInput.HelloAnswered(
             new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 3, 5)));
     assertEquals(
-        List.of(new QuorumEffect.SendEnd(3, new EndQuorumEpoch(6, -1, directory(3), List.of(3)))),
+        List.of(
+            new QuorumEffect.SendEnd(
+                3,
+                new EndQuorumEpoch(
+                    6, -1, directory(3), List.of(3), ResignationCause.OUTDATED_EPOCH))),
         member.all(QuorumEffect.SendEnd.class));
   }
 

@@ -159,12 +159,7 @@ public final class FaultScheduler {
             1 + salt.below(20 * MS),
             Kind.LOCAL,
             node + " is gone",
-            () -> {
-              if (other.broker().sessions() != null) {
-                other.broker().sessions().processEnded(incarnation);
-              }
-              seen(other, node, incarnation);
-            });
+            () -> seen(other, node, incarnation));
       }
     }
   }

@@ -13,7 +13,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
@@ -73,11 +72,6 @@ public final class SimulatedLeaseHolder {
 
     perform(core.metadataChanged(image.nextOffset(), image.brokers().values(), node.clock()));
     check();
-  }
-
-  /** Reports that a process has certainly exited, as its host's operating system would confirm. */
-  void processEnded(UUID incarnation) {
-    core.processEnded(incarnation);
   }
 
   private void perform(List<FailoverEffect> effects) {

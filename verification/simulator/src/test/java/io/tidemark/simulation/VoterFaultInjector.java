@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.quorum.model.QuorumInput;
@@ -193,7 +194,8 @@ final class VoterFaultInjector {
                   new QuorumInput.BeginArrived(new BeginQuorumEpoch(epoch, from, to.directory()));
               case 2 ->
                   new QuorumInput.EndArrived(
-                      new EndQuorumEpoch(epoch, from, to.directory(), List.of()));
+                      new EndQuorumEpoch(
+                          epoch, from, to.directory(), List.of(), ResignationCause.SHUTDOWN));
               default ->
                   new QuorumInput.VoteAnswered(
                       new VoteResponse(ErrorCode.NONE, from, epoch, from, false, true));

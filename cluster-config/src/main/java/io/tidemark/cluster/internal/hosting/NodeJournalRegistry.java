@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -88,9 +87,6 @@ public final class NodeJournalRegistry implements NodeObserver {
               }
             });
   }
-
-  @Override
-  public void processEnded(UUID incarnation) {}
 
   private void host(JournalTopic journal) {
     if (hosted.add(journal.topic())) {

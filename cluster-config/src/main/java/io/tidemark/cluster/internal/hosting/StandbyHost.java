@@ -257,7 +257,4 @@ public final class StandbyHost implements NodeObserver {
       instance.inbox.close();
     }
   }
-
-  @Override
-  public void processEnded(UUID incarnation) {}
 }

@@ -28,6 +28,7 @@ class LastVoterCheckTest {
         false,
         "",
         0,
+        false,
         false);
   }
 

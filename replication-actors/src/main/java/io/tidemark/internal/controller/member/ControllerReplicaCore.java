@@ -323,7 +323,9 @@ public class ControllerReplicaCore {
     port.wakeAt(tickAt);
     port.report(
         false,
-        "broker " + me.self() + " is the active controller in epoch " + currentLeadership.epoch());
+        "broker %s is the active controller in epoch %s, because %s"
+            .formatted(
+                me.self(), currentLeadership.epoch(), currentLeadership.reason().describe()));
     control(
         new ControllerInput.Activated(
             currentLeadership.epoch(), metadata.image(), currentLeadership.firstOffset()));

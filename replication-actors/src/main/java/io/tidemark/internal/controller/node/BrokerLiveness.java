@@ -22,6 +22,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.SessionExpired;
 import java.util.Set;
 
 /**
@@ -31,7 +32,9 @@ import java.util.Set;
  * broker that announces a controlled shutdown hands over its leaderships first.
  *
  * <p>This class also confirms and revokes the leases that nodes hold for fast failover. Such a
- * lease is a node's time-limited assurance that no other node has taken over its entities.
+ * lease is a node's time-limited assurance that no other node has taken over its entities. A report
+ * of a broker's death has no effect on its lease, because the refused connection behind the report
+ * may come from a restarting proxy.
  */
 public final class BrokerLiveness {
   private final BrokerSessions sessions;
@@ -106,7 +109,7 @@ public final class BrokerLiveness {
           "this incarnation of broker %s is not registered",
           request.brokerId());
     }
-    if (!broker.mayHoldLease()) {
+    if (broker.revoked() || broker.fenced() && !broker.isSuspected()) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %s is fenced, or its lease is revoked; other nodes may do its work",
@@ -179,6 +182,19 @@ public final class BrokerLiveness {
     }
     changes.fence(failed, id -> !sessions.isValid(id, nowNanos));
     wereFenced(failed, changes);
+  }
+
+  /**
+   * Records that the sessions of brokers that were reported dead have timed out. Only this allows
+   * other nodes to take over their entities.
+   */
+  public void expireSuspectedBrokers(MetadataBatchBuilder changes, long nowNanos) {
+    for (RegisteredBroker broker : changes.image().brokers().values()) {
+      if (broker.isSuspected() && !sessions.isValid(broker.id(), nowNanos)) {
+        changes.add(new SessionExpired(broker.id(), broker.epoch()));
+        sessions.statusChanged(broker.id(), changes.image().nextOffset());
+      }
+    }
   }
 
   private void wereFenced(Set<Integer> brokers, MetadataBatchBuilder changes) {

@@ -78,7 +78,7 @@ public final class BrokerRegistration {
       return new BrokerRegistered(ErrorCode.NONE, known.epoch());
     }
     boolean sameData = known == null || known.directoryId().equals(request.directoryId());
-    if (!sameData && !known.fenced() && sessions.isValid(id, nowNanos)) {
+    if (!sameData && keepsItsId(known, nowNanos)) {
       // Only a node with a new data directory is rejected permanently, because a node with data may
       // be the rightful owner of the broker ID.
       boolean isFinal =
@@ -137,6 +137,16 @@ public final class BrokerRegistration {
     sessions.recordHeartbeat(id, nowNanos);
     sessions.statusChanged(id, changes.image().nextOffset());
     return new BrokerRegistered(ErrorCode.NONE, epoch);
+  }
+
+  /**
+   * Returns whether a process with another data directory must not replace this broker. A report of
+   * the broker's death does not free its ID, because a duplicate could otherwise displace a running
+   * node whose proxy restarts.
+   */
+  private boolean keepsItsId(RegisteredBroker broker, long nowNanos) {
+    boolean mayReturn = broker.isSuspected() && !broker.shuttingDown();
+    return (!broker.fenced() || mayReturn) && sessions.isValid(broker.id(), nowNanos);
   }
 
   /** Fences a restarted broker's previous process, and records what its replicas may have lost. */

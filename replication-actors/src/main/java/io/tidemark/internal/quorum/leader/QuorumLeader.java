@@ -13,6 +13,7 @@ import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
@@ -337,6 +338,11 @@ public final class QuorumLeader {
     return now >= majorityLapsesAt();
   }
 
+  /** Returns for how long no majority of the voters has fetched. */
+  public long majoritySilenceMs(long now) {
+    return (now - contact.majorityFetchedAt(voters())) / 1_000_000;
+  }
+
   /**
    * When the leader must resign for lack of fetches. Slow disks extend the time, because a follower
    * does not fetch while it writes.
@@ -368,14 +374,15 @@ public final class QuorumLeader {
   /**
    * Resigns. The voter with the longest log should stand first, because it is most likely to win.
    */
-  public void sendEnd(QuorumStep step) {
+  public void sendEnd(ResignationCause cause, QuorumStep step) {
     List<Voter> successors =
         voters().without(self).stream()
             .sorted(Comparator.comparingLong(this::flushed).reversed())
             .toList();
     List<Integer> order = successors.stream().map(Voter::id).toList();
     for (Voter to : successors) {
-      EndQuorumEpoch message = new EndQuorumEpoch(core.epoch(), self, to.directoryId(), order);
+      EndQuorumEpoch message =
+          new EndQuorumEpoch(core.epoch(), self, to.directoryId(), order, cause);
       step.add(new QuorumEffect.SendEnd(to.id(), message));
     }
   }

@@ -60,6 +60,12 @@ public class VoterLivenessTracker {
 
   /** When the leader must resign, unless another voter fetches before that. */
   long majorityLapsesAt(VoterSet voters) {
+    long at = majorityFetchedAt(voters);
+    return at == Long.MAX_VALUE ? at : at + settings.fetchTimeoutNanos() * 3 / 2;
+  }
+
+  /** When a majority had last fetched; {@code Long.MAX_VALUE} if the leader alone is one. */
+  long majorityFetchedAt(VoterSet voters) {
     int needed = voters.majority() - (voters.contains(self) ? 1 : 0);
     if (needed == 0) {
       return Long.MAX_VALUE;
@@ -69,6 +75,6 @@ public class VoterLivenessTracker {
             .map(voter -> fetchedAt.getOrDefault(voter.id(), since))
             .sorted(Comparator.reverseOrder())
             .toList();
-    return latestFirst.get(needed - 1) + settings.fetchTimeoutNanos() * 3 / 2;
+    return latestFirst.get(needed - 1);
   }
 }

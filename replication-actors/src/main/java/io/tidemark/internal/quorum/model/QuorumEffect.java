@@ -79,7 +79,7 @@ public sealed interface QuorumEffect {
    *
    * @param firstOffset offset of the next append, after everything that was appended so far
    */
-  record BecameLeader(int epoch, long firstOffset) implements QuorumEffect {}
+  record BecameLeader(int epoch, long firstOffset, ElectionReason reason) implements QuorumEffect {}
 
   /**
    * The leadership of that epoch has ended, even if {@code BecameLeader} was never sent. The result

@@ -116,6 +116,7 @@ class QuorumTransportTest {
             false,
             "",
             0,
+            false,
             false);
     TestProbe<ReplicaMessage> reports = early.createTestProbe();
 

@@ -171,4 +171,47 @@ class BrokerLivenessTest {
 
     assertFalse(broker(1).isSilent());
   }
+
+  @Test
+  void a_broker_that_is_wrongly_reported_dead_keeps_renewing_its_lease() {
+    controller.die(1);
+
+    for (int second = 0; second < 5; second++) {
+      assertEquals(ErrorCode.NONE, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+      controller.tickAt(controller.now + SECOND);
+    }
+
+    assertTrue(broker(1).isSuspected());
+    controller.beat(1);
+    assertFalse(broker(1).fenced());
+  }
+
+  @Test
+  void the_lease_of_a_crashed_broker_ends_when_its_session_expires() {
+    controller.die(1);
+    controller.tickAt(controller.now + 2 * SECOND);
+    assertFalse(broker(1).isSilent());
+
+    controller.tickAt(controller.now + 1);
+
+    assertTrue(broker(1).isSilent());
+    assertFalse(broker(1).expired(), "the status still shows a crash");
+    assertEquals(
+        ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
+    var snapshot = MetadataSnapshotCodec.of(controller.image);
+    assertEquals(broker(1), MetadataSnapshotCodec.load(snapshot, 99).brokers().get(1));
+  }
+
+  @Test
+  void a_broker_that_is_reported_dead_keeps_its_id_until_its_session_expires() {
+    controller.die(1);
+    var duplicate = ControllerFixture.registration(1, 2, true, 7);
+
+    assertEquals(
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+        controller.error(duplicate.at(controller.image.nextOffset())));
+
+    controller.tickAt(controller.now + 3 * SECOND);
+    assertEquals(ErrorCode.NONE, controller.error(duplicate.at(controller.image.nextOffset())));
+  }
 }

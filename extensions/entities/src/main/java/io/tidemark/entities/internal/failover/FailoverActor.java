@@ -21,7 +21,6 @@ import akka.remote.artery.QuarantinedEvent;
 import akka.remote.artery.ThisActorSystemQuarantinedEvent;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.lease.ClusterMembershipView;
@@ -41,7 +40,6 @@ import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.UntrustedText;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import scala.Option;
@@ -67,8 +65,6 @@ final class FailoverActor extends AbstractActorWithTimers {
   private record Started(Node tidemark) {}
 
   private record MetadataChanged(MetadataImage metadata) {}
-
-  private record ProcessEnded(UUID incarnation) {}
 
   private record Confirmed(long requestId, ControllerResponse response) {}
 
@@ -151,7 +147,6 @@ final class FailoverActor extends AbstractActorWithTimers {
     return receiveBuilder()
         .match(Started.class, this::onStarted)
         .match(MetadataChanged.class, this::onMetadataChanged)
-        .match(ProcessEnded.class, this::onProcessEnded)
         .match(MemberEvent.class, this::onMemberChanged)
         .match(Confirmed.class, this::onConfirmed)
         .match(Tick.class, tick -> timePassed())
@@ -163,18 +158,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   private void onStarted(Started started) {
     tidemark = started.tidemark();
     ActorRef self = getSelf();
-    tidemark.observe(
-        new NodeObserver() {
-          @Override
-          public void metadataChanged(MetadataImage metadata) {
-            self.tell(new MetadataChanged(metadata), ActorRef.noSender());
-          }
-
-          @Override
-          public void processEnded(UUID incarnation) {
-            self.tell(new ProcessEnded(incarnation), ActorRef.noSender());
-          }
-        });
+    tidemark.observe(metadata -> self.tell(new MetadataChanged(metadata), ActorRef.noSender()));
     cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
   }
 
@@ -191,11 +175,6 @@ final class FailoverActor extends AbstractActorWithTimers {
     durations.metadataChanged(metadata.brokers().values(), controllerId(), now());
     // React to a newly fenced member immediately instead of at the next tick.
     timePassed();
-  }
-
-  private void onProcessEnded(ProcessEnded ended) {
-    core.processEnded(ended.incarnation());
-    durations.processEnded(FailoverCore.uidOf(ended.incarnation()), now());
   }
 
   private void onMemberChanged(MemberEvent event) {

@@ -14,9 +14,10 @@ import java.util.UUID;
  * <p>A node runs entities only under a time-limited lease from the controller quorum. The lease of
  * an incarnation (one run of a node's process) can never be renewed once it is revoked or a newer
  * process has registered with the same node ID. This class then waits for the last renewal to
- * expire, unless the process is known to have exited, or the controller has missed its heartbeats
- * for so long that the lease has already expired. Being fenced, that is, marked as unavailable by
- * the controller, is not enough, because a fenced node can return.
+ * expire, unless the controller has missed its heartbeats for so long that the lease has already
+ * expired. Being fenced, that is, marked as unavailable by the controller, is not enough, because a
+ * fenced node can return. Neither is a refused connection, which may come from a proxy in front of
+ * a running node.
  *
  * <p>Such a permanently expired lease is called an <em>ended session</em>. It never becomes valid
  * again, so outdated metadata can delay a takeover but cannot make it unsafe.
@@ -26,14 +27,13 @@ public class EndedSessions {
   private static final int MAX_KNOWN = 1_000;
 
   private final long sessionNanos;
-  private final Map<UUID, Long> overAt = new Latest<>();
-  private final Map<UUID, Boolean> dead = new Latest<>();
+  private final Map<UUID, Long> overAt = new Latest();
   private final Map<Integer, UUID> incarnations = new HashMap<>();
   private long seenOffset;
 
-  private static final class Latest<V> extends LinkedHashMap<UUID, V> {
+  private static final class Latest extends LinkedHashMap<UUID, Long> {
     @Override
-    protected boolean removeEldestEntry(Map.Entry<UUID, V> eldest) {
+    protected boolean removeEldestEntry(Map.Entry<UUID, Long> eldest) {
       return size() > MAX_KNOWN;
     }
   }
@@ -70,8 +70,8 @@ public class EndedSessions {
   }
 
   /**
-   * Returns how long to wait after the revocation for a node that was only reported dead or
-   * unreachable. It may still be alive, with a lease that lasts up to a session timeout.
+   * Returns how long to wait after the revocation for a node whose session has not timed out, as
+   * after a broken link. It may still be alive, with a lease that lasts up to a session timeout.
    */
   protected long reportedLeaseNanos(long session) {
     return session;
@@ -81,17 +81,8 @@ public class EndedSessions {
     overAt.merge(incarnation, at, Math::min);
   }
 
-  /** Records that a broker's process has exited, so that its lease need not be waited out. */
-  public void processEnded(UUID incarnation) {
-    dead.put(incarnation, true);
-  }
-
-  boolean sawEndOf(UUID incarnation) {
-    return dead.containsKey(incarnation);
-  }
-
   public boolean isOver(UUID incarnation, long now) {
     Long at = overAt.get(incarnation);
-    return at != null && (now >= at || sawEndOf(incarnation));
+    return at != null && now >= at;
   }
 }

@@ -67,7 +67,6 @@ public class FailoverCore {
 
   private final Set<Long> downed = new HashSet<>();
   private final Set<Long> reportedLinks = new HashSet<>();
-  private final MemberConditionTimer fenced = new MemberConditionTimer();
   private final MemberConditionTimer unreachable = new MemberConditionTimer();
   private final MemberConditionTimer unreachableFromHere = new MemberConditionTimer();
 
@@ -125,12 +124,6 @@ public class FailoverCore {
         ? shutDown(
             "its lease was revoked, because its heartbeats stopped or another node cannot reach it")
         : List.of();
-  }
-
-  /** Records that this node has seen the broker process with this incarnation ID exit. */
-  public void processEnded(UUID incarnation) {
-    sessions.processEnded(incarnation);
-    fallback.processEnded(uidOf(incarnation));
   }
 
   /** Handles the controller's response to a lease renewal ({@link Confirm}). */
@@ -277,7 +270,6 @@ public class FailoverCore {
    * may be this node's own.
    */
   protected void observe(ClusterMembershipView cluster, boolean leased, long now) {
-    fenced.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::fenced)), now);
     unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
     Set<Observation> observed = leased ? cluster.unreachable() : Set.of();
     unreachableFromHere.holdsFor(
@@ -309,11 +301,7 @@ public class FailoverCore {
    * counts only while this node's own lease shows that its metadata is recent.
    */
   private boolean isLost(OtherMember member, boolean leased, long now) {
-    return isOver(member, now) || leased && is(member, this::hasFailed);
-  }
-
-  private boolean hasFailed(RegisteredBroker broker) {
-    return broker.isSilent() || broker.fenced() && sessions.sawEndOf(broker.incarnation());
+    return isOver(member, now) || leased && is(member, RegisteredBroker::isSilent);
   }
 
   private void downOrRevoke(
@@ -336,11 +324,9 @@ public class FailoverCore {
     RegisteredBroker self = brokers.get(node.uid());
     if (broker.fenced()) {
       // Being fenced does not justify a revocation by itself. A broker that was wrongly reported
-      // dead returns within a session timeout, and a new broker stays fenced until it has read the
-      // metadata, however long that takes.
-      if (hasFailed(broker)
-          || broker.interrupted() && fenced.hasLasted(member, node.sessionNanos())
-          || unreachable.hasLasted(member, unreachableTimeoutNanos)) {
+      // dead keeps its session, and a new broker stays fenced until it has read the metadata,
+      // however long that takes.
+      if (broker.isSilent() || unreachable.hasLasted(member, unreachableTimeoutNanos)) {
         revoke(broker, self, now, effects);
       }
     } else if (unreachableFromHere.hasLasted(member, unreachableTimeoutNanos)) {

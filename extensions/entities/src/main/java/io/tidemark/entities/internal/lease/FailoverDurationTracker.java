@@ -26,7 +26,7 @@ public final class FailoverDurationTracker {
   public record Measured(RegisteredBroker broker, int controllerId, long downtimeNanos) {
     /** Whether the process may still run: the controller or another node did not hear from it. */
     public boolean silent() {
-      return broker.isSilent() || broker.revoked() && !broker.fenced();
+      return broker.fenced() ? broker.expired() : broker.revoked();
     }
   }
 
@@ -71,11 +71,6 @@ public final class FailoverDurationTracker {
     confirmedAt = now;
   }
 
-  public void processEnded(long uid, long now) {
-    Failure failure = failureOf(uid);
-    failure.failedAt = Math.min(failure.failedAt, now);
-  }
-
   public void metadataChanged(Collection<RegisteredBroker> newer, int controller, long now) {
     for (RegisteredBroker broker : newer) {
       RegisteredBroker before = brokers.put(broker.id(), broker);
@@ -85,7 +80,14 @@ public final class FailoverDurationTracker {
       if (!before.incarnation().equals(broker.incarnation())) {
         fenced(before, controller, now);
       } else if (broker.revoked()) {
-        fenced(broker, controller, broker.isSilent() ? silentSince(broker, now) : now);
+        boolean timedOut = broker.fenced() && broker.expired();
+        fenced(broker, controller, timedOut ? silentSince(broker, now) : now);
+      } else if (broker.isSuspected() && !before.fenced()) {
+        failureOf(FailoverCore.uidOf(broker.incarnation())).failedAt = now;
+      } else if (before.fenced() && !broker.fenced()) {
+        // The broker has returned, so a later failure does not count from this one.
+        open.computeIfPresent(
+            FailoverCore.uidOf(broker.incarnation()), (uid, it) -> it.left ? it : null);
       }
     }
   }

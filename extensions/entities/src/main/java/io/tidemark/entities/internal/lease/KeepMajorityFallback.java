@@ -93,16 +93,6 @@ public class KeepMajorityFallback {
     return stableNanos;
   }
 
-  /**
-   * Records that a member has exited, unless this node is isolated. A refused connection may then
-   * come from a firewall.
-   */
-  void processEnded(long member) {
-    if (!blocks()) {
-      dead.add(member);
-    }
-  }
-
   /** Records that a member has exited, because a new process has registered with its address. */
   protected void replaced(long member) {
     dead.add(member);

@@ -55,18 +55,8 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_process_whose_exit_this_node_observed_has_no_lease_once_it_is_revoked() {
-    sessions.processEnded(FIRST);
-    change(FIRST, false, false, 0);
-    assertFalse(sessions.isOver(FIRST, 0), "the quorum decides");
-    change(FIRST, true, false, 10);
-    assertTrue(sessions.isOver(FIRST, 10));
-  }
-
-  @Test
   void a_fence_alone_ends_no_session() {
     revokes = false;
-    sessions.processEnded(FIRST);
     change(FIRST, true, true, 10);
     assertFalse(sessions.isOver(FIRST, 10 * SESSION));
   }

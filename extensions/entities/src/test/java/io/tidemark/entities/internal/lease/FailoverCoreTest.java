@@ -86,7 +86,8 @@ class FailoverCoreTest {
         expired,
         "",
         0,
-        fenced);
+        fenced,
+        false);
   }
 
   private void change(long now, RegisteredBroker... changed) {
@@ -164,23 +165,14 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_member_whose_process_exit_this_node_observed_is_removed_at_once() {
+  void a_restarted_node_is_a_new_member_and_the_old_member_is_removed_after_its_lease() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
-    core.processEnded(incarnation(2));
-    change(10 * MS, broker(2, 2, true, false));
-    pass(20 * MS, OTHER);
-
-    assertTrue(isDowned(OTHER));
-  }
-
-  @Test
-  void a_restarted_node_is_a_new_member() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
-    core.processEnded(incarnation(2));
     OtherMember again = new OtherMember("h:2", 3, true, true, false);
     change(10 * MS, broker(2, 3, false, false));
-    pass(20 * MS, OTHER, again);
+    passUntil(10 * MS, SESSION, OTHER, again);
+    assertFalse(isDowned(OTHER));
 
+    pass(10 * MS + SESSION, OTHER, again);
     assertTrue(isDowned(OTHER));
     assertFalse(isDowned(again));
   }
@@ -230,13 +222,19 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_member_that_only_others_report_dead_has_a_session_to_return() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(false));
-    passUntil(0, SESSION, OTHER);
+  void a_member_that_is_reported_dead_keeps_its_lease_until_its_session_expires() {
+    RegisteredBroker suspected = broker(2, 2, false, false).asFenced(false);
+    change(0, broker(1, 1, false, false), suspected);
+    passUntil(0, 3 * SESSION, OTHER);
     assertEquals(List.of(), revocations());
 
-    passUntil(SESSION, SESSION + 100 * MS, OTHER);
+    change(3 * SESSION, suspected.asExpiredWhileFenced());
+    pass(3 * SESSION, OTHER);
     assertEquals(List.of("1 takes over from 2"), revocations());
+
+    change(3 * SESSION, suspected.asExpiredWhileFenced().asRevoked());
+    passUntil(3 * SESSION, 3 * SESSION + 600 * MS, OTHER);
+    assertTrue(isDowned(OTHER), "the expired lease is not waited out a second time");
   }
 
   @Test
@@ -360,7 +358,6 @@ class FailoverCoreTest {
     change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
     pass(20 * MS, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(0);
-    core.processEnded(incarnation(2));
     pass(60_000 * MS, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(0);
     assertFalse(isDowned(CUT) || hasEnded());

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class FailoverDurationTrackerTest {
   private static final RegisteredBroker ALIVE = broker(22);
-  private static final RegisteredBroker DEAD = ALIVE.asFenced(false).asRevoked();
+  private static final RegisteredBroker DEAD =
+      ALIVE.asFenced(false).asExpiredWhileFenced().asRevoked();
   private static final RegisteredBroker SILENT = ALIVE.asFenced(true).asRevoked();
 
   private final FailoverDurationTracker times = new FailoverDurationTracker(2_000);
@@ -22,18 +23,18 @@ class FailoverDurationTrackerTest {
   private static RegisteredBroker broker(long uid) {
     UUID id = new UUID(9, uid);
     return new RegisteredBroker(
-        2, 1, id, id, "h:2", 0, "", 1 << 20, false, false, false, false, "", 0, false);
+        2, 1, id, id, "h:2", 0, "", 1 << 20, false, false, false, false, "", 0, false, false);
   }
 
   @Test
-  void entity_downtime_lasts_from_process_exit_to_member_removal() {
-    times.processEnded(22, 100);
-    times.metadataChanged(List.of(DEAD), 3, 150);
+  void entity_downtime_lasts_from_the_report_of_a_crash_to_member_removal() {
+    times.metadataChanged(List.of(ALIVE.asFenced(false)), 3, 100);
+    times.metadataChanged(List.of(DEAD), 3, 1_900);
     assertEquals(List.of(), times.takeComplete());
 
-    times.removed(22, 400);
+    times.removed(22, 2_400);
 
-    assertEquals(List.of(new Measured(DEAD, 3, 300)), times.takeComplete());
+    assertEquals(List.of(new Measured(DEAD, 3, 2_300)), times.takeComplete());
     assertEquals(List.of(), times.takeComplete());
   }
 
@@ -61,5 +62,15 @@ class FailoverDurationTrackerTest {
     times.removed(22, 300);
 
     assertEquals(List.of(new Measured(ALIVE, 1, 200)), times.takeComplete());
+  }
+
+  @Test
+  void a_false_report_of_a_crash_does_not_count_towards_a_later_failure() {
+    times.metadataChanged(List.of(ALIVE.asFenced(false)), 1, 100);
+    times.metadataChanged(List.of(ALIVE), 1, 300);
+    times.metadataChanged(List.of(SILENT), 1, 60_000);
+    times.removed(22, 60_100);
+
+    assertEquals(List.of(new Measured(SILENT, 1, 2_100)), times.takeComplete());
   }
 }

@@ -181,7 +181,8 @@ final class MixedClusterModel {
         fenced,
         "",
         0,
-        revoked.contains(node));
+        revoked.contains(node),
+        false);
   }
 
   private List<Long> members() {

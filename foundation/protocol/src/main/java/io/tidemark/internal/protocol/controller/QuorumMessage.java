@@ -51,10 +51,26 @@ public sealed interface QuorumMessage {
    *
    * @param voterDirectory the receiver's directory
    * @param successors the voters in the order in which they should stand for election
+   * @param cause why the epoch ends, for the successor's log
    */
   record EndQuorumEpoch(
-      int epoch, int leaderId, UUID voterDirectory, java.util.List<Integer> successors)
+      int epoch,
+      int leaderId,
+      UUID voterDirectory,
+      java.util.List<Integer> successors,
+      ResignationCause cause)
       implements QuorumMessage {}
+
+  /** Why a leader gives up its epoch. */
+  enum ResignationCause {
+    SHUTDOWN,
+    LOST_MAJORITY,
+    SLOW_DISK,
+    FAILED_LOG,
+    REMOVED_AS_VOTER,
+    /** Another member is in a newer epoch, and so cannot follow the leader. */
+    OUTDATED_EPOCH
+  }
 
   /**
    * Asks for the voters and the leader. A member sends it when it does not know them.

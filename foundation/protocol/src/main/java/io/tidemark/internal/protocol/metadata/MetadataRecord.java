@@ -54,6 +54,12 @@ public sealed interface MetadataRecord {
   record BrokerFenced(int brokerId, long brokerEpoch, @OptionalField boolean expired)
       implements MetadataRecord {}
 
+  /**
+   * The session of a broker that was already fenced on a report of its death has timed out. Unlike
+   * the report, this proves that the broker's lease for running entities has expired.
+   */
+  record SessionExpired(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
   record BrokerUnfenced(int brokerId, long brokerEpoch) implements MetadataRecord {}
 
   /** The broker is handing over its leaderships, and gets no new ones until it registers again. */

@@ -1,0 +1,35 @@
+package io.tidemark.internal.quorum;
+
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
+import io.tidemark.internal.quorum.model.ElectionReason;
+
+/**
+ * Remembers why a quorum member lost its last leader, until it has a leader again. An election can
+ * take several rounds, whose timeouts are only consequences, so the first sign of the loss counts.
+ * A resignation replaces that sign, because the leader knows the cause best.
+ */
+final class ElectionReasonTracker {
+  /** Null while nothing is known against the leader. */
+  private ElectionReason reason = new ElectionReason.Startup();
+
+  void leaderLost(ElectionReason sign) {
+    if (reason == null) {
+      reason = sign;
+    }
+  }
+
+  void leaderResigned(int leaderId, ResignationCause cause) {
+    reason = new ElectionReason.LeaderResigned(leaderId, cause);
+  }
+
+  void leaderFound() {
+    reason = null;
+  }
+
+  /** Returns the reason for the election that this member has won, and forgets it. */
+  ElectionReason won() {
+    ElectionReason result = reason == null ? new ElectionReason.NewerEpoch() : reason;
+    leaderFound();
+    return result;
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.internal.quorum;
+
+import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.directory;
+import static io.tidemark.internal.quorum.LoneMember.fetch;
+import static io.tidemark.internal.quorum.LoneMember.knewLeader;
+import static io.tidemark.internal.quorum.LoneMember.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.quorum.model.ElectionReason;
+import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.replication.ReplicaEffect;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ElectionReasonTest {
+  /** Returns member 1, which has just fetched from member 3, the leader of epoch 5. */
+  private static LoneMember follower() {
+    return answerFetch(LoneMember.restartedWith(knewLeader(5, 3)));
+  }
+
+  private static LoneMember answerFetch(LoneMember member) {
+    long id = member.sent(FetchRequest.class).get(0).requestId();
+    return member.give(new QuorumInput.Answered(id, FetchResponse.of(0, 0, 3, 5)));
+  }
+
+  /** Lets member 2 elect a member that has asked for pre-votes, and follow it. */
+  private static ElectionReason win(LoneMember member) {
+    int epoch = member.core.epoch() + 1;
+    member.give(new QuorumInput.VoteAnswered(answer(2, epoch - 1, true, true)));
+    member.give(new QuorumInput.VoteAnswered(answer(2, epoch, true, false)));
+    long end = member.core.log().endOffset();
+    member.give(new QuorumInput.Asked(9, fetch(2, directory(2), epoch, end, epoch)));
+    return member.only(QuorumEffect.BecameLeader.class).reason();
+  }
+
+  private static List<ResignationCause> announcedCauses(LoneMember leader) {
+    return leader.all(QuorumEffect.SendEnd.class).stream()
+        .map(it -> it.message().cause())
+        .distinct()
+        .toList();
+  }
+
+  @Test
+  void a_fetch_timeout_is_reported_with_the_measured_silence_even_after_a_second_round() {
+    ElectionReason reason = win(follower().pass(1_300).pass(1_100));
+
+    assertEquals(
+        "the controller on broker 3 did not answer for 1300 ms (tidemark.controller.fetch-timeout is 1000 ms)",
+        reason.describe());
+  }
+
+  @Test
+  void a_refused_connection_is_not_reported_as_a_timeout() {
+    LoneMember member = follower().give(new QuorumInput.Suspected(3)).pass(100);
+
+    assertEquals(new ElectionReason.ConnectionRefused(3), win(member));
+  }
+
+  @Test
+  void a_resignation_is_reported_with_its_cause_although_the_leader_then_exits() {
+    var end = new EndQuorumEpoch(5, 3, directory(1), List.of(1, 2), ResignationCause.SHUTDOWN);
+    LoneMember member = follower().give(new QuorumInput.EndArrived(end));
+    member.give(new QuorumInput.Suspected(3)).pass(0);
+
+    assertEquals("the controller on broker 3 resigned to shut down", win(member).describe());
+  }
+
+  @Test
+  void a_false_alarm_is_forgotten_when_the_leader_answers_again() {
+    LoneMember member = follower().give(new QuorumInput.Suspected(3)).pass(100);
+    member.give(
+        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 3, 5, 3, false, true)));
+
+    answerFetch(member).pass(1_400);
+
+    assertEquals(new ElectionReason.LeaderSilent(3, 1_400, 1_000), win(member));
+  }
+
+  @Test
+  void the_failed_election_of_another_voter_is_reported() {
+    LoneMember member = follower();
+    member.vote(request(6, 2, 5, 0, false));
+
+    assertEquals(new ElectionReason.NewerEpoch(), win(member.pass(1_100)));
+  }
+
+  @Test
+  void a_restarted_voter_does_not_blame_the_leader_that_it_knew_before() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3)).pass(1_300);
+
+    assertEquals(new ElectionReason.Startup(), win(member));
+  }
+
+  @Test
+  void a_leader_that_loses_its_majority_logs_the_silence_and_tells_the_voters() {
+    LoneMember leader = LoneMember.leading().pass(1_600);
+
+    assertThat(leader.replica(ReplicaEffect.Report.class))
+        .anyMatch(
+            it ->
+                it.message().contains("no majority of the voters has fetched from it for 1600 ms"));
+    assertEquals(List.of(ResignationCause.LOST_MAJORITY), announcedCauses(leader));
+    assertEquals(
+        new ElectionReason.LeaderResigned(1, ResignationCause.LOST_MAJORITY),
+        win(leader.pass(1_100).pass(1_100)));
+  }
+
+  @Test
+  void a_leader_tells_the_voters_that_it_shuts_down_or_that_its_log_failed() {
+    assertEquals(
+        List.of(ResignationCause.SHUTDOWN),
+        announcedCauses(LoneMember.leading().give(new QuorumInput.ResignRequested())));
+    assertEquals(
+        List.of(ResignationCause.FAILED_LOG),
+        announcedCauses(LoneMember.leading().give(new QuorumInput.LogFailed())));
+  }
+}
