@@ -55,16 +55,17 @@ class IncludedSettingsTest {
     }
   }
 
+  /** With half a core, a starting controller can be busy for longer than a shortened timeout. */
   @Test
-  void no_time_out_is_shorter_than_akkas_own() {
+  void no_timeout_is_shorter_than_the_default_of_akka_or_tidemark() {
     Config ours = ConfigFactory.parseString(INCLUDES).resolve();
-    Config akkas = ConfigFactory.defaultReference();
+    Config defaults = ConfigFactory.defaultReference();
 
     List<String> shorter =
         ours.entrySet().stream()
             .map(it -> it.getKey())
-            .filter(it -> it.startsWith("akka.") && it.endsWith("timeout") && akkas.hasPath(it))
-            .filter(it -> ours.getDuration(it).compareTo(akkas.getDuration(it)) < 0)
+            .filter(it -> it.endsWith("timeout") && defaults.hasPath(it))
+            .filter(it -> ours.getDuration(it).compareTo(defaults.getDuration(it)) < 0)
             .toList();
 
     assertEquals(List.of(), shorter);

@@ -141,6 +141,19 @@ public class QuorumCore {
   }
 
   /**
+   * Reports that this member could not run for so long, for example because of a CPU limit or a
+   * garbage collection. The other members' messages are still on their way to it, so the pause does
+   * not count as their silence. No timeout of the quorum is needed for safety.
+   */
+  public void paused(long nanos) {
+    if (roles.leading != null) {
+      roles.leading.paused(nanos);
+    } else if (roles.following != null) {
+      roles.following.paused(nanos);
+    }
+  }
+
+  /**
    * Redirects the requests that are waiting for this member's disk to the current leader. Observers
    * learn of an election from the old leader, and its hanging disk must not delay that. The
    * redirect is safe because it depends on no election state that must be durable.

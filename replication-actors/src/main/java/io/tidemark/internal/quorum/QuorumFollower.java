@@ -194,6 +194,13 @@ final class QuorumFollower {
     return now >= fetchDeadline && !writer.isBusy();
   }
 
+  /** Postpones the fetch timeout by a time in which this member could not read any response. */
+  void paused(long nanos) {
+    if (!suspected) {
+      fetchDeadline += nanos;
+    }
+  }
+
   /** Describes for how long the leader has not answered. */
   ElectionReason silence(long now) {
     return new ElectionReason.LeaderSilent(

@@ -53,6 +53,11 @@ public class ControllerReplicaCore {
 
   private static final long IDLE_AFTER_NANOS = 3_000_000_000L;
 
+  /**
+   * A timer can be this late on a healthy host. A longer delay means that this member was paused.
+   */
+  private static final long MAX_TIMER_DELAY_NANOS = 100_000_000;
+
   private final ControllerReplicaComponents parts;
   private final QuorumMember me;
   private final QuorumCore quorum;
@@ -67,6 +72,10 @@ public class ControllerReplicaCore {
   /** When the next tick is due; {@code Long.MAX_VALUE} while the controller is not active. */
   private long tickAt = Long.MAX_VALUE;
 
+  /** By when this member runs again unless it is paused. Never before the latest input. */
+  private long dueAt = Long.MAX_VALUE;
+
+  private long lastInputAt;
   private long healAt;
   private long busyUntil;
   private StartupRestoreChanges startupRestore;
@@ -228,11 +237,18 @@ public class ControllerReplicaCore {
   }
 
   public void give(QuorumInput input) {
-
     long now = port.now();
+    if (now - dueAt > MAX_TIMER_DELAY_NANOS) {
+      quorum.paused(now - dueAt);
+    }
+    // An effect can cause a nested input, which must not count the same pause again.
+    dueAt = Math.max(dueAt, now);
+    lastInputAt = now;
     performAll(quorum.on(input, now, port.random()));
     messageFilter.update();
-    port.wakeAt(Math.min(quorum.nextDeadline(now), tickAt));
+    long wakeAt = Math.min(quorum.nextDeadline(now), tickAt);
+    dueAt = Math.max(wakeAt, lastInputAt);
+    port.wakeAt(wakeAt);
   }
 
   protected void performAll(List<QuorumEffect> effects) {

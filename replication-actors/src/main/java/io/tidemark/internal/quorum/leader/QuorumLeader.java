@@ -259,6 +259,11 @@ public final class QuorumLeader {
     }
   }
 
+  /** Waits longer for fetches, by a time in which this member could not read any. */
+  public void paused(long nanos) {
+    contact.paused(nanos);
+  }
+
   public void suspected(int voter) {
     contact.suspected(voter);
   }

@@ -18,7 +18,7 @@ import java.util.Set;
 public class VoterLivenessTracker {
   private final int self;
   private final QuorumSettings settings;
-  private final long since;
+  private long since;
   private final Map<Integer, Long> fetchedAt = new HashMap<>();
   private final Set<Integer> suspected = new HashSet<>();
 
@@ -31,6 +31,12 @@ public class VoterLivenessTracker {
   void fetched(int voter, long now) {
     fetchedAt.put(voter, now);
     suspected.remove(voter);
+  }
+
+  /** Leaves a pause of the leader out of every voter's silence. */
+  void paused(long nanos) {
+    since += nanos;
+    fetchedAt.replaceAll((voter, at) -> at + nanos);
   }
 
   /**

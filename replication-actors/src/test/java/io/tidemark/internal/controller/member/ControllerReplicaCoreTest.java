@@ -21,6 +21,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBrok
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
+import io.tidemark.internal.quorum.LoneMember;
 import io.tidemark.internal.quorum.QuorumCore;
 import io.tidemark.internal.quorum.StaleDirectoryCheck;
 import io.tidemark.internal.quorum.model.QuorumInput;
@@ -312,5 +314,62 @@ class ControllerReplicaCoreTest {
     assertEquals(
         List.of(ErrorCode.NONE),
         errorsOnceActive(BrokerFixtures.withoutStorage(registrationOf(2))));
+  }
+
+  private void startAsOneOfThreeVoters(LogEvent... events) {
+    disk.put(
+        new LogEvent.VotersRecorded(
+            List.of(
+                new Voter(1, new UUID(1, 0), "host1:1"),
+                new Voter(2, new UUID(2, 0), "host2:1"),
+                new Voter(3, new UUID(3, 0), "host3:1"))));
+    List.of(events).forEach(disk::put);
+    startWith("host1:1", "host2:1", "host3:1");
+  }
+
+  /** Lets time pass in steps, each of which ends with the member's timer. */
+  private void pass(int steps, long stepMs) {
+    for (int step = 0; step < steps; step++) {
+      now += stepMs * 1_000_000;
+      core.timePassed();
+      flush();
+    }
+  }
+
+  @Test
+  void a_follower_does_not_count_its_own_pause_as_silence_of_the_leader() {
+    startAsOneOfThreeVoters(LoneMember.knewLeader(5, 3));
+
+    pass(1, 3_000);
+    assertEquals(3, quorum.leaderId());
+
+    pass(13, 50);
+    assertEquals(-1, quorum.leaderId(), "the leader is really silent");
+  }
+
+  @Test
+  void a_follower_whose_timers_are_all_late_still_gives_up_on_a_silent_leader() {
+    startAsOneOfThreeVoters(LoneMember.knewLeader(5, 3));
+
+    pass(3, 3_000);
+
+    assertEquals(-1, quorum.leaderId());
+  }
+
+  @Test
+  void a_leader_does_not_count_its_own_pause_as_the_loss_of_its_majority() {
+    startAsOneOfThreeVoters();
+    pass(20, 50);
+    core.give(new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 2, 0, -1, true, true)));
+    flush();
+    core.give(
+        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 2, 1, -1, true, false)));
+    flush();
+
+    pass(1, 3_000);
+    assertEquals(1, quorum.leaderId());
+
+    pass(30, 50);
+    assertEquals(-1, quorum.leaderId(), "the voters are really silent");
   }
 }
