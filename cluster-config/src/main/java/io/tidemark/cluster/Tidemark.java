@@ -147,10 +147,10 @@ public final class Tidemark implements Extension {
 
   /**
    * Returns whether the controller has accepted this node and has been heard from within the last
-   * six seconds, and whether this node can run replicas, for which it must have joined the Akka
-   * cluster. The result is false after the node has failed or stopped, and while the cluster is
-   * being restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable
-   * for readiness checks.
+   * six seconds, and whether this node can run replicas and is a member of the Akka cluster that
+   * the controller quorum recognizes. The result is false after the node has failed or stopped, and
+   * while the cluster is being restored from {@code tidemark.restore.from}. This method never
+   * blocks, so it is suitable for readiness checks.
    */
   public boolean isReady() {
     return node.isReady();
@@ -204,12 +204,14 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Joins the Akka cluster of the active controller, or forms that cluster if this node is the
-   * controller. Use this instead of seed nodes or another bootstrap mechanism. The node joins only
-   * after the controller has accepted it as a broker.
+   * Joins the Akka cluster that the controller quorum recognizes. If there is none, or all of its
+   * members have stopped, the quorum chooses one node to form a new cluster. Use this instead of
+   * seed nodes or another bootstrap mechanism. The node joins only after the controller has
+   * accepted it as a broker.
    *
-   * @param restartNode called if this node turns out to be in a different Akka cluster from the
-   *     controller. It should terminate the actor system and arrange for a new one to start
+   * @param restartNode called if this node turns out not to be in the recognized Akka cluster, for
+   *     example because it was cut off while all other nodes restarted. The node has then downed
+   *     itself. The function should terminate the actor system and arrange for a new one to start
    */
   public void joinCluster(Runnable restartNode) {
     node.joinCluster(restartNode);

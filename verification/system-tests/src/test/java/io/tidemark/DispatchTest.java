@@ -102,12 +102,12 @@ class DispatchTest {
               "ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
                   + " AlterTopicConfigs BrokerDied CheckMachineTypeRemoval"
                   + " ConfirmForeignEpoch ConfirmSession"
+                  + " AddClusterMember ClaimRecognition RemoveClusterMembers"
                   + " CreateInternalTopic CreatePartitions CreateTopic DeleteTopic DescribeBackups"
                   + " DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader FinishRestore"
                   + " HostState InitProducerId ListAcls RaiseLevel RegisterBroker"
                   + " RemoveMachineType RemoveVoter ReportDisk ReportReplicas ResignController"
                   + " RevokeLease RunBackupTask StepAside UnpinTopic UnregisterBroker"),
-          new Exemption("ClusterJoinActor Decision", "it waits", "Wait"),
           new Exemption(
               "EntityStream JournalRecord",
               "they name no writer",
@@ -238,6 +238,7 @@ class DispatchTest {
                   + " BrokerDied ConfirmForeignEpoch ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls ReportReplicas RevokeLease"
+                  + " AddClusterMember ClaimRecognition RemoveClusterMembers"
                   + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"
                   + " CheckMachineTypeRemoval"),
           new Exemption(
@@ -249,6 +250,7 @@ class DispatchTest {
                   + " FinishRestore Heartbeat HostState InitProducerId ListAcls RaiseLevel"
                   + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"
                   + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
+                  + " AddClusterMember ClaimRecognition RemoveClusterMembers"
                   + " UnregisterBroker CheckMachineTypeRemoval"),
           new Exemption(
               "QuorumMessageFilter QuorumEffect",

@@ -90,14 +90,6 @@ public final class NodeMetadataCache {
     return recorded.isEmpty() ? configured : recorded;
   }
 
-  /** Returns the addresses of the brokers that are not fenced. */
-  public List<String> unfenced() {
-    return image.brokers().values().stream()
-        .filter(it -> !it.fenced())
-        .map(RegisteredBroker::address)
-        .toList();
-  }
-
   public long availableVoters() {
     Map<Integer, RegisteredBroker> brokers = image.brokers();
     return voters.stream()

@@ -23,6 +23,7 @@ import io.tidemark.internal.controller.healing.SelfHealing;
 import io.tidemark.internal.controller.node.BrokerLiveness;
 import io.tidemark.internal.controller.node.BrokerRegistration;
 import io.tidemark.internal.controller.node.BrokerSessions;
+import io.tidemark.internal.controller.node.ClusterRecognition;
 import io.tidemark.internal.controller.node.NodeChanges;
 import io.tidemark.internal.controller.partition.ForeignEpochCheck;
 import io.tidemark.internal.controller.partition.IsrAlteration;
@@ -81,6 +82,7 @@ final class ActiveController {
   private final LoadedStandbys standbys = new LoadedStandbys();
   private final ClockMedianTracker clocks;
   private final BrokerLiveness liveness;
+  private final ClusterRecognition recognition;
   private final ProducerIdAllocator producerIds;
   private final PendingReplies pending;
   private final LogComparisonElections elections;
@@ -113,7 +115,8 @@ final class ActiveController {
     latest.brokers().keySet().forEach(id -> sessions.takeOver(id, nowNanos));
     registration = new BrokerRegistration(sessions);
     clocks = new ClockMedianTracker(nowNanos);
-    liveness = new BrokerLiveness(sessions, standbys, clocks, activated.nextOffset());
+    recognition = new ClusterRecognition(sessions, nowNanos);
+    liveness = new BrokerLiveness(sessions, standbys, clocks, recognition, activated.nextOffset());
     producerIds = new ProducerIdAllocator(latest.nextProducerId());
     pending = new PendingReplies(settings.maxPendingReplies());
     elections = new LogComparisonElections(latest, settings.sessionTimeout().toNanos());
@@ -296,6 +299,15 @@ final class ActiveController {
     }
     if (request instanceof ControllerRequest.RevokeLease r) {
       return liveness.revoke(r, changes);
+    }
+    if (request instanceof ControllerRequest.ClaimRecognition r) {
+      return recognition.claim(r, changes, nowNanos);
+    }
+    if (request instanceof ControllerRequest.AddClusterMember r) {
+      return recognition.add(r, changes);
+    }
+    if (request instanceof ControllerRequest.RemoveClusterMembers r) {
+      return recognition.remove(r, changes);
     }
     if (request instanceof ReportReplicas r) {
       return OfflineReplicas.report(r, changes);

@@ -18,6 +18,7 @@ import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.wire.WireSerializer;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -158,6 +159,8 @@ public record MetadataImage(
       draft.nodes = nodes.with(r);
     } else if (record instanceof MetadataRecord.QuorumRecovered r) {
       draft.nodes = nodes.recoveredOn(r.brokerId());
+    } else if (record instanceof MetadataRecord.RecognizedClusterChanged r) {
+      draft.nodes = nodes.with(r.cluster());
     } else if (record instanceof MetadataRecord.SettingsChanged r) {
       draft.settings = settings.with(r.owner(), r.values());
     } else if (record instanceof MetadataRecord.HostingChanged r) {
@@ -278,6 +281,13 @@ public record MetadataImage(
     return brokers.values().stream()
         .filter(it -> nodes.of(it.id()).mode() == NodeState.Mode.ACTIVE)
         .toList();
+  }
+
+  /** Returns the registered brokers by the UIDs of their actor systems. */
+  public Map<Long, RegisteredBroker> brokersByUid() {
+    Map<Long, RegisteredBroker> byUid = new HashMap<>();
+    brokers.values().forEach(broker -> byUid.put(broker.uid(), broker));
+    return byUid;
   }
 
   /** How many replicas this existing partition is meant to have. */

@@ -65,6 +65,9 @@ public final class MetadataRecordCodec {
     @JsonSubTypes.Type(value = MetadataRecord.DirectoriesSeen.class, name = "directories-seen"),
     @JsonSubTypes.Type(value = MetadataRecord.SettingsChanged.class, name = "settings-changed"),
     @JsonSubTypes.Type(value = MetadataRecord.QuorumRecovered.class, name = "quorum-recovered"),
+    @JsonSubTypes.Type(
+        value = MetadataRecord.RecognizedClusterChanged.class,
+        name = "recognized-cluster-changed"),
     @JsonSubTypes.Type(value = MetadataRecord.BackupsChanged.class, name = "backups-changed"),
     @JsonSubTypes.Type(
         value = MetadataRecord.StoreWriterChanged.class,

@@ -3,6 +3,7 @@ package io.tidemark.internal.metadata;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.DirectoriesSeen;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.RecognizedCluster;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,10 +24,15 @@ import org.pcollections.TreePMap;
  *     stored; a shorter log reveals a disk that was rolled back
  * @param survivor the broker from which an operator last rebuilt the controller quorum by force; −1
  *     for none
+ * @param recognized the Akka cluster whose members may be ready and hold leases
  */
 public record NodesImage(
-    PMap<Integer, NodeState> states, Map<UUID, Long> seenOffsets, int survivor) {
-  static final NodesImage NONE = new NodesImage(TreePMap.empty(), Map.of(), -1);
+    PMap<Integer, NodeState> states,
+    Map<UUID, Long> seenOffsets,
+    int survivor,
+    RecognizedCluster recognized) {
+  static final NodesImage NONE =
+      new NodesImage(TreePMap.empty(), Map.of(), -1, RecognizedCluster.NONE);
 
   public NodeState of(int brokerId) {
     return states.getOrDefault(brokerId, NodeState.ACTIVE);
@@ -41,17 +47,27 @@ public record NodesImage(
     return new NodesImage(
         state.equals(NodeState.ACTIVE) ? states.minus(brokerId) : states.plus(brokerId, state),
         seenOffsets,
-        survivor);
+        survivor,
+        recognized);
   }
 
   NodesImage with(DirectoriesSeen seen) {
     Map<UUID, Long> offsets = new TreeMap<>();
     seen.directories().forEach(it -> offsets.put(it.directoryId(), it.offset()));
-    return new NodesImage(states, Collections.unmodifiableMap(offsets), survivor);
+    return new NodesImage(states, Collections.unmodifiableMap(offsets), survivor, recognized);
   }
 
+  NodesImage with(RecognizedCluster cluster) {
+    return new NodesImage(states, seenOffsets, survivor, cluster);
+  }
+
+  /**
+   * Applies a forced recovery of the quorum, after which all nodes restart. Nobody must wait for
+   * the former members of the Akka cluster, or join them: they are lost, or this is a copy of their
+   * data.
+   */
   NodesImage recoveredOn(int brokerId) {
-    return new NodesImage(states, Map.of(), brokerId);
+    return new NodesImage(states, Map.of(), brokerId, recognized.excluding(recognized.members()));
   }
 
   /** Returns the records that rebuild this part of the metadata in a snapshot. */
@@ -63,6 +79,9 @@ public record NodesImage(
     states.forEach((id, state) -> records.add(new MetadataRecord.NodeChanged(id, state)));
     if (!seenOffsets.isEmpty()) {
       records.add(recordOf(seenOffsets));
+    }
+    if (!recognized.equals(RecognizedCluster.NONE)) {
+      records.add(new MetadataRecord.RecognizedClusterChanged(recognized));
     }
     return records;
   }

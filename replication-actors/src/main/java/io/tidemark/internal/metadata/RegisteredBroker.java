@@ -58,6 +58,13 @@ public record RegisteredBroker(
   }
 
   /**
+   * Returns the UID of the broker's actor system, which is the lower half of its incarnation ID.
+   */
+  public long uid() {
+    return incarnation.getLeastSignificantBits();
+  }
+
+  /**
    * A hash of the broker's ID and address. It helps to recognize a cloned cluster, whose brokers
    * have the same IDs at other addresses.
    */

@@ -113,7 +113,7 @@ class ControllerCoreTest {
 
   @Test
   void a_session_is_confirmed_by_a_record_that_the_quorum_commits() {
-    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.holdCommits();
     long token = controller.post(new ConfirmSession(1, new UUID(1, 1)));
     assertNull(controller.replies.get(token), "a controller that was replaced must not answer");
@@ -148,7 +148,7 @@ class ControllerCoreTest {
 
   @Test
   void a_session_timeout_restarts_at_the_confirmation() {
-    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.now += SECOND;
     controller.ask(new ConfirmSession(1, new UUID(1, 1)));
     controller.tickAt(controller.now + 2 * SECOND);
@@ -159,7 +159,7 @@ class ControllerCoreTest {
 
   @Test
   void no_session_is_confirmed_for_a_silent_broker_or_another_incarnation() {
-    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
         controller.error(new ConfirmSession(1, new UUID(1, 2))));

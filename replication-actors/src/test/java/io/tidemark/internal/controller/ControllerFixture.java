@@ -124,6 +124,14 @@ public final class ControllerFixture {
     return fixture;
   }
 
+  /** Makes this broker form the recognized Akka cluster, so that it can get a lease. */
+  public ControllerFixture withAkkaClusterOf(int id) {
+    long uid = image.brokers().get(id).uid();
+    long epoch = image.nodes().recognized().epoch();
+    ask(new ControllerRequest.ClaimRecognition(uid, epoch, false, List.of(), 30_000, true));
+    return this;
+  }
+
   void holdCommits() {
     commits = false;
   }

@@ -22,6 +22,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.metadata.RecognizedCluster;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;
 import io.tidemark.internal.protocol.metadata.RestoreState;
@@ -100,6 +101,8 @@ class MetadataRecordCodecTest {
           new MetadataRecord.DirectoriesSeen(List.of(new MetadataRecord.DirectorySeen(ID, 7))),
           new MetadataRecord.SettingsChanged(SettingsOwner.broker(1), Map.of("rate", "1")),
           new MetadataRecord.QuorumRecovered(3),
+          new MetadataRecord.RecognizedClusterChanged(
+              new RecognizedCluster(2, List.of(-5L, 6L), List.of(7L), true)),
           new MetadataRecord.BackupsChanged(new BackupStatus(1, 2, 3, 4, "away")),
           new MetadataRecord.StoreWriterChanged(
               StoreOwnership.NONE.admitting(List.of(7L), List.of(8), "staging:2551")),

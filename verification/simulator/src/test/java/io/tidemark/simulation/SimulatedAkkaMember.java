@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.cluster.internal.join.ClusterJoinCore;
 import io.tidemark.entities.internal.lease.ClusterMembershipView;
 import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
 import io.tidemark.entities.internal.lease.OtherMember;
@@ -37,6 +38,12 @@ final class SimulatedAkkaMember {
   private final Map<Long, Long> heardAt = new HashMap<>();
   private final Map<Long, Observed> observations = new HashMap<>();
 
+  /** The members that took part in the latest round of gossip. */
+  private final Set<Long> gossipedWith = new HashSet<>();
+
+  /** The UID of the member that formed this Akka cluster, which real members cannot know. */
+  long founder;
+
   /** Until then, Akka's connections are not back, although the network is. */
   long disconnectedUntil;
 
@@ -60,6 +67,7 @@ final class SimulatedAkkaMember {
   /** Returns whether it has met a member that has quarantined it. */
   boolean gossip() {
     long now = node.sim.now;
+    gossipedWith.clear();
     if (!hasJoined()) {
       join();
     }
@@ -79,10 +87,12 @@ final class SimulatedAkkaMember {
       removed.addAll(down);
     }
     members.keySet().removeAll(removed);
+    gossipedWith.removeAll(removed);
     return false;
   }
 
   private void learnFrom(SimulatedAkkaMember peer) {
+    gossipedWith.add(peer.uid);
     peer.members.forEach(members::putIfAbsent);
     members.keySet().forEach(it -> heardAt.putIfAbsent(it, node.sim.now));
     down.addAll(peer.down);
@@ -91,17 +101,25 @@ final class SimulatedAkkaMember {
         (by, news) -> observations.merge(by, news, (a, b) -> a.at() >= b.at() ? a : b));
   }
 
-  /** The controller forms the cluster. Others join when their predecessor has been removed. */
+  /**
+   * The controller forms the cluster. Others join when their predecessor has been removed. Like a
+   * first seed node, a controller that reaches no member forms a second cluster.
+   */
   private void join() {
     Joined self = new Joined(node.id, node.sim.now);
     List<SimulatedAkkaMember> joined =
         running().stream().filter(SimulatedAkkaMember::hasJoined).toList();
-    if (joined.isEmpty() && node.quorum().isActive()) {
+    if (joined.stream().noneMatch(this::reaches) && node.quorum().isActive()) {
+      if (!joined.isEmpty()) {
+        node.sim.coverage.count("second-akka-cluster");
+      }
+      founder = uid;
       members.put(uid, self);
     }
     for (SimulatedAkkaMember peer : joined) {
       boolean isFree = peer.members.values().stream().noneMatch(it -> it.node() == node.id);
       if (isFree && reaches(peer) && peer.hasConverged()) {
+        founder = peer.founder;
         peer.members.put(uid, self);
         peer.heardAt.put(uid, node.sim.now);
         learnFrom(peer);
@@ -144,6 +162,11 @@ final class SimulatedAkkaMember {
         (by, seen) -> seen.unreachable().forEach(it -> all.add(new Observation(by, it))));
     all.removeIf(it -> down.contains(it.observer()) || !members.containsKey(it.subject()));
     return all;
+  }
+
+  ClusterJoinCore.View joinView() {
+    var status = hasJoined() ? ClusterJoinCore.Status.UP : ClusterJoinCore.Status.OUTSIDE;
+    return new ClusterJoinCore.View(status, members.keySet(), gossipedWith);
   }
 
   ClusterMembershipView view() {

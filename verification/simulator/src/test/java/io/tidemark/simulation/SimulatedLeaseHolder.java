@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.cluster.internal.join.ClusterJoinCore;
 import io.tidemark.entities.internal.lease.EndedSessions;
 import io.tidemark.entities.internal.lease.FailoverCore;
 import io.tidemark.entities.internal.lease.FailoverEffect;
@@ -13,6 +14,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -21,7 +23,8 @@ import java.util.function.Predicate;
  * nodes whose leases have ended, and shuts its own node down when others have taken over.
  *
  * <p>This class compares the views of all nodes to check that no node considers a lease ended while
- * its holder considers it valid, which would let an entity run twice (invariant 16).
+ * its holder considers it valid, which would let an entity run twice (invariant 16). It also runs
+ * the real {@link ClusterJoinCore}, and checks that two Akka clusters never hold leases together.
  */
 public final class SimulatedLeaseHolder {
   /** The stable period of {@link KeepMajorityFallback}, shorter than on real nodes. */
@@ -36,6 +39,8 @@ public final class SimulatedLeaseHolder {
   private final SessionLease lease;
   private final EndedSessions others;
   private final FailoverCore core;
+  private final ClusterJoinCore join;
+  private MetadataImage metadata = MetadataImage.EMPTY;
 
   SimulatedLeaseHolder(SimulatedBroker broker) {
     this.broker = broker;
@@ -50,6 +55,7 @@ public final class SimulatedLeaseHolder {
     this.others = sim.rules.endedSessions(session);
     KeepMajorityFallback fallback = sim.rules.keepMajority(setup, sim.shape.voterAddresses());
     this.core = sim.rules.failover(setup, lease, others, fallback);
+    this.join = new ClusterJoinCore(new ClusterJoinCore.Setup(uid, setup.address(), STABLE, true));
   }
 
   void start() {
@@ -63,13 +69,26 @@ public final class SimulatedLeaseHolder {
   private void tick() {
     if (!sim.faults.isHealed()) {
       perform(member.gossip() ? core.quarantined() : core.timePassed(member.view(), node.clock()));
+      join.decide(metadata, member.joinView(), Set.of(), node.clock()).forEach(this::perform);
     }
     check();
     node.after(TICK, Kind.TIMER, "lease tick", this::tick);
   }
 
-  void imageChanged(MetadataImage image) {
+  private void perform(ClusterJoinCore.Effect effect) {
+    if (effect instanceof ClusterJoinCore.Effect.Ask ask) {
+      broker.ask(ask.request(), answer -> {});
+    } else if (effect instanceof ClusterJoinCore.Effect.Restart) {
+      sim.coverage.count("excluded-from-akka-cluster");
+      // The lease is left to expire, as if the node took long to shut down.
+      end();
+    } else {
+      throw new IllegalArgumentException("the simulated members join by themselves: " + effect);
+    }
+  }
 
+  void imageChanged(MetadataImage image) {
+    metadata = image;
     perform(core.metadataChanged(image.nextOffset(), image.brokers().values(), node.clock()));
     check();
   }
@@ -148,6 +167,12 @@ public final class SimulatedLeaseHolder {
         && heir.others.isOver(broker.core().incarnation(), heir.node.clock())) {
       throw new InvariantViolation(
           "16", "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
+    }
+    if (lease.isValid(node.clock())
+        && heir.lease.isValid(heir.node.clock())
+        && member.founder != heir.member.founder) {
+      throw new InvariantViolation(
+          "16", "%s and %s hold leases in different Akka clusters".formatted(heir.node, node));
     }
     // Without a lease, safety depends on network partitions being noticed in time, as in Akka.
     if (sim.links.isJudging() && runsEntities() && heir.member.hasRemoved(member.uid)) {

@@ -2,190 +2,198 @@ package io.tidemark.cluster.internal.join;
 
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
-import akka.actor.typed.ActorRef;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
-import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
-import akka.cluster.typed.Cluster;
-import akka.cluster.typed.Join;
-import io.tidemark.cluster.internal.join.ClusterJoinCore.Decision;
-import io.tidemark.cluster.internal.join.ClusterJoinCore.JoinState;
+import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.HostSettingsCheck;
+import io.tidemark.cluster.internal.join.ClusterJoinCore.Effect;
+import io.tidemark.cluster.internal.join.ClusterJoinCore.Status;
+import io.tidemark.cluster.internal.join.ClusterJoinCore.View;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
-import io.tidemark.internal.wire.ControlMessage;
 import java.time.Duration;
-import java.util.List;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Makes this node join the Akka cluster that the active controller belongs to, without the need for
- * seed nodes. It periodically asks other nodes about their membership, and carries out the
- * decisions of {@link ClusterJoinCore} on whether to join a cluster or form a new one.
+ * Runs {@link ClusterJoinCore} on every node, so that the node either becomes a member of the Akka
+ * cluster that the controller quorum recognizes, or restarts. It reads only the node's own copies
+ * of the metadata and of Akka's membership, and sends nothing while they agree.
  */
-public final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> {
-  public static final String NAME = "tidemark-join";
+final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
+  static final String NAME = "tidemark-join";
 
-  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(50);
+  private static final Duration MEMBER_INTERVAL = Duration.ofMillis(500);
 
-  /**
-   * The polling interval after joining, when the node only checks that it is still in the same
-   * cluster as the active controller.
-   */
-  private static final Duration MEMBERS_TICK = Duration.ofNanos(ClusterJoinCore.FRESH_NANOS / 2);
+  /** Allows for the failure detector's heartbeat interval, for gossip and for pauses. */
+  private static final Duration DOWNING_MARGIN = Duration.ofSeconds(7);
 
-  sealed interface Command {}
-
-  /** Asks another node which cluster it has joined, if any. */
-  @ControlMessage.Name("join-ask")
-  record Ask(ActorRef<Answer> replyTo) implements Command, ControlMessage {}
+  record Check() {}
 
   /**
-   * @param address {@code host:port} of the node that answers
-   * @param oldest the oldest member of its cluster, null for none
+   * @param refusing returns the IDs of the brokers whose hosts refuse connections to them
+   * @param restartNode returns the argument of {@code Tidemark.joinCluster}, if that was called
    */
-  @ControlMessage.Name("join-answer")
-  record Answer(String address, boolean joined, String oldest) implements Command, ControlMessage {}
+  record Node(
+      BrokerApi broker,
+      Supplier<Set<Integer>> refusing,
+      Supplier<Optional<Runnable>> restartNode) {}
 
-  private record Tick() implements Command {}
-
-  /**
-   * The state of this node.
-   *
-   * @param voters addresses of the quorum's voters
-   * @param brokers addresses of the brokers that are not fenced
-   * @param leader the address of the quorum's leader, null while it is not known
-   * @param registered whether the quorum has accepted this node's broker
-   * @param restartNode runs when this node and the quorum's leader are in different Akka clusters
-   */
-  public record Node(
-      Supplier<List<String>> voters,
-      Supplier<List<String>> brokers,
-      Supplier<String> leader,
-      BooleanSupplier registered,
-      Runnable restartNode) {}
-
-  private final TimerScheduler<Command> timers;
+  private final TimerScheduler<Check> timers;
   private final Node node;
+  private final ActorSystem<?> system;
   private final Cluster cluster;
-  private final String self;
+  private final ClusterJoinCore.Setup setup;
   private final ClusterJoinCore core;
-  private final long origin = System.nanoTime();
+  private boolean hasJoined;
 
-  private ClusterJoinActor(
-      ActorContext<Command> context, TimerScheduler<Command> timers, Node node) {
+  private ClusterJoinActor(ActorContext<Check> context, TimerScheduler<Check> timers, Node node) {
     super(context);
     context.setLoggerName(ClusterJoinActor.class);
     this.timers = timers;
     this.node = node;
-    this.cluster = Cluster.get(context.getSystem());
-    this.self = BrokerShardAllocationStrategy.hostPort(cluster.selfMember().address());
-    this.core = new ClusterJoinCore(self, node.voters().get());
+    this.system = context.getSystem();
+    this.cluster = Cluster.get(system);
+    Config config = system.settings().config();
+    Duration downingTime =
+        config
+            .getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause")
+            .plus(config.getDuration("akka.cluster.split-brain-resolver.stable-after"))
+            .plus(DOWNING_MARGIN);
+    this.setup =
+        new ClusterJoinCore.Setup(
+            cluster.selfUniqueAddress().longUid(),
+            BrokerShardAllocationStrategy.hostPort(cluster.selfAddress()),
+            downingTime.toNanos(),
+            cluster.getSelfRoles().contains(HostSettingsCheck.FAILOVER_ROLE));
+    this.core = new ClusterJoinCore(setup);
   }
 
-  public static Behavior<Command> create(Node node) {
+  static Behavior<Check> create(Node node) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers -> {
-                  context.getSelf().tell(new Tick());
+                  context.getSelf().tell(new Check());
                   return new ClusterJoinActor(context, timers, node);
                 }));
   }
 
   @Override
-  public Receive<Command> createReceive() {
-    return newReceiveBuilder()
-        .onMessage(Tick.class, this::onTick)
-        .onMessage(Ask.class, this::onAsk)
-        .onMessage(Answer.class, this::onAnswer)
-        .build();
+  public Receive<Check> createReceive() {
+    return newReceiveBuilder().onMessage(Check.class, this::onCheck).build();
   }
 
-  private Behavior<Command> onAsk(Ask ask) {
-    ask.replyTo().tell(new Answer(self, isJoined(), oldest()));
-    return this;
-  }
-
-  private Behavior<Command> onAnswer(Answer answer) {
-    core.answered(answer.address(), answer.joined(), answer.oldest(), now());
-    return this;
-  }
-
-  private Behavior<Command> onTick(Tick tick) {
-    JoinState joinState =
-        new JoinState(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
-    core.nodesChanged(node.voters().get(), node.brokers().get());
-    Decision decision = core.decide(joinState, now());
-    if (decision instanceof Decision.Form) {
-      EscapingLogger.of(getContext().getLog()).debug("{} forms the Akka cluster", self);
-      join(self);
-    } else if (decision instanceof Decision.Join other) {
-      join(other.address());
-    } else if (decision instanceof Decision.RestartNode) {
-      EscapingLogger.of(getContext().getLog())
-          .warn(
-              "{} is in another Akka cluster than the controller, and restarts its actor system",
-              self);
-      FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(getContext().getSystem());
-      CompletableFuture.runAsync(
-              node.restartNode(), ApplicationDispatcher.pool(getContext().getSystem()))
-          .exceptionally(
-              failure -> {
-                failureMonitor.failed("restart of the node", failure);
-                return null;
-              });
-      return Behaviors.stopped();
+  private Behavior<Check> onCheck(Check check) {
+    MetadataImage metadata = node.broker().image();
+    View view = readView();
+    // During a shutdown, all members disappear from the view, and a restart is not wanted. This is
+    // checked after reading the view, which may have caught the beginning of the shutdown.
+    boolean isShuttingDown =
+        view.status() == Status.DOWN
+            ? CoordinatedShutdown.get(system).getShutdownReason().isPresent()
+            : FatalFailureMonitor.get(system).isEnding();
+    if (!isShuttingDown) {
+      core.decide(metadata, view, node.refusing().get(), System.nanoTime()).forEach(this::perform);
     }
-    core.toAsk(joinState).forEach(this::ask);
-    timers.startSingleTimer(tick, joinState.joined() ? MEMBERS_TICK : TICK);
+    boolean isMember = hasJoined && metadata.nodes().recognized().hasMember(setup.uid());
+    timers.startSingleTimer(check, isMember ? MEMBER_INTERVAL : NEWCOMER_INTERVAL);
     return this;
   }
 
-  private void ask(String address) {
-    String path = addressAt(address) + "/system/" + NAME;
-    // Use a selection, because a ref that is first used before the remote actor has started may
-    // never reach it.
-    Adapter.toClassic(getContext().getSystem())
-        .actorSelection(path)
-        .tell(new Ask(getContext().getSelf().narrow()), akka.actor.ActorRef.noSender());
-  }
-
-  private boolean isJoined() {
-    MemberStatus status = cluster.selfMember().status();
-    return !status.equals(MemberStatus.removed()) && !status.equals(MemberStatus.down());
-  }
-
-  private String oldest() {
-    Member oldest = null;
-    for (Member member : cluster.state().getMembers()) {
-      if (member.status().equals(MemberStatus.up())
-          && (oldest == null || member.isOlderThan(oldest))) {
-        oldest = member;
+  private View readView() {
+    CurrentClusterState state = cluster.state();
+    Set<Address> seenByAddresses = state.getSeenBy();
+    Set<Long> members = new HashSet<>();
+    Set<Long> seenBy = new HashSet<>();
+    MemberStatus own = MemberStatus.removed();
+    for (Member member : state.getMembers()) {
+      long uid = member.uniqueAddress().longUid();
+      members.add(uid);
+      if (seenByAddresses.contains(member.address())) {
+        seenBy.add(uid);
+      }
+      if (uid == setup.uid()) {
+        own = member.status();
+        hasJoined = true;
       }
     }
-    return oldest == null ? null : oldest.uniqueAddress().toString();
+    return new View(statusOf(own), members, seenBy);
   }
 
-  private void join(String address) {
-    cluster.manager().tell(Join.create(addressAt(address)));
+  private Status statusOf(MemberStatus own) {
+    if (cluster.isTerminated() || own.equals(MemberStatus.down())) {
+      return Status.DOWN;
+    }
+    if (!hasJoined) {
+      return node.restartNode().get().isPresent() ? Status.WANTS_TO_JOIN : Status.OUTSIDE;
+    }
+    if (own.equals(MemberStatus.removed())) {
+      return Status.DOWN;
+    }
+    boolean isJoining = own.equals(MemberStatus.joining()) || own.equals(MemberStatus.weaklyUp());
+    return isJoining ? Status.JOINING : Status.UP;
   }
 
-  private Address addressAt(String hostAndPort) {
-    Address own = getContext().getSystem().address();
-    return AddressFromURIString.parse(own.protocol() + "://" + own.system() + "@" + hostAndPort);
+  private void perform(Effect effect) {
+    if (effect instanceof Effect.Ask ask) {
+      node.broker().control(Caller.APPLICATION, ask.request(), response -> {});
+    } else if (effect instanceof Effect.Join join) {
+      Address own = cluster.selfAddress();
+      cluster.join(
+          AddressFromURIString.parse(own.protocol() + "://" + own.system() + "@" + join.address()));
+    } else if (effect instanceof Effect.Restart) {
+      restart();
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
   }
 
-  private long now() {
-    return System.nanoTime() - origin;
+  /**
+   * Shuts the node down like any downed member. Downing stops its singletons at once, whereas a
+   * graceful shutdown would hand them over to other members of the wrong cluster.
+   */
+  private void restart() {
+    EscapingLogger.of(getContext().getLog())
+        .warn(
+            "The node at {} downs itself and must be restarted, because it is not in the Akka"
+                + " cluster that the controller quorum recognizes. That cluster has removed it, or"
+                + " was formed without it. After the restart, it can join that cluster",
+            setup.address());
+    cluster.down(cluster.selfAddress());
+    if (system.settings().config().getBoolean("akka.cluster.run-coordinated-shutdown-when-down")) {
+      // Start the shutdown here, so that the callback cannot give it another reason and exit code.
+      CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
+    }
+    node.restartNode().get().ifPresent(this::runCallback);
+  }
+
+  private void runCallback(Runnable restartNode) {
+    CompletableFuture.runAsync(restartNode, ApplicationDispatcher.pool(system))
+        .exceptionally(
+            failure -> {
+              EscapingLogger.of(ClusterJoinActor.class)
+                  .error("The function that was passed to joinCluster has failed", failure);
+              return null;
+            });
   }
 }

@@ -1,196 +1,237 @@
 package io.tidemark.cluster.internal.join;
 
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddClusterMember;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ClaimRecognition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveClusterMembers;
+import io.tidemark.internal.protocol.metadata.RecognizedCluster;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
- * Decides whether a node joins an existing Akka cluster or forms a new one. It performs no I/O.
+ * Keeps one node in the Akka cluster that the controller quorum recognizes ({@link
+ * RecognizedCluster}). It compares the node's view of its Akka cluster with the metadata, tells the
+ * controller about differences, and restarts the node if the controller has excluded it. This works
+ * in the same way for seed nodes, Cluster Bootstrap and {@code Tidemark.joinCluster}. For the
+ * latter, it also chooses the member to join. It performs no I/O.
  *
- * <p>Nodes that restart independently could form two Akka clusters. The controller quorum elects
- * its leader without Akka Cluster, so all nodes avoid this by joining that leader's cluster. A node
- * that stays in a different Akka cluster for 15 seconds asks its application for a restart.
- *
- * <p>Only the leader forms a new cluster, and only once the quorum has committed the leader's own
- * registration as a broker, which proves that a majority follows it. It first asks the voters and
- * running brokers whether they are already in a cluster. If one of them is, the leader joins that
- * cluster instead. Otherwise, it forms the cluster when all have responded, or, after five seconds,
- * when a majority of the voters has.
+ * <p>Invariant: the node forms an Akka cluster only after the quorum has committed that this
+ * cluster is the recognized one.
  */
-final class ClusterJoinCore {
-  /** How long another node's answer about its membership stays valid. */
-  static final long FRESH_NANOS = 1_000_000_000L;
-
-  /** How long the leader waits for all nodes to answer before a majority of voters suffices. */
-  static final long SILENCE_NANOS = 5_000_000_000L;
+public final class ClusterJoinCore {
+  /** How soon an effect is repeated if it has not changed the metadata or the membership. */
+  static final long REPEAT_NANOS = 200_000_000;
 
   /**
-   * If the leader has neither formed nor joined a cluster after this time, it is assumed to be
-   * waiting for an existing cluster to admit it.
+   * How long the node tries to join through one member. Akka ignores the welcome of a member that
+   * was asked earlier, so changing often could keep a slow node out for ever.
    */
-  private static final long BLOCKED_NANOS = 2 * SILENCE_NANOS;
+  static final long JOIN_ATTEMPT_NANOS = 3_000_000_000L;
 
-  /**
-   * How long this node and the leader may report different oldest members before they count as
-   * being in different clusters. Within one cluster, they agree after a few seconds.
-   */
-  static final long STRAY_NANOS = 15_000_000_000L;
+  public sealed interface Effect {
+    /** Sends a request to the controller. The result arrives with the metadata. */
+    record Ask(ControllerRequest request) implements Effect {}
 
-  /** How long a node stops asking after it has confirmed that it is in the leader's cluster. */
-  static final long CONFIRMED_NANOS = 5_000_000_000L;
+    /** Joins the member at this {@code host:port}. The node's own address forms a new cluster. */
+    record Join(String address) implements Effect {}
 
-  sealed interface Decision {
-    record Wait() implements Decision {}
-
-    /** This node forms a new cluster by joining itself. */
-    record Form() implements Decision {}
-
-    record Join(String address) implements Decision {}
-
-    /** This node is in another cluster than the leader, and has to restart. */
-    record RestartNode() implements Decision {}
+    /** Stops this node, because it is not in the recognized cluster and can never enter it. */
+    record Restart() implements Effect {}
   }
 
   /**
-   * @param leader the address of the quorum's leader, null while it is not known
-   * @param registered whether the quorum has accepted this node's broker
-   * @param joined whether this node is in a cluster
-   * @param oldest the oldest member of that cluster, which identifies it; null for none
+   * @param uid the UID of this node's actor system
+   * @param address its {@code host:port}
+   * @param downingTimeNanos how long Akka needs to down a member that is cut off
    */
-  record JoinState(String leader, boolean registered, boolean joined, String oldest) {}
+  public record Setup(long uid, String address, long downingTimeNanos, boolean hasFastFailover) {}
 
-  private record Answer(boolean joined, String oldest, long at) {}
-
-  private static final Decision WAIT = new Decision.Wait();
-
-  private final String self;
-  private List<String> voters;
-
-  /**
-   * The addresses of the voters and of the other unfenced brokers, which may still be in a cluster
-   * after all voters have restarted.
-   */
-  private List<String> nodes;
-
-  private final Map<String, Answer> answers = new HashMap<>();
-  private String leader;
-  private long probingSince;
-  private long inOtherClusterSince = -1;
-  private long confirmedUntil;
-  private boolean isConfirmed;
-  private boolean isLeaderBlocked;
-
-  ClusterJoinCore(String self, List<String> voters) {
-    this.self = self;
-    this.voters = List.copyOf(voters);
-    this.nodes = this.voters;
+  /** This node's status in Akka Cluster. */
+  public enum Status {
+    /** It has not joined, and the application does the joining, for example with seed nodes. */
+    OUTSIDE,
+    /** It has not joined, and the application has called {@code Tidemark.joinCluster}. */
+    WANTS_TO_JOIN,
+    /** It is joining or weakly up, so it may not know all members yet. */
+    JOINING,
+    UP,
+    /** It has been downed or removed, but its actor system keeps running. */
+    DOWN
   }
 
   /**
-   * @param recorded the addresses of the quorum's current voters, which may differ from the
-   *     configured voters
-   * @param unfenced the addresses of the brokers that are not fenced
+   * What this node knows about its own Akka cluster. Members are identified by their UIDs.
+   *
+   * @param seenBy the members that have seen the current gossip. Being listed proves less, because
+   *     a node that has asked two clusters to admit it is listed in both
    */
-  void nodesChanged(List<String> recorded, List<String> unfenced) {
-    voters = recorded;
-    nodes = Stream.concat(recorded.stream(), unfenced.stream()).distinct().toList();
+  public record View(Status status, Set<Long> members, Set<Long> seenBy) {}
+
+  private final Setup node;
+
+  /**
+   * When each member of this node's cluster appeared, or last had seen the current gossip. Removed
+   * members stay while they are registered. The entry of this node itself is the time of its join.
+   */
+  private final Map<Long, Long> heardAt = new HashMap<>();
+
+  private List<Effect> lastEffects = List.of();
+  private long lastEffectsAt;
+  private boolean isExcluded;
+  private String joinTarget;
+  private long joinTargetSince;
+
+  public ClusterJoinCore(Setup node) {
+    this.node = node;
   }
 
-  /** The nodes to ask whether they are in a cluster. */
-  List<String> toAsk(JoinState joinState) {
-    if (joinState.leader() == null || (isConfirmed && joinState.joined())) {
+  /**
+   * Returns what to do now. Call it regularly, and read the view after the metadata, so that the
+   * view cannot lack a member that had joined this node's cluster when the metadata was written.
+   *
+   * @param refusing the IDs of the brokers whose hosts refuse connections to them
+   * @param now a monotonic time in nanoseconds
+   */
+  public List<Effect> decide(MetadataImage metadata, View view, Set<Integer> refusing, long now) {
+    Map<Long, RegisteredBroker> brokers = metadata.brokersByUid();
+    observe(view, brokers.keySet(), now);
+    if (!brokers.containsKey(node.uid())) {
+      // The controller may yet reject this node, and the metadata may be left from an earlier run.
       return List.of();
     }
-    if (!joinState.leader().equals(self) && (joinState.joined() || !isLeaderBlocked)) {
-      return List.of(joinState.leader());
+    RecognizedCluster cluster = metadata.nodes().recognized();
+    if (cluster.excludes(node.uid())) {
+      // A node that is down has already been dealt with as the application's settings say.
+      boolean mustRestart = !isExcluded && view.status() != Status.DOWN;
+      isExcluded = true;
+      return mustRestart ? List.of(new Effect.Restart()) : List.of();
     }
-    return joinState.joined()
-        ? List.of()
-        : nodes.stream().filter(node -> !node.equals(self)).toList();
+    List<Effect> effects;
+    if (cluster.hasMember(node.uid())) {
+      effects = decideAsMember(cluster, view);
+    } else {
+      List<RegisteredBroker> members =
+          cluster.members().stream().map(brokers::get).filter(Objects::nonNull).toList();
+      effects = decideAsNewcomer(cluster, members, view, refusing, now);
+    }
+    if (effects.equals(lastEffects) && now - lastEffectsAt < REPEAT_NANOS) {
+      return List.of();
+    }
+    lastEffects = effects;
+    lastEffectsAt = now;
+    return effects;
   }
 
-  void answered(String address, boolean joined, String oldest, long now) {
-    answers.put(address, new Answer(joined, oldest, now));
+  private void observe(View view, Set<Long> registered, long now) {
+    for (long uid : view.members()) {
+      if (!heardAt.containsKey(uid) || uid != node.uid() && view.seenBy().contains(uid)) {
+        heardAt.put(uid, now);
+      }
+    }
+    heardAt.keySet().removeIf(uid -> !view.members().contains(uid) && !registered.contains(uid));
   }
 
-  Decision decide(JoinState joinState, long now) {
-    if (joinState.leader() == null) {
-      leader = null;
-      return WAIT;
+  private List<Effect> decideAsMember(RecognizedCluster cluster, View view) {
+    if (view.status() == Status.WANTS_TO_JOIN) {
+      // Only a successful claim makes a node a member before it has joined.
+      return List.of(new Effect.Join(node.address()));
     }
-    if (!joinState.leader().equals(leader)) {
-      leader = joinState.leader();
-      probingSince = now;
-      confirmedUntil = now;
-      inOtherClusterSince = -1;
-      answers.clear();
+    // A downed node sees all members disappear, and so can speak only for itself.
+    List<Long> removed =
+        view.status() == Status.DOWN
+            ? List.of(node.uid())
+            : cluster.members().stream().filter(uid -> wasRemoved(uid, view)).toList();
+    if (removed.isEmpty()) {
+      return List.of();
     }
-    answers.values().removeIf(answer -> now - answer.at() > FRESH_NANOS);
-    if (joinState.joined()) {
-      return checkCluster(joinState, now);
+    return List.of(new Effect.Ask(new RemoveClusterMembers(node.uid(), removed)));
+  }
+
+  private boolean wasRemoved(long uid, View view) {
+    return heardAt.containsKey(uid) && !view.members().contains(uid);
+  }
+
+  private List<Effect> decideAsNewcomer(
+      RecognizedCluster cluster,
+      List<RegisteredBroker> members,
+      View view,
+      Set<Integer> refusing,
+      long now) {
+    if (view.status() == Status.OUTSIDE || view.status() == Status.DOWN) {
+      return List.of();
     }
-    inOtherClusterSince = -1;
-    if (!joinState.registered()) {
-      // A restarted leader asks only the nodes that it knows. If unknown nodes had kept the old
-      // cluster alive, the leader would form a second one.
-      return WAIT;
+    List<Effect> effects = new ArrayList<>();
+    if (view.status() == Status.WANTS_TO_JOIN) {
+      chooseJoinTarget(members, refusing, now).map(Effect.Join::new).ifPresent(effects::add);
+      effects.add(claim(cluster, members, false, refusing));
+      return effects;
     }
-    return leader.equals(self) ? lead(now) : follow(now);
+    for (long member : cluster.members()) {
+      if (view.seenBy().contains(member)) {
+        return List.of(new Effect.Ask(new AddClusterMember(node.uid(), member)));
+      }
+    }
+    // The controller excludes a node that claims recognition in vain. So wait while this node's
+    // view may be incomplete, or a recognized member in it may still turn out to gossip.
+    boolean mayBeIncomplete = view.status() == Status.JOINING && isRecent(node.uid(), view, now);
+    if (mayBeIncomplete || members.stream().anyMatch(it -> isRecent(it.uid(), view, now))) {
+      return List.of();
+    }
+    return List.of(claim(cluster, members, true, refusing));
+  }
+
+  private boolean isRecent(long uid, View view, long now) {
+    return view.members().contains(uid) && now - heardAt.get(uid) < node.downingTimeNanos();
+  }
+
+  private Effect claim(
+      RecognizedCluster cluster,
+      List<RegisteredBroker> members,
+      boolean hasJoined,
+      Set<Integer> refusing) {
+    return new Effect.Ask(
+        new ClaimRecognition(
+            node.uid(),
+            cluster.epoch(),
+            hasJoined,
+            members.stream()
+                .filter(it -> refusing.contains(it.id()))
+                .map(RegisteredBroker::uid)
+                .toList(),
+            node.downingTimeNanos() / 1_000_000,
+            node.hasFastFailover()));
   }
 
   /**
-   * Joins the leader's cluster, or any member's if the leader itself seems unable to join. Akka
-   * admits no restarted node while a member is unreachable. That member may be this node's previous
-   * process, which Akka downs only when this node asks to join, so waiting for the leader could
-   * deadlock.
+   * Chooses the running members in turn. A node never waits for another one to join first: Akka
+   * admits no restarted node while a member is unreachable, and that member may be this node's
+   * previous process, which Akka downs only when this node asks to join.
    */
-  private Decision follow(long now) {
-    if (isMember(leader)) {
-      return new Decision.Join(leader);
+  private Optional<String> chooseJoinTarget(
+      List<RegisteredBroker> members, Set<Integer> refusing, long now) {
+    List<String> candidates =
+        members.stream()
+            .filter(it -> !it.shuttingDown() && !(it.fenced() && it.interrupted()))
+            .filter(it -> !refusing.contains(it.id()))
+            .map(RegisteredBroker::address)
+            // An earlier process with another broker ID may have had this node's address.
+            .filter(address -> !address.equals(node.address()))
+            .toList();
+    if (candidates.isEmpty()) {
+      return Optional.empty();
     }
-    isLeaderBlocked = hasAnswered(leader) && now - probingSince >= BLOCKED_NANOS;
-    return isLeaderBlocked ? joinFirstMember().orElse(WAIT) : WAIT;
-  }
-
-  private Decision lead(long now) {
-    long respondingVoters = voters.stream().filter(this::hasAnswered).count();
-    boolean waitedLong =
-        now - probingSince >= SILENCE_NANOS && 2 * respondingVoters > voters.size();
-    boolean mayForm = nodes.stream().allMatch(this::hasAnswered) || waitedLong;
-    return joinFirstMember().orElse(mayForm ? new Decision.Form() : WAIT);
-  }
-
-  private Optional<Decision> joinFirstMember() {
-    return nodes.stream().filter(this::isMember).findFirst().map(Decision.Join::new);
-  }
-
-  private boolean isMember(String node) {
-    Answer answer = answers.get(node);
-    return answer != null && answer.joined();
-  }
-
-  private boolean hasAnswered(String node) {
-    return node.equals(self) || answers.containsKey(node);
-  }
-
-  private Decision checkCluster(JoinState joinState, long now) {
-    Answer answer = leader.equals(self) ? null : answers.get(leader);
-    boolean differs =
-        answer != null
-            && answer.joined()
-            && answer.oldest() != null
-            && !answer.oldest().equals(joinState.oldest());
-    if (answer != null && !differs) {
-      inOtherClusterSince = -1;
-    } else if (differs && inOtherClusterSince < 0) {
-      inOtherClusterSince = now;
+    int current = joinTarget == null ? -1 : candidates.indexOf(joinTarget);
+    if (current < 0 || now - joinTargetSince >= JOIN_ATTEMPT_NANOS) {
+      joinTarget = candidates.get((current + 1) % candidates.size());
+      joinTargetSince = now;
     }
-    if (answer != null && answer.oldest() != null && !differs) {
-      confirmedUntil = answer.at() + CONFIRMED_NANOS;
-    }
-    isConfirmed = now < confirmedUntil;
-    return differs && now - inOtherClusterSince >= STRAY_NANOS ? new Decision.RestartNode() : WAIT;
+    return Optional.of(joinTarget);
   }
 }

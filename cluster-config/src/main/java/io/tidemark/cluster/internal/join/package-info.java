@@ -1,6 +1,6 @@
 /**
- * Decides which Akka cluster a node joins, and keeps nodes of different Tidemark clusters apart. A
- * node joins the Akka cluster of the controller quorum's leader, so that a restart does not form a
- * second cluster. Start at {@code ClusterJoinCore}.
+ * Keeps a node in the one Akka cluster that the controller quorum recognizes, so that singletons
+ * and sharded entities do not run in two clusters, and keeps nodes of different Tidemark clusters
+ * apart. Start at {@code ClusterJoinCore}. The controller's side is {@code ClusterRecognition}.
  */
 package io.tidemark.cluster.internal.join;

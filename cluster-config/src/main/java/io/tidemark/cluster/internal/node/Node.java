@@ -24,7 +24,7 @@ import io.tidemark.cluster.internal.hosting.HostingContext;
 import io.tidemark.cluster.internal.hosting.NodeJournal;
 import io.tidemark.cluster.internal.hosting.NodeJournalRegistry;
 import io.tidemark.cluster.internal.hosting.StandbyHost;
-import io.tidemark.cluster.internal.join.ClusterJoinActor;
+import io.tidemark.cluster.internal.join.ClusterJoin;
 import io.tidemark.cluster.internal.join.StartupIdentity;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.cluster.internal.replica.NodeDirectory;
@@ -108,6 +108,7 @@ public final class Node implements Extension {
   private final UUID incarnation;
   private final String address;
   private final NodeMetadataCache metadataCache;
+  private final ClusterJoin clusterJoin;
   private final RequestGate gate;
   private final NodeReplicas replicas;
   private final PeerCrashDetector crashDetector;
@@ -193,6 +194,7 @@ public final class Node implements Extension {
                 .orElseGet(() -> new ClockCheckpoint(System.currentTimeMillis(), 0)),
             directory::recordTime);
     this.metadataCache = new NodeMetadataCache(settings.brokerId(), incarnation);
+    this.clusterJoin = new ClusterJoin(system, metadataCache);
     this.gate =
         new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
     this.replicas = new NodeReplicas(system, settings, storage, metadataCache, gate);
@@ -234,7 +236,9 @@ public final class Node implements Extension {
     metadataCache.observe(standbys);
     this.journals = new NodeJournalRegistry(system, settings, broker, standbys, registered);
     metadataCache.observe(journals);
-    this.readiness = new NodeReadiness(system, settings, metadataCache, replicas, standbys);
+    this.readiness =
+        new NodeReadiness(system, settings, metadataCache, replicas, standbys, clusterJoin);
+    clusterJoin.start(broker, crashDetector::dead, OWN_THREADS);
     // With authorization, serve clients only after the registration, because until then this node's
     // ACLs may be missing or outdated.
     clientPorts.serve(
@@ -452,19 +456,9 @@ public final class Node implements Extension {
     return system.address().getHost().orElseThrow() + ":" + clientPorts.port();
   }
 
-  /** Joins the Akka cluster of the active controller, or forms it. */
+  /** Joins the Akka cluster that the controller quorum recognizes, or forms it. */
   public void joinCluster(Runnable restartNode) {
-    system.systemActorOf(
-        ActorFailurePolicy.RESTART.supervise(
-            ClusterJoinActor.create(
-                new ClusterJoinActor.Node(
-                    this::voterAddresses,
-                    metadataCache::unfenced,
-                    metadataCache::controllerAddress,
-                    () -> metadataCache.isRegistered(metadataCache.image()),
-                    restartNode))),
-        ClusterJoinActor.NAME,
-        OWN_THREADS);
+    clusterJoin.join(restartNode);
   }
 
   private CompletionStage<InetSocketAddress> resolve(PeerCrashDetector.Peer peer) {

@@ -6,6 +6,7 @@ import akka.cluster.typed.Cluster;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.hosting.StandbyHost;
+import io.tidemark.cluster.internal.join.ClusterJoin;
 import io.tidemark.cluster.internal.replica.NodeReplicas;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -32,6 +33,7 @@ public final class NodeReadiness {
   private final NodeMetadataCache metadata;
   private final NodeReplicas replicas;
   private final StandbyHost standbys;
+  private final ClusterJoin clusterJoin;
   private final FatalFailureMonitor failures;
   private volatile boolean hasCaughtUp;
 
@@ -40,12 +42,14 @@ public final class NodeReadiness {
       TidemarkSettings settings,
       NodeMetadataCache metadata,
       NodeReplicas replicas,
-      StandbyHost standbys) {
+      StandbyHost standbys,
+      ClusterJoin clusterJoin) {
     this.system = system;
     this.settings = settings;
     this.metadata = metadata;
     this.replicas = replicas;
     this.standbys = standbys;
+    this.clusterJoin = clusterJoin;
     this.failures = FatalFailureMonitor.get(system);
   }
 
@@ -82,6 +86,10 @@ public final class NodeReadiness {
     }
     if (!metadata.isReady()) {
       return Optional.of(awaitedFromController());
+    }
+    Optional<String> recognition = clusterJoin.awaited();
+    if (recognition.isPresent()) {
+      return recognition;
     }
     if (!replicas.canStart()) {
       return Optional.of(awaitedToRunReplicas());

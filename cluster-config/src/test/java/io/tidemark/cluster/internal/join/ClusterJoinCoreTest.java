@@ -1,195 +1,187 @@
 package io.tidemark.cluster.internal.join;
 
+import static io.tidemark.cluster.internal.join.ClusterJoinCore.JOIN_ATTEMPT_NANOS;
+import static io.tidemark.cluster.internal.join.ClusterJoinCore.REPEAT_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.cluster.internal.join.ClusterJoinCore.Decision;
-import io.tidemark.cluster.internal.join.ClusterJoinCore.JoinState;
+import io.tidemark.cluster.internal.join.ClusterJoinCore.Effect;
+import io.tidemark.cluster.internal.join.ClusterJoinCore.Status;
+import io.tidemark.cluster.internal.join.ClusterJoinCore.View;
+import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddClusterMember;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ClaimRecognition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveClusterMembers;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.RecognizedCluster;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/** The core belongs to broker 1. Each broker's UID is its ID, and its address is "node-ID". */
 class ClusterJoinCoreTest {
-  private static final Decision WAIT = new Decision.Wait();
-  private static final Decision FORM = new Decision.Form();
+  private static final long DOWNING_NANOS = 30_000_000_000L;
+  private static final View WANTS_TO_JOIN = new View(Status.WANTS_TO_JOIN, Set.of(), Set.of());
 
-  private final ClusterJoinCore choice = new ClusterJoinCore("a", List.of("a", "b", "c"));
+  private final ClusterJoinCore core =
+      new ClusterJoinCore(new ClusterJoinCore.Setup(1, "node-1", DOWNING_NANOS, false));
+  private MetadataImage metadata = MetadataImage.EMPTY;
+  private Set<Integer> refusing = Set.of();
+  private long now;
 
-  private static JoinState alone(String leader, boolean registered) {
-    return new JoinState(leader, registered, false, null);
+  @BeforeEach
+  void registerThreeBrokers() {
+    List.of(1, 2, 3).forEach(id -> register(id, id, "node-" + id));
   }
 
-  private static JoinState in(String leader, String oldest) {
-    return new JoinState(leader, true, true, oldest);
+  private void register(int id, long uid, String address) {
+    UUID incarnation = new UUID(0, uid);
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            id, incarnation, incarnation, address, 0, "", 1, "", 0, "", 0, 0));
   }
 
-  @Test
-  void a_member_of_the_leaders_cluster_asks_seldom_but_a_new_leader_at_once() {
-    choice.decide(in("b", "b"), 0);
-    choice.answered("b", true, "b", 0);
-    choice.decide(in("b", "b"), 1);
-    assertEquals(List.of(), choice.toAsk(in("b", "b")));
-
-    long later = ClusterJoinCore.CONFIRMED_NANOS;
-    choice.decide(in("b", "b"), later);
-    assertEquals(List.of("b"), choice.toAsk(in("b", "b")));
-
-    choice.answered("b", true, "b", later);
-    choice.decide(in("b", "b"), later);
-    choice.decide(in("c", "b"), later);
-    assertEquals(List.of("c"), choice.toAsk(in("c", "b")));
+  private void apply(MetadataRecord record) {
+    metadata = metadata.apply(metadata.nextOffset(), record);
   }
 
-  @Test
-  void a_node_waits_while_the_quorum_has_no_leader() {
-    assertEquals(WAIT, choice.decide(alone(null, true), 0));
-    assertEquals(List.of(), choice.toAsk(alone(null, true)));
+  private void recognize(List<Long> members, Long... excluded) {
+    apply(
+        new MetadataRecord.RecognizedClusterChanged(
+            new RecognizedCluster(1, members, List.of(excluded), false)));
   }
 
-  @Test
-  void the_leader_forms_a_cluster_when_no_voter_has_joined_one() {
-    assertEquals(WAIT, choice.decide(alone("a", true), 0));
-    assertEquals(List.of("b", "c"), choice.toAsk(alone("a", true)));
-    choice.answered("b", false, null, 1);
-    assertEquals(WAIT, choice.decide(alone("a", true), 1));
-
-    choice.answered("c", false, null, 2);
-
-    assertEquals(FORM, choice.decide(alone("a", true), 2));
+  private List<Effect> decide(View view) {
+    return core.decide(metadata, view, refusing, now);
   }
 
-  @Test
-  void a_leader_forms_no_cluster_before_the_quorum_follows_it() {
-    choice.decide(alone("a", false), 0);
-    choice.answered("b", false, null, 1);
-    choice.answered("c", false, null, 1);
+  private static View up(Long... members) {
+    return new View(Status.UP, Set.of(members), Set.of(members));
+  }
 
-    assertEquals(WAIT, choice.decide(alone("a", false), 1));
+  private static Effect claim(long epoch, boolean hasJoined, Long... refusing) {
+    return new Effect.Ask(
+        new ClaimRecognition(1, epoch, hasJoined, List.of(refusing), 30_000, false));
+  }
+
+  private static Effect removal(Long... removed) {
+    return new Effect.Ask(new RemoveClusterMembers(1, List.of(removed)));
   }
 
   @Test
-  void a_leader_joins_a_voter_that_is_in_a_cluster_already() {
-    choice.decide(alone("a", true), 0);
-    choice.answered("b", false, null, 1);
-    choice.answered("c", true, "c#1", 1);
+  void a_node_forms_the_cluster_only_after_its_claim_is_committed() {
+    assertEquals(List.of(claim(0, false)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(), decide(WANTS_TO_JOIN));
+    now += 100 * DOWNING_NANOS;
+    assertEquals(List.of(claim(0, false)), decide(WANTS_TO_JOIN));
 
-    assertEquals(new Decision.Join("c"), choice.decide(alone("a", true), 1));
+    recognize(List.of(1L));
+
+    assertEquals(List.of(new Effect.Join("node-1")), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(), decide(up(1L)));
   }
 
   @Test
-  void a_leader_joins_the_cluster_of_a_node_that_has_outlived_all_voters() {
-    choice.nodesChanged(List.of("a", "b", "c"), List.of("a", "d"));
-    choice.decide(alone("a", true), 0);
-    assertEquals(List.of("b", "c", "d"), choice.toAsk(alone("a", true)));
-    choice.answered("b", false, null, 1);
-    choice.answered("c", false, null, 1);
-    assertEquals(WAIT, choice.decide(alone("a", true), 1));
-    choice.answered("d", true, "d#1", 2);
+  void a_node_that_the_controller_has_not_accepted_neither_joins_nor_claims() {
+    register(1, 99, "elsewhere");
+    recognize(List.of(2L));
 
-    assertEquals(new Decision.Join("d"), choice.decide(alone("a", true), 2));
+    assertEquals(List.of(), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(), decide(up(1L)));
   }
 
   @Test
-  void a_silent_voter_is_considered_down_after_a_timeout() {
-    choice.decide(alone("a", true), 0);
-    long almost = ClusterJoinCore.SILENCE_NANOS - 1;
-    choice.answered("b", false, null, almost);
-    assertEquals(WAIT, choice.decide(alone("a", true), almost));
+  void a_node_asks_the_members_in_turn_so_that_any_of_them_can_down_its_previous_process() {
+    recognize(List.of(2L, 3L));
 
-    assertEquals(FORM, choice.decide(alone("a", true), almost + 1));
+    assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
+    now += REPEAT_NANOS;
+    assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
+    now += JOIN_ATTEMPT_NANOS;
+    assertEquals(new Effect.Join("node-3"), decide(WANTS_TO_JOIN).get(0));
   }
 
   @Test
-  void no_cluster_is_formed_without_a_majority_of_voters() {
-    choice.decide(alone("a", true), 0);
+  void a_node_does_not_join_members_that_are_fenced_or_refuse_connections() {
+    recognize(List.of(2L, 3L));
+    apply(new MetadataRecord.BrokerFenced(2, metadata.brokers().get(2).epoch(), true));
+    refusing = Set.of(3);
 
-    assertEquals(WAIT, choice.decide(alone("a", true), 100 * ClusterJoinCore.SILENCE_NANOS));
+    assertEquals(List.of(claim(1, false, 3L)), decide(WANTS_TO_JOIN));
   }
 
   @Test
-  void stale_responses_and_responses_from_before_a_leader_change_are_ignored() {
-    choice.decide(alone("a", true), 0);
-    choice.answered("b", false, null, 1);
-    choice.answered("c", false, null, 1);
-    assertEquals(WAIT, choice.decide(alone("a", true), ClusterJoinCore.FRESH_NANOS + 2));
-    choice.answered("b", false, null, ClusterJoinCore.FRESH_NANOS + 3);
-    choice.answered("c", false, null, ClusterJoinCore.FRESH_NANOS + 3);
+  void a_node_does_not_form_a_cluster_by_joining_a_former_member_at_its_own_address() {
+    register(4, 4, "node-1");
+    recognize(List.of(4L));
 
-    choice.decide(alone("b", true), ClusterJoinCore.FRESH_NANOS + 4);
-
-    assertEquals(WAIT, choice.decide(alone("a", true), ClusterJoinCore.FRESH_NANOS + 5));
+    assertEquals(List.of(claim(1, false)), decide(WANTS_TO_JOIN));
   }
 
   @Test
-  void all_others_join_the_leader_when_it_is_in_a_cluster() {
-    choice.decide(alone("b", true), 0);
-    assertEquals(List.of("b"), choice.toAsk(alone("b", true)));
-    choice.answered("b", false, null, 1);
-    assertEquals(WAIT, choice.decide(alone("b", true), 1));
+  void a_node_with_seed_nodes_claims_recognition_only_when_it_is_up() {
+    recognize(List.of(3L));
 
-    choice.answered("b", true, "b#1", 2);
-
-    assertEquals(new Decision.Join("b"), choice.decide(alone("b", true), 2));
+    assertEquals(List.of(), decide(new View(Status.OUTSIDE, Set.of(), Set.of())));
+    assertEquals(List.of(), decide(new View(Status.JOINING, Set.of(1L, 2L), Set.of(1L, 2L))));
+    assertEquals(List.of(claim(1, true)), decide(up(1L, 2L)));
   }
 
   @Test
-  void a_node_joins_only_after_the_controller_has_accepted_it() {
-    choice.decide(alone("b", false), 0);
-    choice.answered("b", true, "b#1", 1);
-
-    assertEquals(WAIT, choice.decide(alone("b", false), 1));
-    assertEquals(new Decision.Join("b"), choice.decide(alone("b", true), 2));
-  }
-
-  @Test
-  void a_node_joins_a_member_itself_when_the_leader_cannot_get_into_the_cluster() {
-    choice.decide(alone("b", true), 0);
-    long late = 2 * ClusterJoinCore.SILENCE_NANOS;
-    choice.answered("b", false, null, late);
-    assertEquals(WAIT, choice.decide(alone("b", true), late));
-    assertEquals(List.of("b", "c"), choice.toAsk(alone("b", true)));
-    choice.answered("c", false, null, late);
-    assertEquals(WAIT, choice.decide(alone("b", true), late));
-
-    choice.answered("c", true, "c#1", late);
-
-    assertEquals(new Decision.Join("c"), choice.decide(alone("b", true), late));
-  }
-
-  @Test
-  void a_node_joins_no_member_while_the_leader_may_form_or_have_another_cluster() {
-    choice.decide(alone("b", true), 0);
-    long early = ClusterJoinCore.SILENCE_NANOS;
-    choice.answered("b", false, null, early);
-    choice.answered("c", true, "c#1", early);
-    assertEquals(WAIT, choice.decide(alone("b", true), early));
-
-    long late = 10 * early;
-    choice.answered("c", true, "c#1", late);
-
-    assertEquals(WAIT, choice.decide(alone("b", true), late));
-  }
-
-  @Test
-  void a_node_in_a_different_cluster_than_the_leader_restarts_after_a_delay() {
-    choice.decide(in("b", "a#1"), 0);
-    choice.answered("b", true, "b#1", 1);
-    assertEquals(WAIT, choice.decide(in("b", "a#1"), 1));
-
-    choice.answered("b", true, "b#1", 1 + ClusterJoinCore.STRAY_NANOS);
+  void a_node_that_has_gossiped_with_a_recognized_member_asks_to_be_added() {
+    recognize(List.of(3L));
 
     assertEquals(
-        new Decision.RestartNode(), choice.decide(in("b", "a#1"), 1 + ClusterJoinCore.STRAY_NANOS));
+        List.of(new Effect.Ask(new AddClusterMember(1, 3))),
+        decide(new View(Status.JOINING, Set.of(1L, 3L), Set.of(3L))));
   }
 
   @Test
-  void a_temporary_cluster_mismatch_causes_no_restart() {
-    choice.decide(in("b", "a#1"), 0);
-    choice.answered("b", true, "b#1", 1);
-    choice.decide(in("b", "a#1"), 1);
-    choice.answered("b", true, "b#1", 2);
-    choice.decide(in("b", "b#1"), 2);
+  void a_recognized_member_that_is_listed_but_never_gossips_proves_nothing() {
+    recognize(List.of(3L));
+    View view = new View(Status.UP, Set.of(1L, 3L), Set.of(1L));
 
-    choice.answered("b", true, "b#1", 2 + ClusterJoinCore.STRAY_NANOS);
+    assertEquals(List.of(), decide(view));
+    now += DOWNING_NANOS;
+    assertEquals(List.of(claim(1, true)), decide(view));
+  }
 
-    assertEquals(WAIT, choice.decide(in("b", "a#1"), 2 + ClusterJoinCore.STRAY_NANOS));
+  @Test
+  void a_node_that_has_lost_contact_with_the_recognized_members_neither_asks_nor_claims() {
+    decide(up(1L, 3L));
+    now += DOWNING_NANOS;
+    decide(up(1L, 3L));
+    recognize(List.of(3L));
+
+    assertEquals(List.of(), decide(new View(Status.UP, Set.of(1L, 3L), Set.of(1L))));
+  }
+
+  @Test
+  void a_member_reports_those_that_were_removed_but_not_those_that_it_has_yet_to_see() {
+    recognize(List.of(1L, 2L, 3L));
+
+    assertEquals(List.of(), decide(up(1L, 2L)));
+    assertEquals(List.of(removal(2L)), decide(up(1L)));
+  }
+
+  @Test
+  void a_downed_member_reports_only_itself_and_is_not_restarted_again() {
+    recognize(List.of(1L, 2L));
+    decide(up(1L, 2L));
+    View down = new View(Status.DOWN, Set.of(), Set.of());
+
+    assertEquals(List.of(removal(1L)), decide(down));
+    recognize(List.of(2L), 1L);
+    assertEquals(List.of(), decide(down));
+  }
+
+  @Test
+  void an_excluded_node_restarts_at_once_and_only_once() {
+    recognize(List.of(2L), 1L);
+
+    assertEquals(List.of(new Effect.Restart()), decide(up(1L)));
+    now += DOWNING_NANOS;
+    assertEquals(List.of(), decide(up(1L)));
   }
 }

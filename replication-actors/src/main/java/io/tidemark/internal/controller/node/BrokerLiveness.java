@@ -23,6 +23,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.SessionExpired;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -42,6 +43,7 @@ public final class BrokerLiveness {
 
   private final LoadedStandbys standbys;
   private final ClockMedianTracker clocks;
+  private final ClusterRecognition recognition;
 
   /**
    * @param firstOffset the metadata log offset at which this controller's records begin
@@ -50,7 +52,9 @@ public final class BrokerLiveness {
       BrokerSessions sessions,
       LoadedStandbys standbys,
       ClockMedianTracker clocks,
+      ClusterRecognition recognition,
       long firstOffset) {
+    this.recognition = recognition;
     this.clocks = clocks;
     this.standbys = standbys;
     this.sessions = sessions;
@@ -122,6 +126,10 @@ public final class BrokerLiveness {
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %s reads no new metadata; check its link from the controller",
           broker.id());
+    }
+    Optional<ControllerResponse> denial = recognition.grantLease(broker, changes, nowNanos);
+    if (denial.isPresent()) {
+      return denial.get();
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
     changes.add(new NoOperation());

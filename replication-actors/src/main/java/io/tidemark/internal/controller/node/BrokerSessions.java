@@ -163,7 +163,7 @@ public final class BrokerSessions {
     return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos + timeoutNanos / 2;
   }
 
-  private long nanosSinceHeartbeat(int brokerId, long nowNanos) {
+  long nanosSinceHeartbeat(int brokerId, long nowNanos) {
     Session session = sessions.get(brokerId);
     return session == null ? Long.MAX_VALUE : nowNanos - pausedNanos - session.lastHeartbeatNanos();
   }

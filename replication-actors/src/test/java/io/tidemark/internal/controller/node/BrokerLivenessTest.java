@@ -22,7 +22,8 @@ import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 class BrokerLivenessTest {
-  private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
+  private final ControllerFixture controller =
+      ControllerFixture.withBrokers(1, 2).withAkkaClusterOf(1);
 
   private RegisteredBroker broker(int id) {
     return controller.image.brokers().get(id);

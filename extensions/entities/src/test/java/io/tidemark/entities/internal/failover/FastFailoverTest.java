@@ -83,6 +83,36 @@ class FastFailoverTest {
   }
 
   @Test
+  @Tag("share-disaster-recovery")
+  void entities_run_once_when_two_voters_restart_while_the_third_is_cut_off() {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.threeNodes()
+            .withNetworkFaults()
+            .withSettings(SETTINGS)
+            .onStart((id, system) -> host(system))
+            .start()) {
+      awaitRegions(kit.node(1));
+      askAll(kit.node(1));
+      ActorSystem<Void> third = kit.node(3);
+      long cutOff = uidOf(third);
+      askStubbornly(third);
+
+      kit.isolate(3);
+      kit.kill(1);
+      kit.kill(2);
+      long restartedAt = System.nanoTime();
+      kit.restart(1);
+      kit.restart(2);
+      askAll(kit.node(1));
+      tell("cut off while the others restarted", restartedAt);
+      kit.heal();
+
+      await(() -> third.getWhenTerminated().toCompletableFuture().isDone());
+      assertReplaced(cutOff, restartedAt);
+    }
+  }
+
+  @Test
   void a_member_that_the_quorum_has_not_accepted_gets_no_shards(@TempDir Path dir) {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {

@@ -41,6 +41,11 @@ import java.util.UUID;
       value = ControllerRequest.ConfirmForeignEpoch.class,
       name = "confirm-foreign-epoch"),
   @JsonSubTypes.Type(value = ControllerRequest.RevokeLease.class, name = "revoke-lease"),
+  @JsonSubTypes.Type(value = ControllerRequest.ClaimRecognition.class, name = "claim-recognition"),
+  @JsonSubTypes.Type(value = ControllerRequest.AddClusterMember.class, name = "add-cluster-member"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.RemoveClusterMembers.class,
+      name = "remove-cluster-members"),
   @JsonSubTypes.Type(value = ControllerRequest.ReportReplicas.class, name = "report-replicas"),
   @JsonSubTypes.Type(value = ControllerRequest.StepAside.class, name = "step-aside"),
   @JsonSubTypes.Type(value = ControllerRequest.ResignController.class, name = "resign-controller"),
@@ -236,6 +241,61 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     controller refuses if either broker, or the controller itself, has changed since
    */
   record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Asks the quorum to recognize the sender's Akka cluster in place of the previous one, if that
+   * has ended.
+   *
+   * @param uid the UID of the sender's actor system
+   * @param knownEpoch the epoch of the recognized cluster in the sender's metadata. The request has
+   *     no effect if another cluster has been recognized since
+   * @param hasJoined whether the sender is in an Akka cluster that contains no recognized member.
+   *     Otherwise it is in no cluster, and forms one if the claim succeeds
+   * @param refusingConnections the UIDs of the recognized members whose hosts refuse connections to
+   *     them, as they do after a process has exited
+   * @param downingTimeMs how long Akka needs to down a member that is cut off, according to the
+   *     sender's settings
+   * @param hasFastFailover whether the application's entities and singletons need a lease
+   */
+  record ClaimRecognition(
+      long uid,
+      long knownEpoch,
+      boolean hasJoined,
+      List<Long> refusingConnections,
+      long downingTimeMs,
+      boolean hasFastFailover)
+      implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Adds the sender to the recognized Akka cluster.
+   *
+   * @param uid the UID of the sender's actor system
+   * @param knownMember the UID of a recognized member that is in the sender's Akka cluster
+   */
+  record AddClusterMember(long uid, long knownMember) implements ControllerRequest {
+    @Override
+    public RequiredPermission access() {
+      return RequiredPermission.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Reports that Akka has removed members from the recognized cluster.
+   *
+   * @param uid the UID of the sender's actor system, which must be a recognized member
+   * @param removed the UIDs of the removed members
+   */
+  record RemoveClusterMembers(long uid, List<Long> removed) implements ControllerRequest {
     @Override
     public RequiredPermission access() {
       return RequiredPermission.CLUSTER_ACTION;

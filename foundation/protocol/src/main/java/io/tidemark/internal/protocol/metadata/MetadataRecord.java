@@ -191,6 +191,9 @@ public sealed interface MetadataRecord {
   /** An operator has made this broker the only voter, because most voters were lost. */
   record QuorumRecovered(int brokerId) implements MetadataRecord {}
 
+  /** The complete new state of the Akka cluster that the quorum recognizes. */
+  record RecognizedClusterChanged(RecognizedCluster cluster) implements MetadataRecord {}
+
   /** The new state of the continuous backup. */
   record BackupsChanged(BackupStatus status) implements MetadataRecord {}
 

@@ -1,0 +1,128 @@
+package io.tidemark.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.Cluster;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.node.Node;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Node 1 is the only voter, so that a few nodes suffice for each situation. */
+@Tag("long")
+@Tag("share-disaster-recovery")
+class OneAkkaClusterTest {
+  @TempDir private Path dir;
+  private final List<Integer> ports = FreePorts.find(2);
+  private final Map<Integer, ActorSystem<Void>> nodes = new HashMap<>();
+
+  private Tidemark start(int id) {
+    var config =
+        ConfigFactory.parseMap(
+                Map.of(
+                    "akka.remote.artery.canonical",
+                    Map.of("hostname", "127.0.0.1", "port", ports.get(id - 1)),
+                    // Terminating the actor system then resembles a crash.
+                    "akka.coordinated-shutdown.run-by-actor-system-terminate",
+                    false,
+                    "tidemark.broker",
+                    Map.of("id", id, "storage", id == 1),
+                    "tidemark.ports",
+                    Map.of("client", 0, "data", 0, "liveness", 0),
+                    "tidemark.storage.directory",
+                    id == 1 ? dir.toString() : "",
+                    "tidemark.controller.voters",
+                    List.of("127.0.0.1:" + ports.get(0))))
+            .withFallback(ConfigFactory.parseResources("tidemark-node.conf"));
+    nodes.put(id, ActorSystem.create(Behaviors.empty(), "shop", ConfigFactory.load(config)));
+    return Tidemark.get(nodes.get(id));
+  }
+
+  private Tidemark startWithJoinCluster(int id) {
+    Tidemark node = start(id);
+    node.joinCluster(node.system()::terminate);
+    return node;
+  }
+
+  private Tidemark startWithSeedNode(int id, int seed) {
+    Tidemark node = start(id);
+    Cluster.get(node.system()).joinSeedNodes(List.of(nodes.get(seed).address()));
+    return node;
+  }
+
+  private void crash(int id) {
+    nodes.get(id).terminate();
+    await(nodes.get(id).getWhenTerminated());
+  }
+
+  @AfterEach
+  void stopAll() {
+    nodes.keySet().forEach(this::crash);
+  }
+
+  @Test
+  void a_node_whose_seed_nodes_form_a_second_cluster_is_never_ready_and_shuts_down() {
+    Tidemark first = startWithJoinCluster(1);
+    await(first.whenReady());
+
+    Tidemark stray = startWithSeedNode(2, 2);
+
+    await(stray.system().getWhenTerminated());
+    assertEquals(
+        Optional.of(CoordinatedShutdown.clusterDowningReason()),
+        CoordinatedShutdown.get(stray.system()).getShutdownReason());
+    assertThrows(CompletionException.class, () -> await(stray.whenReady()));
+
+    await(startWithSeedNode(2, 1).whenReady());
+    assertEquals(1, epochAt(first));
+  }
+
+  @Test
+  void restarted_voters_join_the_cluster_that_another_node_has_kept_alive() {
+    await(startWithSeedNode(1, 1).whenReady());
+    Tidemark survivor = startWithJoinCluster(2);
+    await(survivor.whenReady());
+
+    crash(1);
+    Tidemark voter = startWithJoinCluster(1);
+
+    await(voter.whenReady());
+    assertEquals(1, epochAt(voter));
+    assertEquals(2, Cluster.get(voter.system()).state().members().size());
+  }
+
+  @Test
+  void after_a_crash_of_all_nodes_those_that_return_form_a_new_cluster() {
+    startWithJoinCluster(1);
+    await(startWithJoinCluster(2).whenReady());
+    stopAll();
+
+    Tidemark voter = startWithJoinCluster(1);
+
+    await(voter.whenReady());
+    assertEquals(2, epochAt(voter));
+  }
+
+  private static long epochAt(Tidemark node) {
+    return Node.of(node.system()).broker().image().nodes().recognized().epoch();
+  }
+
+  private static <T> T await(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+  }
+}

@@ -1,0 +1,188 @@
+package io.tidemark.internal.controller.node;
+
+import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AddClusterMember;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ClaimRecognition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveClusterMembers;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.RecognizedClusterChanged;
+import io.tidemark.internal.protocol.metadata.RecognizedCluster;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides on the active controller which Akka cluster counts, and which nodes belong to it.
+ *
+ * <p>Nodes that cannot reach each other may form two Akka clusters, each of which runs every
+ * singleton and sharded entity. The quorum therefore records one {@link RecognizedCluster}. The
+ * first node that claims recognition gets it, and others are added when they have exchanged gossip
+ * with a member. Another cluster is recognized only when all members of the previous one have
+ * stopped or are given up, for example after a restart of all nodes.
+ *
+ * <p>Nodes learn the decisions from the metadata. A request that is outdated or comes too early
+ * changes nothing, and is not an error.
+ *
+ * <p>Invariant: all valid leases belong to members of one Akka cluster. This does not depend on
+ * whether the previous cluster has really stopped.
+ */
+public final class ClusterRecognition {
+  private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
+
+  /**
+   * How long a member whose host refuses connections must also have sent no heartbeat to count as
+   * stopped. A proxy or firewall in front of a running node can refuse connections, too.
+   */
+  private static final long REFUSAL_SILENCE_NANOS = 2_000_000_000L;
+
+  private final BrokerSessions sessions;
+
+  /**
+   * When this controller last granted a lease. It starts as the time of the controller's election,
+   * because no earlier controller can grant a lease after that.
+   */
+  private long lastLeaseNanos;
+
+  public ClusterRecognition(BrokerSessions sessions, long nowNanos) {
+    this.sessions = sessions;
+    this.lastLeaseNanos = nowNanos;
+  }
+
+  /**
+   * Recognizes the sender's cluster if the previous one has ended. If the previous one is running
+   * and the sender is a member of another, the sender is excluded.
+   */
+  public ControllerResponse claim(
+      ClaimRecognition request, MetadataBatchBuilder changes, long nowNanos) {
+    RecognizedCluster cluster = changes.image().nodes().recognized();
+    Map<Long, RegisteredBroker> brokers = changes.image().brokersByUid();
+    if (request.knownEpoch() != cluster.epoch() || !isUndecided(request.uid(), changes)) {
+      return DONE;
+    }
+    // A member without a registration has been replaced by a new process, or was unregistered.
+    List<RegisteredBroker> remaining =
+        cluster.members().stream()
+            .map(brokers::get)
+            .filter(Objects::nonNull)
+            .filter(member -> !hasStopped(member, request, nowNanos))
+            .toList();
+    long patience = patienceNanos(remaining.size(), cluster, request);
+    if (remaining.stream().allMatch(it -> isSilentFor(it, patience, nowNanos))) {
+      record(cluster.replacedByClusterOf(request.uid()), changes);
+    } else if (request.hasJoined() && remaining.stream().anyMatch(it -> isRunning(it, nowNanos))) {
+      record(cluster.excluding(List.of(request.uid())), changes);
+    }
+    return DONE;
+  }
+
+  public ControllerResponse add(AddClusterMember request, MetadataBatchBuilder changes) {
+    RecognizedCluster cluster = changes.image().nodes().recognized();
+    if (cluster.hasMember(request.knownMember()) && isUndecided(request.uid(), changes)) {
+      record(cluster.withMember(request.uid()), changes);
+    }
+    return DONE;
+  }
+
+  /**
+   * Excludes the members that Akka has removed. If both sides of a network partition have removed
+   * each other, the side whose request arrives first remains the recognized cluster.
+   */
+  public ControllerResponse remove(RemoveClusterMembers request, MetadataBatchBuilder changes) {
+    RecognizedCluster cluster = changes.image().nodes().recognized();
+    List<Long> removed = request.removed().stream().filter(cluster::hasMember).toList();
+    if (cluster.hasMember(request.uid()) && !removed.isEmpty()) {
+      record(cluster.excluding(removed), changes);
+    }
+    return DONE;
+  }
+
+  /**
+   * Takes note that the broker gets a lease now, or returns the response that denies it. Call it
+   * after all other checks of the request.
+   */
+  Optional<ControllerResponse> grantLease(
+      RegisteredBroker broker, MetadataBatchBuilder changes, long nowNanos) {
+    RecognizedCluster cluster = changes.image().nodes().recognized();
+    if (!cluster.hasMember(broker.uid())) {
+      return Optional.of(
+          refuse(
+              ErrorCode.STALE_BROKER_EPOCH,
+              "broker %s is not a member of the Akka cluster that the controller quorum recognizes",
+              broker.id()));
+    }
+    if (cluster.awaitsOldLeases()) {
+      if (nowNanos - lastLeaseNanos <= sessionNanos()) {
+        return Optional.of(
+            refuse(
+                ErrorCode.STALE_BROKER_EPOCH,
+                "broker %s gets its lease when the leases of the previous Akka cluster have expired",
+                broker.id()));
+      }
+      record(cluster.afterOldLeases(), changes);
+    }
+    lastLeaseNanos = nowNanos;
+    return Optional.empty();
+  }
+
+  /** Returns whether the process is a registered broker, and neither a member nor excluded. */
+  private static boolean isUndecided(long uid, MetadataBatchBuilder changes) {
+    RecognizedCluster cluster = changes.image().nodes().recognized();
+    return changes.image().brokersByUid().containsKey(uid)
+        && !cluster.hasMember(uid)
+        && !cluster.excludes(uid);
+  }
+
+  private boolean hasStopped(RegisteredBroker member, ClaimRecognition request, long nowNanos) {
+    if (request.refusingConnections().contains(member.uid())
+        && isSilentFor(member, REFUSAL_SILENCE_NANOS, nowNanos)) {
+      return true;
+    }
+    boolean wasStopping = member.shuttingDown() || member.revoked();
+    return wasStopping && !sessions.isValid(member.id(), nowNanos);
+  }
+
+  /**
+   * Returns how long members must have been silent before they are given up. They may be only cut
+   * off, and run singletons until Akka's split-brain resolver downs them. With fast failover, a
+   * minority of the members stops as soon as its leases expire.
+   */
+  private long patienceNanos(int remaining, RecognizedCluster cluster, ClaimRecognition request) {
+    boolean isMinority = 2 * remaining < cluster.members().size();
+    if (request.hasFastFailover() && isMinority) {
+      return sessionNanos();
+    }
+    return Math.max(sessionNanos(), TimeUnit.MILLISECONDS.toNanos(request.downingTimeMs()));
+  }
+
+  private boolean isSilentFor(RegisteredBroker member, long nanos, long nowNanos) {
+    return sessions.nanosSinceHeartbeat(member.id(), nowNanos) > nanos;
+  }
+
+  private boolean isRunning(RegisteredBroker member, long nowNanos) {
+    return !member.shuttingDown() && !sessions.isSilent(member.id(), nowNanos);
+  }
+
+  private long sessionNanos() {
+    return TimeUnit.MILLISECONDS.toNanos(sessions.timeoutMs());
+  }
+
+  /**
+   * Writes the new state without the processes that are no longer registered, to bound its size.
+   */
+  private static void record(RecognizedCluster cluster, MetadataBatchBuilder changes) {
+    Map<Long, RegisteredBroker> brokers = changes.image().brokersByUid();
+    changes.add(
+        new RecognizedClusterChanged(
+            new RecognizedCluster(
+                cluster.epoch(),
+                cluster.members().stream().filter(brokers::containsKey).toList(),
+                cluster.excluded().stream().filter(brokers::containsKey).toList(),
+                cluster.awaitsOldLeases())));
+  }
+}
