@@ -43,7 +43,10 @@ public final class Performance {
   private static Brokers startTidemark() throws Exception {
     List<String> options = new ArrayList<>(JVM);
     options.add("-Dtidemark.replication.flush=os");
-    return new ForkedCluster(ForkedJava.fullSpeed(), options).withKafkaPorts().start();
+    return new ForkedCluster(ForkedJava.fullSpeed(), options)
+        .withStandaloneTuning()
+        .withKafkaPorts()
+        .start();
   }
 
   private static void inTurns(

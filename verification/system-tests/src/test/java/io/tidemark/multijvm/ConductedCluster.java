@@ -66,6 +66,9 @@ final class ConductedCluster implements AutoCloseable {
                       // At the end, the last nodes would wait for a controller that is gone.
                       "akka.coordinated-shutdown.run-by-actor-system-terminate",
                       "off",
+                      // Akka's test kit looks like a unit test, and the conductor runs no node.
+                      "tidemark.auto-start",
+                      Integer.getInteger("multinode.index") == 0 ? "off" : "on",
                       "tidemark.controller.voters",
                       brokers,
                       "tidemark.storage.directory",
@@ -73,7 +76,8 @@ final class ConductedCluster implements AutoCloseable {
                       "tidemark.broker.id",
                       Integer.getInteger("multinode.index")))
               .withFallback(ConfigFactory.parseMap(settings))
-              .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf")));
+              .withFallback(ConfigFactory.parseResources("tidemark-logging.conf"))
+              .withFallback(ConfigFactory.parseResources("tidemark-node.conf")));
     }
   }
 
@@ -89,7 +93,7 @@ final class ConductedCluster implements AutoCloseable {
    * Returns when all nodes are up. They use data connections, as in production, so the conductor
    * refuses to cut their links.
    *
-   * @param settings of every node, before those of the command line
+   * @param settings of every node, which override the includes that an application has
    */
   ConductedCluster(Map<String, ?> settings) throws IOException {
     this(settings, false);
@@ -241,6 +245,7 @@ final class ConductedCluster implements AutoCloseable {
             "-Xmx256m",
             Main.class.getName(),
             "node",
+            "--application-settings",
             "--id=" + node,
             "--dir=" + directoryOf(node),
             "--port=" + address.substring(address.indexOf(':') + 1),

@@ -83,6 +83,12 @@ public final class ForkedCluster implements Brokers {
     return faults.get(id);
   }
 
+  /** Replaces an application's settings, which are the default, by those of the standalone node. */
+  public ForkedCluster withStandaloneTuning() {
+    nodes.withStandaloneTuning();
+    return this;
+  }
+
   public ForkedCluster withManagementPorts() {
     nodes.withHttp();
     return this;

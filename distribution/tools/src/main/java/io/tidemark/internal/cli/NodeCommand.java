@@ -137,6 +137,12 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--parent-pid", hidden = true, description = "Exits when that process exits.")
   private long parent;
 
+  @Option(
+      names = "--application-settings",
+      hidden = true,
+      description = "For tests: uses an application's includes instead of the standalone tuning.")
+  private boolean applicationSettings;
+
   @Override
   public Integer call() throws InterruptedException, ExecutionException, IOException {
     Config settings = settings();
@@ -246,7 +252,7 @@ final class NodeCommand implements Callable<Integer> {
     system.getWhenTerminated().thenRun(() -> akka.setLevel(originalLevel));
   }
 
-  private Config settings() {
+  Config settings() {
     Map<String, Object> fromOptions = new HashMap<>();
     if (noStorage) {
       fromOptions.put("tidemark.broker.storage", false);
@@ -292,7 +298,7 @@ final class NodeCommand implements Callable<Integer> {
     seeds.forEach(this::checkSeed);
     Config defaults =
         ConfigFactory.parseMap(Map.of("tidemark.controller.voters", seeds))
-            .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"));
+            .withFallback(includes());
     try {
       Config all =
           ConfigFactory.parseMap(fromOptions)
@@ -307,6 +313,14 @@ final class NodeCommand implements Callable<Integer> {
     } catch (ConfigException | IllegalArgumentException e) {
       throw usageError(e.getMessage());
     }
+  }
+
+  private Config includes() {
+    if (applicationSettings) {
+      return ConfigFactory.parseResources("tidemark-logging.conf")
+          .withFallback(ConfigFactory.parseResources("tidemark-node.conf"));
+    }
+    return ConfigFactory.parseResources("tidemark-standalone.conf");
   }
 
   private Config configFile() {

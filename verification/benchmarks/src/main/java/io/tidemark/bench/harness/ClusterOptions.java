@@ -154,6 +154,11 @@ public final class ClusterOptions {
     return spec.name();
   }
 
+  /** Returns whether the command belongs to {@code bench}, and is not one of the chaos tests. */
+  boolean isMeasurement() {
+    return spec.parent().name().equals("bench");
+  }
+
   String flush() {
     return flush;
   }

@@ -25,7 +25,7 @@ class LostMajorityTest {
   @Test
   void the_last_of_three_nodes_starts_again_by_itself_and_serves_when_a_second_one_is_back()
       throws Exception {
-    try (ForkedCluster cluster = new ForkedCluster(OPTIONS).start()) {
+    try (ForkedCluster cluster = new ForkedCluster(OPTIONS).withStandaloneTuning().start()) {
       NodeProcesses nodes = cluster.nodes();
       // A replica starts on a node only once that is a member of the Akka cluster.
       cluster.createTopic("orders", 1);

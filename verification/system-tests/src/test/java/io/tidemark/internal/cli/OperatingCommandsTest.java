@@ -61,6 +61,7 @@ class OperatingCommandsTest {
                     "-Xmx256m",
                     "-Dakka.management.http.route-providers-read-only=false",
                     "-Dtidemark.management.group-stalled-after=1s"))
+            .withStandaloneTuning()
             .withManagementPorts()) {
       cluster = started;
       OrdersTopic.create(cluster.start());

@@ -62,6 +62,7 @@ public final class DemoEnvironment {
 
   NodeProcesses prepareNodes(int count, NodeProcesses.Launch launch) {
     nodes = new NodeProcesses(dir, count, launch);
+    nodes.withStandaloneTuning();
     return nodes;
   }
 

@@ -25,7 +25,9 @@ import java.util.stream.IntStream;
  *
  * <p>Nodes have the IDs 1 to {@link #count}. Each keeps its loopback ports, storage directory and
  * log file across restarts. A node runs either an application's main class or the standalone
- * command {@code tidemark node}. In the second case, each node gets a different rack name.
+ * command {@code tidemark node}. In the second case, each node gets a different rack name. It also
+ * gets the includes that an application has, so that a test cannot pass only because of the
+ * standalone tuning, unless the caller asks for that with {@link #withStandaloneTuning}.
  */
 public final class NodeProcesses implements AutoCloseable {
   private static final int CONNECT_MILLIS = 1000;
@@ -62,6 +64,7 @@ public final class NodeProcesses implements AutoCloseable {
   private final List<String> arguments = new ArrayList<>();
   private String host = "127.0.0.1";
   private boolean http;
+  private boolean standaloneTuning;
   private boolean closed;
 
   public NodeProcesses(Path dir, int count, Launch launch) {
@@ -127,6 +130,15 @@ public final class NodeProcesses implements AutoCloseable {
   /** Gives all nodes a further option of the command line. Call it before they start. */
   public synchronized void withArgument(String argument) {
     arguments.add(argument);
+  }
+
+  /**
+   * Runs the nodes as an operator's {@code tidemark node} does, with its tuning and its shorter
+   * waits. This is for the demo, for measurements, and for tests of that command. Call it before
+   * the nodes start.
+   */
+  public synchronized void withStandaloneTuning() {
+    standaloneTuning = true;
   }
 
   /** Gives each node a management port. Call it before they start. */
@@ -196,6 +208,9 @@ public final class NodeProcesses implements AutoCloseable {
                 "--seed"));
     node.addAll(addresses());
     node.addAll(arguments);
+    if (!standaloneTuning) {
+      node.add("--application-settings");
+    }
     if (http) {
       node.add("--http=" + httpPortOf(id));
     }
