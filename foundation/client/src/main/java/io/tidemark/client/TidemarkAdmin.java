@@ -362,7 +362,8 @@ public final class TidemarkAdmin {
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
    * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and
-   * with {@link ReadException} when the partition does not exist or its leader does not answer.
+   * with {@link ReadException} when the partition does not exist, its leader does not answer, or it
+   * has too few in-sync replicas to confirm the deletion.
    *
    * @param offset the first record that stays; −1 deletes all committed records
    * @return the first offset of the leader's log, which may be higher than the one asked for

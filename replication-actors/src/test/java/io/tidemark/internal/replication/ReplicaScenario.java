@@ -173,8 +173,17 @@ public final class ReplicaScenario {
 
   /** Elects a leader as the only in-sync replica, in an election that may be repeated. */
   public void electProvisionally(int leader, int leaderEpoch) {
-    decide(leader, leaderEpoch, leader);
-    state = state.asProvisional();
+    List<Integer> others = state.replicas().stream().filter(id -> id != leader).toList();
+    state =
+        new PartitionState(
+                state.replicas(),
+                List.of(leader),
+                others,
+                leader,
+                leaderEpoch,
+                state.partitionEpoch() + 1,
+                /* recovering= */ false)
+            .asProvisional();
     sendViews();
   }
 

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 /**
  * Chooses the best of the logs that the replicas of a partition without a leader have reported. As
  * in Raft, one log is further than another if its last leader epoch is higher, or if the epochs are
- * equal and it is longer.
+ * equal and it is longer. Of two logs with the same end, the one that starts later is further,
+ * because the other may have lost a confirmed deletion.
  *
  * <p>The furthest log does not always have all committed records. Unlike a Raft leader, a partition
  * leader commits records of earlier epochs without writing one of its own. A replica that left the
@@ -24,7 +25,9 @@ import java.util.stream.Stream;
  */
 record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
   private static final Comparator<ReplicaLogEnd> BY_EPOCH_AND_OFFSET =
-      Comparator.comparingInt(ReplicaLogEnd::lastEpoch).thenComparingLong(ReplicaLogEnd::endOffset);
+      Comparator.comparingInt(ReplicaLogEnd::lastEpoch)
+          .thenComparingLong(ReplicaLogEnd::endOffset)
+          .thenComparingLong(ReplicaLogEnd::startOffset);
 
   /** Returns the winner of an unclean election, or empty if no replica has reported its log. */
   Optional<ReplicaLogEnd> furthest() {

@@ -144,8 +144,8 @@ public class InSyncReplicas implements CommitRule {
 
   /** The lowest log start offset of the in-sync followers; −1 while one of them is unknown. */
   long lowestStart(Map<Integer, FollowerProgress> followers) {
-    if (view.state().provisional()) {
-      // A returning replica may still replace this leader, and would bring deleted records back.
+    if (!view.state().elr().isEmpty()) {
+      // An eligible replica outside the ISR may be elected, and would bring deleted records back.
       return -1;
     }
     long lowest = Long.MAX_VALUE;

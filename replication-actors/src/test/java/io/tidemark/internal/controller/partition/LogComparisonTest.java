@@ -46,6 +46,14 @@ class LogComparisonTest {
   }
 
   @Test
+  void an_eligible_log_that_has_lost_only_a_deletion_loses_against_another_eligible_log() {
+    var logs = List.of(log(ELIGIBLE, 100, epoch(1, 0)), log(OTHER, 100, epoch(1, 60)));
+    var bothEligible = state(List.of(ELIGIBLE, OTHER), /* afterUncleanElection= */ false);
+
+    assertThat(new LogComparison(bothEligible, logs).furthestComplete()).contains(logs.get(1));
+  }
+
+  @Test
   void the_eligible_replica_wins_a_tie() {
     assertThat(winner(log(OTHER, 100, epoch(1, 0)), log(ELIGIBLE, 100, epoch(1, 0))))
         .isEqualTo(ELIGIBLE);

@@ -58,8 +58,28 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
 
     long request = scenario.deleteBefore(A, 5);
+    scenario.settle();
     scenario.pass(Duration.ofMinutes(1).toMillis());
 
+    assertEquals(5, a.start());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deletion(request).error());
+  }
+
+  @Test
+  void a_deletion_is_not_confirmed_while_an_eligible_replica_outside_the_isr_could_undo_it() {
+    scenario.isolate(C);
+    scenario.minInsync(2).elect(A, /* leaderEpoch= */ 0, A, B);
+    scenario.settle();
+    write(3);
+    scenario.isolate(B);
+    scenario.pass(Duration.ofMinutes(1).toMillis());
+    scenario.eligible(B);
+
+    long request = scenario.deleteBefore(A, 2);
+    scenario.settle();
+    scenario.pass(Duration.ofMinutes(1).toMillis());
+
+    assertEquals(2, a.start());
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.deletion(request).error());
   }
 
