@@ -225,6 +225,11 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     } else if (!leader.knowsLatest()) {
       return request.refused(
           ErrorCode.OFFSET_NOT_AVAILABLE, "its new leader does not know yet what is committed");
+    } else if (isr.view().state().provisional() && !(request instanceof UploadRecords)) {
+      // This log may lack committed records, which the backup would then leave out.
+      return request.refused(
+          ErrorCode.OFFSET_NOT_AVAILABLE,
+          "its new leader's log has not been compared with another");
     } else if (request instanceof DescribeLog) {
       return logOffsets();
     } else if (request instanceof PauseCommits pause) {

@@ -314,6 +314,17 @@ class FetchScenariosTest {
   }
 
   @Test
+  void a_provisional_leader_reports_no_offsets_for_a_backup_because_its_log_may_be_short() {
+    a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
+    scenario.isolate(A);
+    scenario.minInsync(2).electProvisionally(A, /* leaderEpoch= */ 1);
+    scenario.tell(A);
+    scenario.settle();
+
+    assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, scenario.holdForBackup(A, 1).error());
+  }
+
+  @Test
   void a_batch_whose_numbers_are_wrong_is_not_appended() {
     a.inEpoch(0).withBatchUpTo(5);
     b.inEpoch(0).withBatchUpTo(5);

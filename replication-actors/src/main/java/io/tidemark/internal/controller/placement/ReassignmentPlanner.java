@@ -210,7 +210,7 @@ public final class ReassignmentPlanner {
     } else if (target.equals(state.replicas())) {
       countWaiting(Obstacle.NO_SPACE, 1);
     } else {
-      start(id, target, Purpose.GROW, obstacle());
+      start(id, target, Purpose.GROW, obstacleToCopying(id));
     }
   }
 
@@ -219,7 +219,7 @@ public final class ReassignmentPlanner {
       loads
           .withHost(id)
           .ifPresentOrElse(
-              target -> start(id, target, Purpose.HOST, obstacle()),
+              target -> start(id, target, Purpose.HOST, obstacleToCopying(id)),
               () -> countWaiting(Obstacle.NO_SPACE, 1));
     }
   }
@@ -263,7 +263,7 @@ public final class ReassignmentPlanner {
               .filter(it -> loads.keepsHosts(id, it))
               .filter(it -> loads.racksOf(it) >= loads.racksOf(replicasOf(id)));
       if (target.isPresent()) {
-        start(id, target.get(), Purpose.DISK, obstacle());
+        start(id, target.get(), Purpose.DISK, obstacleToCopying(id));
         return;
       }
     }
@@ -346,6 +346,15 @@ public final class ReassignmentPlanner {
       return Obstacle.PAUSED;
     }
     return progressing + moves.size() >= ReassignmentPlan.MAX_MOVES ? Obstacle.LIMIT : null;
+  }
+
+  /**
+   * Returns why the partition may not get a new replica now, or null if it may. A provisional
+   * leader's log may be short, and a copy that joined the ISR would make its election final. Only
+   * healing and draining, which give a node up, may do that.
+   */
+  private Obstacle obstacleToCopying(PartitionId id) {
+    return image.partition(id).provisional() ? Obstacle.PROVISIONAL_LEADER : obstacle();
   }
 
   /**
