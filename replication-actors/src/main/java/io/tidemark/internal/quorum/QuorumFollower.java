@@ -32,6 +32,14 @@ import java.util.function.Consumer;
  * a fatal error and stops taking part in the quorum.
  */
 final class QuorumFollower {
+  /**
+   * For how many fetch timeouts a newly elected leader is safe from being timed out. A process that
+   * becomes the controller for the first time loads and links the controller's code, and answers
+   * nothing meanwhile. With little CPU time that can take a second, and its successor would need
+   * just as long.
+   */
+  private static final int NEW_LEADER_TIMEOUTS = 3;
+
   private final FollowerCore core;
   private final VoterSet voters;
   private final QuorumSettings settings;
@@ -40,6 +48,10 @@ final class QuorumFollower {
   private final RequestIdGenerator ids;
   private long fetchDeadline;
   private long heardAt;
+
+  /** The fetch timeout does not expire before this time. */
+  private long graceEndsAt;
+
   private boolean fetched;
   private boolean suspected;
 
@@ -63,7 +75,13 @@ final class QuorumFollower {
    */
   record Start(LogWriter writer, long committed, RequestIdGenerator ids) {}
 
-  void start(QuorumStep step) {
+  /**
+   * @param isNewLeader whether this member has just seen the leader's election
+   */
+  void start(boolean isNewLeader, QuorumStep step) {
+    if (isNewLeader) {
+      graceEndsAt = step.now() + NEW_LEADER_TIMEOUTS * settings.fetchTimeoutNanos();
+    }
     renewFetchDeadline(step);
     run(step, out -> core.start(out));
   }
@@ -225,7 +243,8 @@ final class QuorumFollower {
       heardAt = step.now();
       long timeout = settings.fetchTimeoutNanos();
       int self = core.following().self();
-      fetchDeadline = step.now() + timeout + voters.turnOf(self, timeout / 4, step);
+      fetchDeadline =
+          Math.max(step.now() + timeout, graceEndsAt) + voters.turnOf(self, timeout / 4, step);
     }
   }
 

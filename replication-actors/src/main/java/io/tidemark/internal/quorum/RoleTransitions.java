@@ -360,6 +360,7 @@ class RoleTransitions {
       reasons.leaderFound();
     }
     QuorumVote vote = epoch == epoch() ? voteStore.vote() : inEpoch(epoch);
+    boolean sawElection = epoch == epoch() && vote.leaderId() == NO_NODE && isVoter();
     voteStore.keep(
         new QuorumVote(epoch, leader, vote.votedFor(), vote.votedDirectory()),
         step,
@@ -370,7 +371,7 @@ class RoleTransitions {
           QuorumFollower.Start from =
               new QuorumFollower.Start(voteStore.writer(), highWatermark, ids);
           following = new QuorumFollower(who, voters, settings, from);
-          following.start(then);
+          following.start(sawElection, then);
         });
   }
 

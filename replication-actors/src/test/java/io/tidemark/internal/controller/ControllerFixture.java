@@ -367,6 +367,14 @@ public final class ControllerFixture {
     ask(new BrokerDied(id, image.brokers().get(id).incarnation()));
   }
 
+  /** Lets the sessions of the fenced brokers expire, which frees their IDs for new directories. */
+  public void expireFencedBrokers() {
+    for (int second = 0; second < 3; second++) {
+      image.brokers().values().stream().filter(it -> !it.fenced()).forEach(it -> beat(it.id()));
+      tickAt(now + SECOND);
+    }
+  }
+
   public PartitionId create(String name, int replicationFactor, Map<String, String> configs) {
     TopicCreated created =
         (TopicCreated) ask(new CreateTopic(topicId(), name, 1, replicationFactor, configs));

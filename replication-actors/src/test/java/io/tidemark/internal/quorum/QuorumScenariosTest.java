@@ -31,7 +31,8 @@ class QuorumScenariosTest {
   private static QuorumSimulation withLeader(long seed, int voters, int observers) {
     QuorumSimulation simulation = new QuorumSimulation(seed, voters, observers);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
-    simulation.run(500);
+    // The voters are more patient with a leader during its first 3 s.
+    simulation.run(3_000);
     return simulation;
   }
 

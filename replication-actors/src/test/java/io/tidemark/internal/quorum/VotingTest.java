@@ -375,4 +375,24 @@ class VotingTest {
   private static void hello(LoneMember member, int id, UUID directory, String address) {
     member.give(new QuorumInput.HelloArrived(1, new HelloRequest(id, directory, address, false)));
   }
+
+  @Test
+  void a_newly_elected_leader_gets_three_fetch_timeouts_to_become_the_active_controller() {
+    LoneMember member = LoneMember.restartedWith(votedFor(5, 3));
+    member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(5, 3, directory(1))));
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
+
+    assertEquals(List.of(), member.pass(2_900).all(QuorumEffect.SendVote.class));
+    assertEquals(2, member.pass(400).all(QuorumEffect.SendVote.class).size());
+  }
+
+  @Test
+  void a_newly_elected_leader_that_crashes_is_replaced_without_delay() {
+    LoneMember member = LoneMember.restartedWith(votedFor(5, 3));
+    member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(5, 3, directory(1))));
+
+    member.give(new QuorumInput.Suspected(3)).pass(100);
+
+    assertEquals(2, member.all(QuorumEffect.SendVote.class).size());
+  }
 }

@@ -4,9 +4,9 @@ import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
  * Settings for elections and replication in the controller quorum. A dead leader is replaced within
- * about 1.5 fetch timeouts. With shorter timeouts, an overloaded host looks dead, and only Raft's
- * pre-vote, in which a voter first asks whether the others would elect it, prevents a needless
- * election.
+ * about 1.5 fetch timeouts, unless it has only just been elected. With shorter timeouts, an
+ * overloaded host looks dead, and only Raft's pre-vote, in which a voter first asks whether the
+ * others would elect it, prevents a needless election.
  *
  * @param electionTimeoutMs a voter that knows no leader starts an election after a random time
  *     between this timeout and twice its value, in ms

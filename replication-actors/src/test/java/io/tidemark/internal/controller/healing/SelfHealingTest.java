@@ -596,6 +596,7 @@ class SelfHealingTest {
   void a_voter_with_a_new_directory_votes_again_also_if_the_controller_changes_midway() {
     cluster.vote(1, 2, 3);
     cluster.die(3);
+    cluster.expireFencedBrokers();
     cluster.register(3, 2, false, 33);
     cluster.beat(3);
 
@@ -648,6 +649,7 @@ class SelfHealingTest {
     cluster.die(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     cluster.die(4);
+    cluster.expireFencedBrokers();
     cluster.register(3, 2, false, 33);
     cluster.beat(3);
 

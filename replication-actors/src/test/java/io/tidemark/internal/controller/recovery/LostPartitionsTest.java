@@ -53,6 +53,7 @@ class LostPartitionsTest {
     for (int id = 1; id <= 2; id++) {
       cluster.die(id);
     }
+    cluster.expireFencedBrokers();
     for (int id = 1; id <= 2; id++) {
       cluster.register(id, 2, true, 10 + id);
       cluster.beat(id);
