@@ -1,11 +1,11 @@
-# Runs 'quorum recover' on the disk of the stopped pod 0. README.md has the recipe.
+# Runs 'quorum recover' on the disk of the stopped pod 0. docs/how-to/kubernetes.md has the procedure.
 apiVersion: v1
 kind: Pod
 metadata:
-  name: tidemark-recover
+  name: tickets-recover
 spec:
   restartPolicy: Never
-  securityContext: {runAsNonRoot: true, fsGroup: 1000}
+  securityContext: {runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
   containers:
     - name: recover
       image: tidemark:local
@@ -13,9 +13,9 @@ spec:
         - quorum
         - recover
         # - --force
-        - /data/node
+        - /srv/data/node
       volumeMounts:
-        - {name: data, mountPath: /data}
+        - {name: data, mountPath: /srv/data}
   volumes:
     - name: data
-      persistentVolumeClaim: {claimName: data-tidemark-0}
+      persistentVolumeClaim: {claimName: data-tickets-0}

@@ -36,7 +36,7 @@ public final class TicketService {
     http.start();
   }
 
-  private static void handle(BoxOffice office, HttpExchange request) throws IOException {
+  static void handle(BoxOffice office, HttpExchange request) throws IOException {
     String path = request.getRequestURI().getPath();
     String call = request.getRequestMethod() + " " + path;
     String[] parts = path.split("/");

@@ -147,7 +147,6 @@ final class NodeCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException, ExecutionException, IOException {
     Config settings = settings();
     endWithParent();
-    HostnameResolution.await(host);
     checkPortIsFree("--port", port);
     if (http != 0) {
       checkPortIsFree("--http", http);

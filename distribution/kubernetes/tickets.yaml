@@ -1,0 +1,149 @@
+# The tutorial's ticket service, with Tidemark inside. docs/how-to/kubernetes.md explains this file.
+# Apply it in the namespace "tickets", which certificates.yaml names in the nodes' certificate.
+
+# Users reach the ready pods through this service.
+apiVersion: v1
+kind: Service
+metadata:
+  name: tickets
+spec:
+  selector: {app: tickets}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+# This headless service gives each pod its host name, under which the other nodes reach it.
+apiVersion: v1
+kind: Service
+metadata:
+  name: tickets-nodes
+spec:
+  clusterIP: None
+  # A pod becomes ready only after the other nodes have reached it.
+  publishNotReadyAddresses: true
+  selector: {app: tickets}
+  ports:
+    - {name: remoting, port: 25520}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: tickets
+spec:
+  serviceName: tickets-nodes
+  replicas: 3
+  # The first pod is not ready until the other voters run. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: tickets}
+  template:
+    metadata:
+      labels: {app: tickets}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8558"}
+    spec:
+      # This time covers preStop, and the handover of the node's partitions and entities.
+      terminationGracePeriodSeconds: 60
+      securityContext: {runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app: tickets}
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          # A cluster without zones must run the pods, too.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: tickets}
+      containers:
+        - name: tickets
+          image: tickets:1
+          # TIDEMARK_PASSWORD, and the credentials of the store for backups.
+          envFrom:
+            - secretRef: {name: tickets}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_INDEX
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            # From version 1.35 on, Kubernetes copies this label from the host to the pod.
+            - name: ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
+            # The headless service, the namespace, and the domain of your Kubernetes cluster.
+            - name: NODES_DOMAIN
+              value: tickets-nodes.tickets.svc.cluster.local
+            # The other half of the memory is for network buffers and the page cache. The second option
+            # keeps a hanging disk from stopping the JVM.
+            - name: JDK_JAVA_OPTIONS
+              value: -XX:MaxRAMPercentage=50 -XX:+PerfDisableSharedMem
+          ports:
+            - {name: http, containerPort: 8080}
+            - {name: management, containerPort: 8558}
+          # Recovery after a crash can take minutes.
+          startupProbe:
+            httpGet: {path: /alive, port: management}
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: {path: /alive, port: management}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: management}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # The service still sends requests to a deleted pod for a moment, so SIGTERM waits.
+            preStop:
+              sleep: {seconds: 5}
+          # There is no CPU limit, because throttling delays heartbeats.
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
+          volumeMounts:
+            - {name: data, mountPath: /srv/data}
+            - {name: tls, mountPath: /srv/tls, readOnly: true}
+      volumes:
+        - name: tls
+          secret: {secretName: tickets-nodes-tls}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: tickets
+spec:
+  # Writes and the controller need two of the three nodes.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: tickets}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: tickets
+spec:
+  podSelector:
+    matchLabels: {app: tickets}
+  ingress:
+    # The nodes reach each other on all ports, some of which Tidemark picks at each start.
+    - from:
+        - podSelector:
+            matchLabels: {app: tickets}
+    # Everybody may use the ticket service.
+    - ports:
+        - port: http
+    - from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: monitoring}
+      ports:
+        - port: management
