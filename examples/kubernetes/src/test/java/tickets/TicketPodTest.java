@@ -19,6 +19,7 @@ class TicketPodTest {
       akka.remote.artery.transport = tcp
       akka.remote.artery.bind { hostname = "", port = "" }
       akka.management.http.bind-hostname = "127.0.0.1"
+      tidemark.ports.artery = off
       tidemark.security.authorization = off
       tidemark.management { principal = "", password = "" }
       """;
