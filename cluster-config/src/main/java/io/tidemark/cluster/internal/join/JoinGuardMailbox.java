@@ -5,6 +5,7 @@ import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
 import akka.actor.Identify;
 import akka.actor.typed.javadsl.Adapter;
+import akka.cluster.InternalClusterAction;
 import akka.dispatch.Envelope;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
@@ -39,6 +40,9 @@ import scala.Option;
  * other's {@link NodeIdentity}, which includes the Tidemark cluster ID. That covers seed nodes,
  * Cluster Bootstrap and Tidemark's own automatic joining alike. The identity is requested with an
  * {@link Identify} message, so that members without Tidemark can respond and join too.
+ *
+ * <p>A request that passes this check then waits until all running members can reach the joining
+ * node ({@link JoinAdmission}).
  */
 public final class JoinGuardMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
@@ -68,6 +72,8 @@ public final class JoinGuardMailbox
         Object message = envelope.message();
         if (message instanceof Identify it && it.messageId() instanceof byte[] member) {
           guard.answer(member, envelope.sender());
+        } else if (message instanceof Identify it && JoinAdmission.isQuestion(it)) {
+          guard.admission.answer(it, envelope.sender());
         } else if (JOINS.contains(message.getClass().getName())
             && envelope.sender().path().address().hasGlobalScope()) {
           guard.deliverAfterIdentityCheck(daemon, envelope);
@@ -84,9 +90,11 @@ public final class JoinGuardMailbox
     private final Semaphore room = new Semaphore(MAX_HELD);
     private final long startedAt = System.nanoTime();
     private final ActorSystem system;
+    private final JoinAdmission admission;
 
     Guard(ActorSystem system) {
       this.system = system;
+      this.admission = new JoinAdmission(system);
     }
 
     /**
@@ -99,13 +107,20 @@ public final class JoinGuardMailbox
           own -> {
             var admitted =
                 own.isEmpty() ? CompletableFuture.completedFuture(true) : ask(joiner, own.get());
-            return admitted.thenAccept(
-                yes -> {
-                  if (yes) {
-                    daemon.tell(new Admitted(join), join.sender());
-                  }
-                });
+            return admitted.thenCompose(
+                yes ->
+                    yes ? deliver(daemon, join, joiner) : CompletableFuture.completedFuture(null));
           });
+    }
+
+    private CompletionStage<Void> deliver(ActorRef daemon, Envelope join, String joiner) {
+      Runnable deliver = () -> daemon.tell(new Admitted(join), join.sender());
+      if (join.message() instanceof InternalClusterAction.Join request) {
+        return admission.admit(request.node(), joiner, deliver);
+      }
+      // InitJoin must not wait, because a first seed node without a response forms its own cluster.
+      deliver.run();
+      return CompletableFuture.completedFuture(null);
     }
 
     private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {

@@ -268,6 +268,7 @@ public final class Node implements Extension {
                     ? CompletableFuture.completedFuture(Done.done())
                     : standbys.writeCheckpoints());
     replicas.whenStartable().thenRun(this::reportReady);
+    readiness.contactPeers(this::reportReady);
     lifecycleLogger.startWaitsFor(() -> readiness.awaitedToStart().orElse(null));
   }
 

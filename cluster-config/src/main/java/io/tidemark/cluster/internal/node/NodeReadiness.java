@@ -11,12 +11,13 @@ import io.tidemark.cluster.internal.replica.NodeReplicas;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * Decides whether a node is ready, and says what it waits for if it is not. {@code /ready}, {@code
  * Tidemark.isReady} and the log of a slow start all ask this class, so that every condition has a
- * reason that an operator can read. This class is thread-safe, and contacts no other node.
+ * reason that an operator can read. This class is thread-safe, and never waits for another node.
  *
  * <p>There are two levels. A node can <em>serve</em> while a controller has accepted it and it can
  * run replicas. It is <em>ready</em> when it can also stand in for another node, so that a rolling
@@ -35,6 +36,7 @@ public final class NodeReadiness {
   private final StandbyHost standbys;
   private final ClusterJoin clusterJoin;
   private final FatalFailureMonitor failures;
+  private final PeerContactCheck peers;
   private volatile boolean hasCaughtUp;
 
   NodeReadiness(
@@ -51,6 +53,12 @@ public final class NodeReadiness {
     this.standbys = standbys;
     this.clusterJoin = clusterJoin;
     this.failures = FatalFailureMonitor.get(system);
+    this.peers = new PeerContactCheck(system, metadata, settings.voters());
+  }
+
+  /** Starts to check that the peers can reach this node, and runs the callback when all have. */
+  void contactPeers(Runnable onReached) {
+    peers.run(onReached);
   }
 
   /** Returns what the node waits for until {@code /ready} succeeds, or nothing if it is ready. */
@@ -84,8 +92,14 @@ public final class NodeReadiness {
     if (metadata.image().backups().isClosed()) {
       return Optional.of("the restore from tidemark.restore.from, which 'tidemark status' shows");
     }
+    List<String> silentPeers = peers.silentPeers();
     if (!metadata.isReady()) {
-      return Optional.of(awaitedFromController());
+      String awaited = awaitedFromController();
+      return Optional.of(
+          silentPeers.isEmpty() ? awaited : awaited + ", and for " + contactFrom(silentPeers));
+    }
+    if (!silentPeers.isEmpty()) {
+      return Optional.of(contactFrom(silentPeers));
     }
     Optional<String> recognition = clusterJoin.awaited();
     if (recognition.isPresent()) {
@@ -95,6 +109,12 @@ public final class NodeReadiness {
       return Optional.of(awaitedToRunReplicas());
     }
     return Optional.empty();
+  }
+
+  private static String contactFrom(List<String> silentPeers) {
+    return ("its peers %s to reach it. If they are running and this node's IP address has changed,"
+            + " a DNS cache still gives them the old address. Otherwise, check the network")
+        .formatted(silentPeers);
   }
 
   private String awaitedFromController() {

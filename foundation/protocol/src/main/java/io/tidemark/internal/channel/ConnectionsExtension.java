@@ -141,6 +141,13 @@ public final class ConnectionsExtension implements Extension {
       String setting,
       PortListener.Protocol protocol,
       SelectorLoop loop) {
+    if (address.isUnresolved()) {
+      throw new IllegalStateException(
+          ("cannot open the %s port, because this node's host name %s does not resolve. On Kubernetes,"
+                  + " use the pod's fully qualified name, which is in /etc/hosts from the start, or"
+                  + " set %s to the pod's IP address")
+              .formatted(name, address.getHostString(), bindHostSetting()));
+    }
     try {
       return new PortListener(name, address, loop, protocol, maximum(config));
     } catch (IOException e) {
@@ -156,12 +163,14 @@ public final class ConnectionsExtension implements Extension {
    * the node, for example behind NAT.
    */
   String host() {
-    String bind =
-        config.getString(
-            ArterySettings.proxyPort(config) == 0
-                ? "akka.remote.artery.bind.hostname"
-                : "tidemark.ports.bind-hostname");
+    String bind = config.getString(bindHostSetting());
     return bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
+  }
+
+  private String bindHostSetting() {
+    return ArterySettings.proxyPort(config) == 0
+        ? "akka.remote.artery.bind.hostname"
+        : "tidemark.ports.bind-hostname";
   }
 
   /** Null without TLS. */

@@ -297,7 +297,7 @@ public enum Mutant implements Supplier<MutationPoints> {
   FENCE_ENDS_NODE(FailoverMutants.FenceEndsNode::new, SimulationProfile.LINKS),
   /** A node takes the broken links of others for its own. */
   ANY_OBSERVATION_COUNTS(FailoverMutants.AnyObservation::new, SimulationProfile.LINKS),
-  /** The node with the higher address shuts down, although the other has more broken links. */
+  /** The younger member shuts down, although the other has more broken links. */
   BROKEN_LINKS_NOT_COUNTED(FailoverMutants.LinksNotCounted::new, SimulationProfile.LINKS),
   /** The time without a quorum counts as the time of a broken link. */
   OUTAGE_COUNTS_AGAINST_LINK(FailoverMutants.OutageCounts::new, SimulationProfile.LINKS),

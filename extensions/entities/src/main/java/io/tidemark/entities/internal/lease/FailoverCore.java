@@ -330,7 +330,7 @@ public class FailoverCore {
         revoke(broker, self, now, effects);
       }
     } else if (unreachableFromHere.hasLasted(member, unreachableTimeoutNanos)) {
-      RegisteredBroker loser = PartialPartitionResolver.loser(self, broker, cluster, brokers);
+      RegisteredBroker loser = PartialPartitionResolver.loser(self, member, cluster, brokers);
       if (reportedLinks.add(member.uid())) {
         String message =
             "Node %s has not reached node %s for %s s, although both reach the controller."

@@ -19,19 +19,24 @@ final class PartialPartitionResolver {
 
   /**
    * Returns the node with more broken links, because removing it resolves all of them. In a tie,
-   * the higher address loses. If the two nodes choose differently, the controller accepts only one
-   * choice.
+   * the younger member loses. A link that breaks during a deployment is usually the new node's
+   * fault, and the older member may run singletons. If the two nodes choose differently, the
+   * controller accepts only one choice.
    *
    * @param brokers by uid
    */
   static RegisteredBroker loser(
-      RegisteredBroker one,
-      RegisteredBroker other,
+      RegisteredBroker self,
+      OtherMember member,
       ClusterMembershipView cluster,
       Map<Long, RegisteredBroker> brokers) {
-    int order =
-        Integer.compare(brokenLinks(one, cluster, brokers), brokenLinks(other, cluster, brokers));
-    return (order != 0 ? order : one.address().compareTo(other.address())) > 0 ? one : other;
+    RegisteredBroker other = brokers.get(member.uid());
+    int ownLinks = brokenLinks(self, cluster, brokers);
+    int otherLinks = brokenLinks(other, cluster, brokers);
+    if (ownLinks != otherLinks) {
+      return ownLinks > otherLinks ? self : other;
+    }
+    return member.older() ? self : other;
   }
 
   /**

@@ -238,7 +238,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void of_two_members_with_a_broken_link_the_higher_address_loses_its_lease() {
+  void of_two_members_with_a_broken_link_the_younger_one_loses_its_lease() {
     startThree();
     observed.add(new Observation(1, 3));
     passUntil(100 * MS, PATIENCE, OTHER, CUT);
@@ -247,6 +247,15 @@ class FailoverCoreTest {
     pass(PATIENCE + 100 * MS, OTHER, CUT);
     assertEquals(List.of("1 takes over from 3"), revocations());
     assertFalse(hasEnded() || isDowned(CUT), "both have a lease");
+  }
+
+  @Test
+  void a_node_whose_link_to_an_older_member_is_broken_gives_up_its_own_lease() {
+    startThree();
+    observed.add(new Observation(1, 3));
+    passUntil(100 * MS, 2 * PATIENCE, OTHER, new OtherMember("h:3", 3, false, true, true));
+
+    assertEquals(List.of("3 takes over from 1"), revocations());
   }
 
   @Test

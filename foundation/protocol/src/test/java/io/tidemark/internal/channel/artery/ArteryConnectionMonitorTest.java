@@ -56,10 +56,11 @@ class ArteryConnectionMonitorTest {
 
   @AfterEach
   void stop() throws IOException {
-    systems.forEach(ActorTestKit::shutdownTestKit);
+    // Close the proxies first, because Artery's shutdown can wait for the other side to close.
     for (Closeable socket : sockets) {
       socket.close();
     }
+    systems.forEach(ActorTestKit::shutdownTestKit);
     threads.shutdownNow();
   }
 

@@ -1,0 +1,116 @@
+package io.tidemark.cluster.internal.join;
+
+import akka.actor.ActorIdentity;
+import akka.actor.Identify;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.pattern.Patterns;
+import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.internal.dispatch.ForeignStages;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Finds out which peers can reach this actor system while it starts. This class is thread-safe.
+ *
+ * <p>A restarted pod has a new IP address, but a peer may have the old one in a DNS cache. The pod
+ * then reaches that peer, while nothing comes back. Artery sends a response over the responder's
+ * own connection, so a response to {@link Identify} proves that both directions work. Members
+ * without Tidemark respond too. Peers are identified by {@code host:port}.
+ */
+public final class PeerContacts implements Extension {
+  private static final long PROBE_INTERVAL_NANOS = 250_000_000;
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final class Id extends ExtensionId<PeerContacts> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public PeerContacts createExtension(ActorSystem<?> system) {
+      return new PeerContacts(system);
+    }
+  }
+
+  private final class Peer {
+    private final String address;
+    private final CompletableFuture<Void> responded = new CompletableFuture<>();
+    private long nextProbeAt = System.nanoTime();
+
+    Peer(String address) {
+      this.address = address;
+    }
+
+    synchronized void probe() {
+      long now = System.nanoTime();
+      if (responded.isDone() || now - nextProbeAt < 0) {
+        return;
+      }
+      nextProbeAt = now + PROBE_INTERVAL_NANOS;
+      String path =
+          "%s://%s@%s/system/cluster"
+              .formatted(system.address().protocol(), system.name(), address);
+      ForeignStages.detachInline(
+              Patterns.ask(
+                  system.classicSystem().actorSelection(path), new Identify(0), RESPONSE_TIMEOUT))
+          .thenAccept(this::onResponse);
+    }
+
+    private void onResponse(Object response) {
+      // Another member responds if it has inherited the IP address that the name resolved to.
+      if (response instanceof ActorIdentity identity
+          && identity
+              .getActorRef()
+              .map(ref -> BrokerShardAllocationStrategy.hostPort(ref.path().address()))
+              .filter(address::equals)
+              .isPresent()) {
+        responded.complete(null);
+      }
+    }
+  }
+
+  private final ActorSystem<?> system;
+  private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+  private volatile List<String> requiredToJoin = List.of();
+
+  private PeerContacts(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  public static PeerContacts get(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  /**
+   * Contacts the peers that have not responded yet. Call it repeatedly, because messages can be
+   * lost. The result completes when all of these peers have responded.
+   */
+  public CompletableFuture<Void> probe(Collection<String> addresses) {
+    List<Peer> probed = addresses.stream().map(it -> peers.computeIfAbsent(it, Peer::new)).toList();
+    probed.forEach(Peer::probe);
+    return CompletableFuture.allOf(
+        probed.stream().map(it -> it.responded).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Returns those of the peers that have never responded, in alphabetical order. */
+  public List<String> silentAmong(Collection<String> addresses) {
+    return addresses.stream()
+        .filter(it -> !peers.containsKey(it) || !peers.get(it).responded.isDone())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** The members that must respond before this node may join, as the cluster last named them. */
+  public List<String> requiredToJoin() {
+    return requiredToJoin;
+  }
+
+  void requireToJoin(List<String> members) {
+    requiredToJoin = members;
+  }
+}
