@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import akka.actor.Address;
 import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -165,14 +166,21 @@ public final class NodeMetadataCache {
     return topic == null ? "" : topic.name();
   }
 
-  /** Returns the other brokers that have a port for crash detection, by broker ID. */
-  public Map<Integer, PeerCrashDetector.Peer> peersIn(MetadataImage metadata) {
+  /**
+   * Returns the other brokers that have a port for crash detection and have not shut down, by
+   * broker ID.
+   */
+  public Map<Integer, PeerCrashDetector.Peer> peersIn(MetadataImage metadata, Address self) {
     Map<Integer, PeerCrashDetector.Peer> peers = new HashMap<>();
     for (RegisteredBroker broker : metadata.brokers().values()) {
-      if (broker.id() != brokerId && broker.livenessPort() > 0) {
+      if (broker.id() != brokerId && broker.livenessPort() > 0 && !broker.hasShutDown()) {
         peers.put(
             broker.id(),
-            new PeerCrashDetector.Peer(broker.incarnation(), broker.host(), broker.livenessPort()));
+            new PeerCrashDetector.Peer(
+                broker.incarnation(),
+                broker.host(),
+                broker.livenessPort(),
+                "%s://%s@%s".formatted(self.protocol(), self.system(), broker.address())));
       }
     }
     return peers;

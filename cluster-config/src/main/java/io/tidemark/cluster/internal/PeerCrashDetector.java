@@ -35,8 +35,13 @@ public final class PeerCrashDetector {
 
   private static final long FIRST_RETRY_NANOS = 1_000_000;
 
-  /** The port to watch for one run of a broker's process, which {@code incarnation} identifies. */
-  public record Peer(UUID incarnation, String host, int port) {}
+  /**
+   * The port to watch for one run of a broker's process, which {@code incarnation} identifies.
+   *
+   * @param node the address of the broker's actor system, which the handshake checks, because an
+   *     outdated DNS answer can lead to another node. Empty for any
+   */
+  public record Peer(UUID incarnation, String host, int port, String node) {}
 
   private static final class Link {
     private final int broker;
@@ -44,6 +49,8 @@ public final class PeerCrashDetector {
     private InetSocketAddress address;
     private FramedConnection connection;
     private boolean wasConnected;
+    private boolean hasCompletedHandshake;
+    private boolean isResolving;
     private boolean isReported;
     private final Backoff pause = new Backoff(FIRST_RETRY_NANOS, RETRY_NANOS);
 
@@ -100,7 +107,7 @@ public final class PeerCrashDetector {
         links.remove(link.broker);
         dead.remove(link.broker);
         if (link.connection != null) {
-          link.connection.close("the broker has registered again");
+          link.connection.close("the broker has shut down or registered again");
         }
       }
     }
@@ -114,7 +121,7 @@ public final class PeerCrashDetector {
   }
 
   /**
-   * Connects to a peer, resolving its host name only until a connection has succeeded. A process
+   * Connects to a peer, resolving its host name only until a handshake has succeeded. A process
    * keeps its address, and slow DNS would delay the detection of a crash.
    */
   private void connect(Link link) {
@@ -122,11 +129,37 @@ public final class PeerCrashDetector {
       return;
     }
     if (link.wasConnected) {
+      if (!link.hasCompletedHandshake) {
+        resolveInBackground(link);
+      }
       connect(link, link.address);
     } else {
       resolver
           .apply(link.peer)
           .thenAccept(address -> connections.schedule(0, () -> connect(link, address)));
+    }
+  }
+
+  /** A proxy or another node may have accepted the connection at the peer's former address. */
+  private void resolveInBackground(Link link) {
+    if (!link.isResolving) {
+      link.isResolving = true;
+      resolver
+          .apply(link.peer)
+          .thenAccept(address -> connections.schedule(0, () -> resolved(link, address)));
+    }
+  }
+
+  private void resolved(Link link, InetSocketAddress address) {
+    link.isResolving = false;
+    if (!link.hasCompletedHandshake && !address.isUnresolved() && !address.equals(link.address)) {
+      // Start afresh, so that nothing that happened at the former address counts as a crash.
+      Link moved = new Link(link.broker, link.peer);
+      if (links.replace(link.broker, link, moved)) {
+        dead.remove(link.broker);
+        link.connection.close("the broker has another IP address");
+        connect(moved, address);
+      }
     }
   }
 
@@ -138,9 +171,10 @@ public final class PeerCrashDetector {
     try {
       link.connection =
           connections.connect(
-              new ConnectionTarget(PortKind.LIVENESS, address, ""),
+              new ConnectionTarget(PortKind.LIVENESS, address, link.peer.node()),
               opened -> {
                 opened.keepIdle();
+                link.hasCompletedHandshake = true;
                 dead.remove(link.broker);
                 // After a false alarm, a real crash must be reported again.
                 link.isReported = false;

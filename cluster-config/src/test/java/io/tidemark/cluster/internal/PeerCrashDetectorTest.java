@@ -32,6 +32,7 @@ class PeerCrashDetectorTest {
   private final BlockingQueue<Death> deaths = new LinkedBlockingQueue<>();
   private final ActorTestKit kit = startSystem();
   private volatile boolean nameServerHangs;
+  private volatile InetSocketAddress outdatedAnswer;
   private PeerCrashDetector watcher;
 
   private static ActorTestKit startSystem() {
@@ -54,6 +55,9 @@ class PeerCrashDetectorTest {
   }
 
   private CompletionStage<InetSocketAddress> resolve(Peer peer) {
+    if (outdatedAnswer != null) {
+      return CompletableFuture.completedFuture(outdatedAnswer);
+    }
     return nameServerHangs
         ? new CompletableFuture<>()
         : CompletableFuture.completedFuture(new InetSocketAddress(peer.host(), peer.port()));
@@ -111,6 +115,23 @@ class PeerCrashDetectorTest {
   }
 
   @Test
+  void the_name_is_resolved_again_if_something_else_accepts_at_the_former_address()
+      throws Exception {
+    try (ServerSocket stranger = listen(0);
+        ServerSocket peer = listen(0)) {
+      outdatedAnswer = new InetSocketAddress(HOST, stranger.getLocalPort());
+      watcher.watch(Map.of(2, peerAt(UUID.randomUUID(), peer.getLocalPort())));
+      Socket wrong = stranger.accept();
+
+      outdatedAnswer = null;
+      wrong.close();
+
+      peer.setSoTimeout(60_000);
+      peer.accept().close();
+    }
+  }
+
+  @Test
   void a_lost_connection_to_a_living_process_is_no_death() throws Exception {
     try (ServerSocket peer = listen(0)) {
       watcher.watch(Map.of(2, peerAt(UUID.randomUUID(), peer.getLocalPort())));
@@ -151,7 +172,7 @@ class PeerCrashDetectorTest {
   }
 
   private static Peer peerAt(UUID incarnation, int port) {
-    return new Peer(incarnation, HOST, port);
+    return new Peer(incarnation, HOST, port, "");
   }
 
   @Test

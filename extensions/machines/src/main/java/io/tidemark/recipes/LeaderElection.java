@@ -38,7 +38,6 @@ import org.slf4j.Logger;
  * A graceful shutdown hands over leadership immediately.
  */
 public final class LeaderElection {
-  private static final Logger LOG = EscapingLogger.of(LeaderElection.class);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private enum Message {
@@ -49,6 +48,7 @@ public final class LeaderElection {
     RESIGN
   }
 
+  private final Logger log = EscapingLogger.summarizing(LeaderElection.class);
   private final Locks locks;
   private final String name;
   private final Duration timeToLive;
@@ -131,7 +131,7 @@ public final class LeaderElection {
               if (failure == null) {
                 self.tell(Message.GRANTED);
               } else if (!(failure.getCause() instanceof CancellationException)) {
-                LOG.warn("Cannot join election '{}'; retrying: {}", name, failure.getMessage());
+                log.warn("Cannot join election '{}'; retrying: {}", name, failure.getMessage());
                 report(failure);
               }
               lock.ended().thenRun(() -> self.tell(Message.TERM_ENDED));
@@ -146,7 +146,7 @@ public final class LeaderElection {
   }
 
   private Behavior<Message> leading(ActorContext<Message> context, FencedLock lock) {
-    LOG.info("This node leads election '{}' with token {}", name, lock.token());
+    log.info("This node leads election '{}' with token {}", name, lock.token());
     ActorRef<Object> child =
         context.spawnAnonymous(
             ActorFailurePolicy.OWNER_DECIDES.supervise(
@@ -164,7 +164,7 @@ public final class LeaderElection {
         .onMessageEquals(
             Message.TERM_ENDED,
             () -> {
-              LOG.warn("Lost the lock of election '{}'; stopping the leader's actor", name);
+              log.warn("Lost the lock of election '{}'; stopping the leader's actor", name);
               context.stop(child);
               return running(context, lock, child, true);
             })

@@ -51,7 +51,6 @@ import org.slf4j.Logger;
  * the run's lock away and continues with the next run, but does not interrupt the job's code.
  */
 public final class ScheduledJob {
-  private static final Logger LOG = EscapingLogger.of(ScheduledJob.class);
 
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
@@ -77,6 +76,7 @@ public final class ScheduledJob {
 
   private record DueRun(Instant due, FencedLock lock) implements Run {}
 
+  private final Logger log = EscapingLogger.summarizing(ScheduledJob.class);
   private final Locks locks;
   private final String name;
   private final Schedule schedule;
@@ -202,7 +202,7 @@ public final class ScheduledJob {
             (delay, failure) -> {
               done.complete(Done.done());
               if (failure != null && !stopped) {
-                LOG.warn("Cannot schedule job '{}'; retrying: {}", name, failure.getMessage());
+                log.warn("Cannot schedule job '{}'; retrying: {}", name, failure.getMessage());
                 BackgroundFailures.get(locks.system).report(work(), failure);
               } else {
                 BackgroundFailures.get(locks.system).clear(work());
@@ -285,12 +285,12 @@ public final class ScheduledJob {
         .handle(
             (done, failure) -> {
               if (failure != null) {
-                LOG.error("Job '{}', due at {}, failed; it is retried", name, plan.due(), failure);
+                log.error("Job '{}', due at {}, failed; it is retried", name, plan.due(), failure);
               }
               if (lock.isHeld()) {
                 return record(plan, next, failure);
               }
-              LOG.warn("Job '{}', due at {}, lost its lock; it is repeated", name, plan.due());
+              log.warn("Job '{}', due at {}, lost its lock; it is repeated", name, plan.due());
               return completedFuture(RETRY);
             })
         .thenCompose(Function.identity());

@@ -18,6 +18,7 @@ import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.text.LogThrottle;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.serialization.SerializationException;
 import java.time.Duration;
@@ -60,6 +61,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
 
   private record ReadFailed(Throwable failure) implements Answer {}
 
+  private final LogThrottle lookupFailures = new LogThrottle();
   private final ConsumerSettings<K, V> settings;
   private final String topic;
   private final TableView<K, V> view;
@@ -114,7 +116,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     if (isDenied(failed.failure())) {
       return fail(failed.failure());
     }
-    EscapingLogger.of(getContext().getLog())
+    EscapingLogger.of(getContext().getLog(), lookupFailures)
         .warn("Table of topic '{}' keeps trying: {}", topic, failed.failure().getMessage());
     return this;
   }

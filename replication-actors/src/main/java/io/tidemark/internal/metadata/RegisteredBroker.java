@@ -81,6 +81,14 @@ public record RegisteredBroker(
     return !fenced && !shuttingDown;
   }
 
+  /**
+   * Returns whether it has announced its shutdown and has stopped since. Nobody should contact it,
+   * because its IP address may already belong to another host.
+   */
+  public boolean hasShutDown() {
+    return shuttingDown && fenced;
+  }
+
   /** Returns whether it is in service, so that it may get shards and take over from other nodes. */
   public boolean mayHoldLease() {
     return !fenced && !revoked;

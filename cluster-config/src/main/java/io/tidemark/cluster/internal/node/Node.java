@@ -556,7 +556,7 @@ public final class Node implements Extension {
         && !newer.backups().pausesSideEffects()) {
       released.completeAsync(Done::getInstance, system.executionContext());
     }
-    crashDetector.watch(metadataCache.peersIn(newer));
+    crashDetector.watch(metadataCache.peersIn(newer, system.address()));
     // Metadata can arrive before the constructor has assigned the broker.
     if (broker != null && metadataCache.isRegistered(newer)) {
       disk.compareWith(newer, broker);

@@ -9,9 +9,11 @@ import akka.event.slf4j.Slf4jLogger;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.text.EscapedException;
 import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.text.LogThrottle;
 import io.tidemark.internal.text.UntrustedText;
+import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import org.slf4j.Logger;
 import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
@@ -22,16 +24,24 @@ import scala.runtime.BoxedUnit;
  *
  * <p>These are warnings about closed or refused connections, about clients that are not cluster
  * members, and about timeouts and unconfirmed messages while nodes shut down. Other log lines still
- * report a node that is down. A warning that a peer uses a wrong address for this node is let
- * through once a minute.
+ * report a node that is down. Lines that Akka repeats for each message, because a peer uses a wrong
+ * address for this node or has been quarantined, are logged once and then summarized.
  *
  * <p>It also escapes control characters in Akka's messages, so that text such as a persistence ID
  * cannot forge log lines.
  */
 public final class NodeLogger extends Slf4jLogger {
-  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final String WRONG_ADDRESS = "Dropping Handshake Request";
 
-  private long wrongAddressLoggedAt = System.nanoTime() - QUIET_NANOS;
+  /** The beginnings of the lines that Akka logs for each message from a removed member. */
+  private static final List<String> QUARANTINE_LINES =
+      List.of(
+          "Sending Quarantined to ",
+          "Other node [",
+          "SBR took decision DownSelfQuarantined",
+          "SBR is downing ");
+
+  private final LogThrottle throttle = new LogThrottle();
 
   @Override
   public Logger log() {
@@ -40,29 +50,38 @@ public final class NodeLogger extends Slf4jLogger {
 
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object event) {
-    super.aroundReceive(
-        receive,
-        escape(
-            event instanceof Logging.Warning warning
-                    && isExpected(String.valueOf(warning.message()))
-                ? new Logging.Debug(warning.logSource(), warning.logClass(), warning.message())
-                : event));
+    Object logged = event instanceof Logging.LogEvent line ? filter(line) : event;
+    super.aroundReceive(receive, logged);
+  }
+
+  private Logging.LogEvent filter(Logging.LogEvent line) {
+    String text = String.valueOf(line.message());
+    Optional<String> summary = Optional.of("");
+    if (line instanceof Logging.Warning && isExpected(text)) {
+      summary = Optional.empty();
+    } else if (text.startsWith(WRONG_ADDRESS)) {
+      // The rest of this text comes from the peer.
+      summary = throttle.record(WRONG_ADDRESS, System.nanoTime());
+    } else if (QUARANTINE_LINES.stream().anyMatch(text::startsWith)) {
+      summary = throttle.record(text, System.nanoTime());
+    }
+    if (summary.isEmpty()) {
+      return escape(new Logging.Debug(line.logSource(), line.logClass(), text), "");
+    }
+    return escape(line, summary.get());
   }
 
   /**
    * Escapes control characters in a log event and its cause, because Akka's messages quote
    * untrusted text such as persistence IDs.
    */
-  private static Object escape(Object event) {
-    if (!(event instanceof Logging.LogEvent line)) {
-      return event;
-    }
+  private static Logging.LogEvent escape(Logging.LogEvent line, String summary) {
     String original = String.valueOf(line.message());
-    String text = UntrustedText.escape(original);
+    String text = UntrustedText.escape(original) + summary;
     Throwable cause = line instanceof Logging.LogEventWithCause it ? it.cause() : null;
     Throwable safeCause = EscapedException.ifUnsafe(cause);
     if (text.equals(original) && Objects.equals(cause, safeCause)) {
-      return event;
+      return line;
     }
     if (line instanceof Logging.Error) {
       return new Logging.Error2(safeCause, line.logSource(), line.logClass(), text, line.mdc());
@@ -77,13 +96,7 @@ public final class NodeLogger extends Slf4jLogger {
 
   private boolean isExpected(String message) {
     if (message.startsWith("[outbound connection to ")) {
-      return message.contains("StreamTcpException");
-    }
-    if (message.startsWith("Dropping Handshake Request")) {
-      long now = System.nanoTime();
-      boolean isRepeated = now - wrongAddressLoggedAt < QUIET_NANOS;
-      wrongAddressLoggedAt = isRepeated ? wrongAddressLoggedAt : now;
-      return isRepeated;
+      return message.contains("StreamTcpException") || message.contains("StopQuarantinedSignal");
     }
     if (message.contains(" is irrecoverably failed. ")) {
       // Akka logs this warning whenever its stream to a peer stops, which is normal at shutdown.

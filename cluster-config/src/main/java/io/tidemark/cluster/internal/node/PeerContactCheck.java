@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.node;
 
+import akka.actor.Cancellable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import akka.cluster.MemberStatus;
@@ -8,9 +9,11 @@ import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.join.PeerContacts;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Keeps a starting node unready until each running peer has reached it once. Otherwise a rolling
@@ -28,6 +31,7 @@ final class PeerContactCheck {
   private final NodeMetadataCache metadata;
   private final List<String> configuredVoters;
   private final PeerContacts contacts;
+  private final CompletableFuture<Cancellable> timer = new CompletableFuture<>();
   private volatile boolean hasPassed;
 
   PeerContactCheck(ActorSystem<?> system, NodeMetadataCache metadata, List<String> voters) {
@@ -39,19 +43,24 @@ final class PeerContactCheck {
 
   /** Contacts the peers periodically until the check has passed, and then runs the callback. */
   void run(Runnable onPassed) {
-    // The scheduler runs its remaining tasks when the actor system terminates.
-    if (Cluster.get(system).isTerminated()) {
-      return;
-    }
+    FatalFailureMonitor failures = FatalFailureMonitor.get(system);
+    var dispatcher = DispatcherSelector.fromConfig("tidemark.control-dispatcher");
+    timer.complete(
+        system
+            .scheduler()
+            .scheduleWithFixedDelay(
+                Duration.ZERO,
+                INTERVAL,
+                failures.vital(() -> check(onPassed)),
+                system.dispatchers().lookup(dispatcher)));
+  }
+
+  private void check(Runnable onPassed) {
     boolean knowsAllPeers = metadata.isReady() && hasJoined();
     if (contacts.probe(awaitedPeers()).isDone() && knowsAllPeers) {
       hasPassed = true;
+      timer.thenAccept(Cancellable::cancel);
       onPassed.run();
-    } else {
-      var dispatcher = DispatcherSelector.fromConfig(Node.CONTROL_DISPATCHER);
-      system
-          .scheduler()
-          .scheduleOnce(INTERVAL, () -> run(onPassed), system.dispatchers().lookup(dispatcher));
     }
   }
 

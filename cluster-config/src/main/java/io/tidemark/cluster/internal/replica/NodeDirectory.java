@@ -43,7 +43,6 @@ import scala.concurrent.ExecutionContextExecutor;
  * shuts the node down. It also shuts down a new node whose broker ID another node is using.
  */
 public final class NodeDirectory implements QuorumMemberDirectory {
-  private static final Logger LOG = EscapingLogger.of(NodeDirectory.class);
   private static final String DUPLICATE = "duplicate-id";
 
   /**
@@ -52,6 +51,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
    */
   private static final Duration OVERLAP = Duration.ofSeconds(20);
 
+  private final Logger log = EscapingLogger.summarizing(NodeDirectory.class);
   private final ActorSystem<?> system;
   private final StorageDirectory directory;
   private final AtomicBoolean writing = new AtomicBoolean();
@@ -92,7 +92,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
             generation = directory.identity().generation();
           } catch (IOException e) {
             BackgroundFailures.get(system).reportBriefly("Storing the quorum's generation", e);
-            LOG.warn(
+            log.warn(
                 "Cannot write the quorum's generation to {}; the node tries again: {}",
                 directory.path(),
                 e.toString());
@@ -110,14 +110,14 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     writeUnlessBusy(
         writing,
         () -> {
-          LOG.warn(
+          log.warn(
               "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node terminates its actor system; when it starts again, it catches up by itself",
               directory.path(),
               reason);
           try {
             directory.renew(newer);
           } catch (IOException e) {
-            LOG.error(
+            log.error(
                 "Cannot write a new ID to {}; the next start tries again", directory.path(), e);
           }
           CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
@@ -140,7 +140,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
               directory.refuseGeneration(rival);
             } catch (IOException e) {
               BackgroundFailures.get(system).reportBriefly("Storing the quorum's generation", e);
-              LOG.warn(
+              log.warn(
                   "Cannot write to {}; the node tries again: {}", directory.path(), e.toString());
             }
             writing.set(false);
@@ -163,7 +163,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   @Override
   public void idIsTaken(String reason) {
     if (isDuplicate.compareAndSet(false, true)) {
-      LOG.warn(
+      log.warn(
           "This node fails in {} s, unless its ID becomes free: {}", OVERLAP.toSeconds(), reason);
       system.scheduler().scheduleOnce(OVERLAP, () -> stayOutUnlessAccepted(reason), blocking());
     }
@@ -178,7 +178,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
       try {
         DurableFiles.replace(directory.path().resolve(DUPLICATE), ByteBuffer.allocate(0));
       } catch (IOException e) {
-        LOG.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
+        log.error("Cannot note in {} that its broker ID is taken", directory.path(), e);
       }
       FatalFailureMonitor.get(system).fail(NodeFailure.Reason.DUPLICATE_BROKER_ID, reason);
     }
@@ -224,7 +224,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
               directory.recordLevel(level);
             } catch (IOException e) {
               BackgroundFailures.get(system).reportBriefly("Storing the feature level", e);
-              LOG.warn(
+              log.warn(
                   "Cannot write the feature level to {}; the node tries again: {}",
                   directory.path(),
                   e.toString());

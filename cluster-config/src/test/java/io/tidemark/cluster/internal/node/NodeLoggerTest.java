@@ -82,6 +82,15 @@ class NodeLoggerTest {
   }
 
   @Test
+  void a_quarantine_is_logged_once_for_each_peer() {
+    String first = "Other node [a#1] quarantined this node.";
+    String second = "Other node [b#2] quarantined this node.";
+    List.of(first, first, second, first, second, "another warning").forEach(log::warning);
+
+    awaitLines(first, second, "another warning");
+  }
+
+  @Test
   void unconfirmed_system_messages_are_no_warning_on_a_node_that_shuts_down() {
     String quarantine = "Association to [a] is irrecoverably failed. Reason: ";
     String unconfirmed = quarantine + "stopped with [1] pending system messages.";

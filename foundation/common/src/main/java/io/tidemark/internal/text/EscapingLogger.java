@@ -23,8 +23,12 @@ import org.slf4j.helpers.MessageFormatter;
 public final class EscapingLogger implements InvocationHandler {
   private final Logger backend;
 
-  private EscapingLogger(Logger backend) {
+  /** Null if every line is written. */
+  private final LogThrottle throttle;
+
+  private EscapingLogger(Logger backend, LogThrottle throttle) {
     this.backend = backend;
+    this.throttle = throttle;
   }
 
   public static Logger of(Class<?> owner) {
@@ -37,11 +41,29 @@ public final class EscapingLogger implements InvocationHandler {
 
   /** Wraps an existing logger, such as an actor's. */
   public static Logger of(Logger backend) {
+    return proxy(backend, null);
+  }
+
+  /**
+   * Returns a logger for code that retries. It writes a warning or an error once, and summarizes
+   * identical ones ({@link LogThrottle}). Keep it in an instance field, so that the nodes in one
+   * JVM do not suppress each other's lines.
+   */
+  public static Logger summarizing(Class<?> owner) {
+    return of(LoggerFactory.getLogger(owner), new LogThrottle());
+  }
+
+  /** Wraps an existing logger, and summarizes the repetitions that the throttle has seen. */
+  public static Logger of(Logger backend, LogThrottle throttle) {
+    return proxy(backend, throttle);
+  }
+
+  private static Logger proxy(Logger backend, LogThrottle throttle) {
     return (Logger)
         Proxy.newProxyInstance(
             Logger.class.getClassLoader(),
             new Class<?>[] {Logger.class},
-            new EscapingLogger(backend));
+            new EscapingLogger(backend, throttle));
   }
 
   @Override
@@ -50,8 +72,8 @@ public final class EscapingLogger implements InvocationHandler {
       case "trace" -> log(backend.isTraceEnabled(), backend::trace, method, arguments);
       case "debug" -> log(backend.isDebugEnabled(), backend::debug, method, arguments);
       case "info" -> log(backend.isInfoEnabled(), backend::info, method, arguments);
-      case "warn" -> log(backend.isWarnEnabled(), backend::warn, method, arguments);
-      case "error" -> log(backend.isErrorEnabled(), backend::error, method, arguments);
+      case "warn" -> log(backend.isWarnEnabled(), summarized(backend::warn), method, arguments);
+      case "error" -> log(backend.isErrorEnabled(), summarized(backend::error), method, arguments);
       default -> {
         // The default methods are SLF4J 2's fluent API, which must end up in the cases above.
         return method.isDefault()
@@ -60,6 +82,17 @@ public final class EscapingLogger implements InvocationHandler {
       }
     }
     return null;
+  }
+
+  private BiConsumer<String, Throwable> summarized(BiConsumer<String, Throwable> output) {
+    LogThrottle repetitions = throttle;
+    if (repetitions == null) {
+      return output;
+    }
+    return (text, cause) ->
+        repetitions
+            .record(text, System.nanoTime())
+            .ifPresent(summary -> output.accept(text + summary, cause));
   }
 
   private static void log(

@@ -1,5 +1,7 @@
 package io.tidemark.internal.security;
 
+import io.tidemark.internal.text.LogThrottle;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
@@ -8,12 +10,10 @@ import org.slf4j.Logger;
  * errors. This class is thread-safe.
  */
 public final class RateLimitedLogger {
-  private static final long PAUSE_NANOS = 60_000_000_000L;
   private static final int MAX_LENGTH = 500;
 
   private final Logger log;
-  private long nextAt = System.nanoTime();
-  private long skipped;
+  private final LogThrottle throttle = new LogThrottle();
 
   public RateLimitedLogger(Logger log) {
     this.log = log;
@@ -22,18 +22,12 @@ public final class RateLimitedLogger {
   /**
    * @param message may contain text from an untrusted peer
    */
-  public synchronized void warn(Supplier<String> message) {
-    long now = System.nanoTime();
-    if (now - nextAt < 0) {
-      skipped++;
-      return;
+  public void warn(Supplier<String> message) {
+    // All messages count as one condition, because a peer can vary their text.
+    Optional<String> summary = throttle.record("", System.nanoTime());
+    if (summary.isPresent()) {
+      String text = message.get();
+      log.warn("{}{}", text.substring(0, Math.min(text.length(), MAX_LENGTH)), summary.get());
     }
-    String text = message.get();
-    log.warn(
-        "{} (logged at most once a minute; {} skipped before)",
-        text.substring(0, Math.min(text.length(), MAX_LENGTH)),
-        skipped);
-    nextAt = now + PAUSE_NANOS;
-    skipped = 0;
   }
 }

@@ -5,6 +5,7 @@ import akka.actor.Address;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.internal.channel.artery.RemovedPeers;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.member.ControllerPort;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -29,11 +30,16 @@ final class QuorumTransport implements ControllerPort.Network {
   /** Path of a node's quorum member. */
   private static final String PATH = "/system/tidemark/controller";
 
+  private static final long REMOVED_INTERVAL_NANOS = 2_500_000_000L;
+
+  private record Repetition(String address, Class<?> type) {}
+
   private final ActorContext<ReplicaMessage> context;
   private final ActorRef<?> broker;
   private final Supplier<NodeIdentity> self;
   private final ArteryControlStream control;
   private final Map<String, ActorSelection> members = new HashMap<>();
+  private final Map<Repetition, Long> sentToRemovedAt = new HashMap<>();
 
   QuorumTransport(
       ActorContext<ReplicaMessage> context, ActorRef<?> broker, Supplier<NodeIdentity> self) {
@@ -59,12 +65,13 @@ final class QuorumTransport implements ControllerPort.Network {
 
   @Override
   public void greet(String address, QuorumMessage.HelloRequest hello) {
-    tell(address, new ReplicaMessage.Hello(self.get(), hello, context.getSelf().narrow()));
+    tellRarelyIfRemoved(
+        address, new ReplicaMessage.Hello(self.get(), hello, context.getSelf().narrow()));
   }
 
   @Override
   public void begin(String address, QuorumMessage.BeginQuorumEpoch message) {
-    tell(address, new ReplicaMessage.Begin(self.get(), message));
+    tellRarelyIfRemoved(address, new ReplicaMessage.Begin(self.get(), message));
   }
 
   @Override
@@ -72,8 +79,31 @@ final class QuorumTransport implements ControllerPort.Network {
     tell(address, new ReplicaMessage.End(self.get(), message));
   }
 
+  /**
+   * Sends a message that the quorum repeats several times a second while a voter is silent. If that
+   * voter's process is gone, most of the repetitions are dropped. A new process contacts the voters
+   * when it starts, and from then on gets all of them. The remaining ones are for a process that
+   * does not know this node's address.
+   */
+  private void tellRarelyIfRemoved(String address, ReplicaMessage.FromQuorumMember message) {
+    if (RemovedPeers.contains(context.getSystem(), memberAt(address).anchorPath().address())) {
+      Repetition repetition = new Repetition(address, message.getClass());
+      long now = System.nanoTime();
+      Long previous = sentToRemovedAt.get(repetition);
+      if (previous != null && now - previous < REMOVED_INTERVAL_NANOS) {
+        return;
+      }
+      sentToRemovedAt.put(repetition, now);
+    }
+    tell(address, message);
+  }
+
   private void tell(String address, ReplicaMessage.FromQuorumMember message) {
-    control.tell(members.computeIfAbsent(address, it -> at(it, PATH)), message);
+    control.tell(memberAt(address), message);
+  }
+
+  private ActorSelection memberAt(String address) {
+    return members.computeIfAbsent(address, it -> at(it, PATH));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.internal.replica.actor;
 
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.text.LogThrottle;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
@@ -14,7 +15,8 @@ import org.slf4j.MDC;
 /**
  * Writes an actor's log lines on a separate thread. If the application's log file is on a hanging
  * disk, logging directly would block the actors that send and answer heartbeats, and running nodes
- * would be taken for dead. Lines are dropped while 10,000 others are waiting.
+ * would be taken for dead. Lines are dropped while 10,000 others are waiting. Repetitions of a
+ * warning or an error are summarized, because these actors retry.
  */
 public final class BackgroundLogger {
   private static final Executor THREAD =
@@ -28,6 +30,7 @@ public final class BackgroundLogger {
           new ThreadPoolExecutor.DiscardPolicy());
 
   private final ActorContext<?> context;
+  private final LogThrottle throttle = new LogThrottle();
 
   /** Creates a logger that may be used only within the actor of this context. */
   public BackgroundLogger(ActorContext<?> context) {
@@ -53,7 +56,7 @@ public final class BackgroundLogger {
   }
 
   private void write(Consumer<Logger> line) {
-    Logger log = EscapingLogger.of(context.getLog());
+    Logger log = EscapingLogger.of(context.getLog(), throttle);
     Map<String, String> source = MDC.getCopyOfContextMap();
     THREAD.execute(
         () -> {

@@ -109,7 +109,8 @@ final class NodeReportCollector implements NodeObserver {
    * the report of its exit was wrong.
    */
   private boolean hasEnded(RegisteredBroker broker) {
-    return ended.contains(broker.incarnation()) && !(broker.interrupted() && !broker.fenced());
+    boolean hasReturned = broker.interrupted() && !broker.fenced();
+    return broker.hasShutDown() || (ended.contains(broker.incarnation()) && !hasReturned);
   }
 
   private Link linkTo(RegisteredBroker broker) {

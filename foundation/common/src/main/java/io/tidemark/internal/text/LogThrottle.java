@@ -1,0 +1,52 @@
+package io.tidemark.internal.text;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides which repetitions of a log line to write. A lasting condition, such as a failed disk,
+ * recurs with every retry, and would otherwise bury the lines that explain it. Its first occurrence
+ * is logged at once, and later ones once a minute, with the number of lines left out. This class is
+ * thread-safe.
+ */
+public final class LogThrottle {
+  static final long INTERVAL_NANOS = 60_000_000_000L;
+
+  /** Beyond this number, the condition that has not occurred for longest is forgotten. */
+  static final int MAX_CONDITIONS = 100;
+
+  private static final class Condition {
+    private long loggedAt;
+    private long omitted;
+  }
+
+  private final Map<String, Condition> conditions = new LinkedHashMap<>(16, 0.75f, true);
+
+  /**
+   * Records an occurrence of a condition. Returns nothing if its line should be omitted, and
+   * otherwise the text to append to the line, which is empty unless lines have been omitted.
+   *
+   * @param now a monotonic time in nanoseconds
+   */
+  public synchronized Optional<String> record(String name, long now) {
+    Condition previous = conditions.get(name);
+    if (previous != null && now - previous.loggedAt < INTERVAL_NANOS) {
+      previous.omitted++;
+      return Optional.empty();
+    }
+    Condition logged = new Condition();
+    logged.loggedAt = now;
+    conditions.put(name, logged);
+    if (conditions.size() > MAX_CONDITIONS) {
+      conditions.remove(conditions.keySet().iterator().next());
+    }
+    if (previous == null || previous.omitted == 0) {
+      return Optional.of("");
+    }
+    long seconds = (now - previous.loggedAt) / 1_000_000_000;
+    return Optional.of(
+        " (%s more like this in the last %s s were not logged)"
+            .formatted(previous.omitted, seconds));
+  }
+}

@@ -1,0 +1,25 @@
+package io.tidemark.internal.channel.artery;
+
+import akka.actor.Address;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.remote.RemoteActorRefProvider;
+import akka.remote.artery.ArteryTransport;
+
+/**
+ * Tells whether the last process at an address is known to be gone. Artery quarantines a process
+ * that has shut down or was removed from the cluster, and lifts the quarantine as soon as a new
+ * process introduces itself at that address. Messages to a quarantined address only cause failed
+ * connection attempts, about which Akka warns again and again.
+ */
+public final class RemovedPeers {
+  private RemovedPeers() {}
+
+  public static boolean contains(ActorSystem<?> system, Address peer) {
+    return ((ExtendedActorSystem) system.classicSystem()).provider()
+            instanceof RemoteActorRefProvider provider
+        && provider.transport() instanceof ArteryTransport artery
+        && artery.remoteAddresses().contains(peer)
+        && artery.association(peer).associationState().isQuarantined();
+  }
+}
