@@ -649,7 +649,6 @@ class SelfHealingTest {
     cluster.die(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     cluster.die(4);
-    cluster.expireFencedBrokers();
     cluster.register(3, 2, false, 33);
     cluster.beat(3);
 

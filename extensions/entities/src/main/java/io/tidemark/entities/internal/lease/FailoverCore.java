@@ -40,6 +40,12 @@ import java.util.function.Predicate;
 public class FailoverCore {
   private static final long REVOKE_AGAIN_NANOS = 200_000_000;
 
+  /** For how many session timeouts a member counts as starting after it has joined. */
+  private static final int STARTING_SESSIONS = 8;
+
+  /** How many further session timeouts a starting member gets to return after it was fenced. */
+  private static final int STARTING_GRACE_SESSIONS = 2;
+
   /**
    * @param uid of this actor system
    * @param address its {@code host:port}
@@ -67,6 +73,8 @@ public class FailoverCore {
 
   private final Set<Long> downed = new HashSet<>();
   private final Set<Long> reportedLinks = new HashSet<>();
+  private final MemberConditionTimer joinedLater = new MemberConditionTimer();
+  private final MemberConditionTimer silent = new MemberConditionTimer();
   private final MemberConditionTimer unreachable = new MemberConditionTimer();
   private final MemberConditionTimer unreachableFromHere = new MemberConditionTimer();
 
@@ -208,6 +216,9 @@ public class FailoverCore {
       reports.lease(leased, now, effects);
     }
     observe(cluster, leased, now);
+    RegisteredBroker self = brokers.get(node.uid());
+    joinedLater.holdsFor(
+        cluster.uids(it -> self != null && is(it, other -> other.epoch() > self.epoch())), now);
     if (rule() == DowningRule.QUORUM) {
       reports.fallback(fallback, now, effects);
       takeOver(cluster, now, effects);
@@ -270,6 +281,7 @@ public class FailoverCore {
    * may be this node's own.
    */
   protected void observe(ClusterMembershipView cluster, boolean leased, long now) {
+    silent.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::isSilent)), now);
     unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
     Set<Observation> observed = leased ? cluster.unreachable() : Set.of();
     unreachableFromHere.holdsFor(
@@ -326,7 +338,8 @@ public class FailoverCore {
       // Being fenced does not justify a revocation by itself. A broker that was wrongly reported
       // dead keeps its session, and a new broker stays fenced until it has read the metadata,
       // however long that takes.
-      if (broker.isSilent() || unreachable.hasLasted(member, unreachableTimeoutNanos)) {
+      boolean hasFailed = broker.isSilent() && !mayBeBusyStarting(member, broker);
+      if (hasFailed || unreachable.hasLasted(member, unreachableTimeoutNanos)) {
         revoke(broker, self, now, effects);
       }
     } else if (unreachableFromHere.hasLasted(member, unreachableTimeoutNanos)) {
@@ -341,6 +354,21 @@ public class FailoverCore {
       }
       revoke(loser, loser.equals(self) ? broker : self, now, effects);
     }
+  }
+
+  /**
+   * Returns whether a member that has missed its heartbeats may only be short of CPU time. In the
+   * seconds after joining, a JVM starts its replicas and the application, and loads most of their
+   * code. The member has hardly any entities yet, so waiting costs little, whereas a revocation
+   * would make it start all over again. A member that refused connections has probably crashed.
+   */
+  private boolean mayBeBusyStarting(OtherMember member, RegisteredBroker broker) {
+    boolean isStarting =
+        joinedLater.hasLasted(member, 0)
+            && !joinedLater.hasLasted(member, STARTING_SESSIONS * node.sessionNanos());
+    return isStarting
+        && broker.expired()
+        && !silent.hasLasted(member, STARTING_GRACE_SESSIONS * node.sessionNanos());
   }
 
   /**

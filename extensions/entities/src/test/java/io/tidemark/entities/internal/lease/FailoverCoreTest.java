@@ -71,9 +71,14 @@ class FailoverCoreTest {
 
   /** The lease of a fenced one is revoked. */
   private static RegisteredBroker broker(int id, long uid, boolean fenced, boolean expired) {
+    return broker(id, uid, 1, fenced, expired);
+  }
+
+  private static RegisteredBroker broker(
+      int id, long uid, long epoch, boolean fenced, boolean expired) {
     return new RegisteredBroker(
         id,
-        1,
+        epoch,
         incarnation(uid),
         new UUID(id, 0),
         "h:" + id,
@@ -235,6 +240,40 @@ class FailoverCoreTest {
     change(3 * SESSION, suspected.asExpiredWhileFenced().asRevoked());
     passUntil(3 * SESSION, 3 * SESSION + 600 * MS, OTHER);
     assertTrue(isDowned(OTHER), "the expired lease is not waited out a second time");
+  }
+
+  /** Lets node 2 register after this node, and be a member until the given time. */
+  private RegisteredBroker joinLater(long until) {
+    RegisteredBroker later = broker(2, 2, 7, false, false);
+    change(0, broker(1, 1, false, false), later);
+    passUntil(0, until, OTHER);
+    return later;
+  }
+
+  @Test
+  void a_starting_member_that_misses_its_heartbeats_gets_two_more_sessions_to_return() {
+    change(SESSION, joinLater(SESSION).asFenced(true));
+    passUntil(SESSION, 3 * SESSION - 100 * MS, OTHER);
+    assertEquals(List.of(), revocations());
+
+    pass(3 * SESSION, OTHER);
+    assertEquals(List.of("1 takes over from 2"), revocations());
+  }
+
+  @Test
+  void a_starting_member_that_has_crashed_gets_no_extra_time() {
+    change(SESSION, joinLater(SESSION).asFenced(false).asExpiredWhileFenced());
+    passUntil(SESSION, SESSION + 600 * MS, OTHER);
+
+    assertEquals(List.of("1 takes over from 2"), revocations());
+  }
+
+  @Test
+  void a_member_that_has_finished_starting_gets_no_extra_time() {
+    change(8 * SESSION, joinLater(8 * SESSION).asFenced(true));
+    passUntil(8 * SESSION, 8 * SESSION + 600 * MS, OTHER);
+
+    assertEquals(List.of("1 takes over from 2"), revocations());
   }
 
   @Test
