@@ -191,6 +191,17 @@ tests:
       - {series: 'tidemark_backup_age_seconds{instance="a"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkBackupOverdue"})', eval_time: 7m, exp_samples: []}
+  - name: TidemarkCertificateExpires
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_certificate_expiry_seconds{instance="a",port="node",certificate="own"}', values: '500000x10'}
+      - {series: 'tidemark_certificate_expiry_seconds{instance="b",port="node",certificate="own"}', values: '2000000x10'}
+      - {series: 'tidemark_certificate_expiry_seconds{instance="b",port="node",certificate="authority"}', values: '2000000x10'}
+      - {series: 'tidemark_certificate_expiry_seconds{instance="b",port="kafka",certificate="own"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+    promql_expr_test:
+      - expr: count by (instance, certificate) (ALERTS{alertname="TidemarkCertificateExpires", alertstate="firing", severity="warning"})
+        eval_time: 8m
+        exp_samples: [{labels: '{instance="a",certificate="own"}', value: 1}, {labels: '{instance="b",certificate="authority"}', value: 1}]
   - name: TidemarkUnhealthy
     interval: 1m
     input_series:

@@ -148,6 +148,16 @@ groups:
         annotations:
           summary: 'No backup has completed for {{ $value | humanizeDuration }}'
           description: A loss of the cluster would lose all records since then. Run 'tidemark backup'; it names the store's error, or the partition that it waits for.
+      - alert: TidemarkCertificateExpires
+        # cert-manager renews a certificate after two thirds of its life. Lower the first limit if yours last less than a month.
+        expr: >-
+          tidemark_certificate_expiry_seconds{certificate="own"} < 7 * 24 * 3600
+          or tidemark_certificate_expiry_seconds{certificate="authority"} < 30 * 24 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} ({{ $labels.port }} port) expires in {{ $value | humanizeDuration }}'
+          description: New connections will fail then. Renew the certificate, or rotate the authority. If you have, 'tidemark status' says why the node cannot load the new files.
       - alert: TidemarkUnhealthy
         expr: max by (kind) (max_over_time(tidemark_problems{severity!="info"}[2m])) > 0
         for: 15m

@@ -13,6 +13,7 @@ import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.management.internal.metrics.CertificateMeters;
 import io.tidemark.management.internal.metrics.CompactionMeters;
 import io.tidemark.management.internal.metrics.JournalMeters;
 import io.tidemark.management.internal.metrics.LagMeters;
@@ -83,6 +84,7 @@ public final class TidemarkMetrics implements MeterBinder {
     ResourceLimitMeters limits = new ResourceLimitMeters(registry, node, memory);
     updates.add(snapshot -> limits.update());
     new RequestMeters(node).bindTo(registry);
+    CertificateMeters.bind(registry, node);
     new StorageMeters(node.storage()).bindTo(registry);
   }
 

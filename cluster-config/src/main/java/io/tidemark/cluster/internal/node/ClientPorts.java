@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.tls.CertificateExpiry;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletionStage;
@@ -66,6 +67,10 @@ final class ClientPorts {
   /** Returns the address for Kafka clients, or an empty string if their port is disabled. */
   String kafkaAddress() {
     return kafka.map(ClientPort::address).orElse("");
+  }
+
+  Optional<CertificateExpiry> kafkaCertificateExpiry() {
+    return kafka.flatMap(ClientPort::certificateExpiry);
   }
 
   /**

@@ -62,11 +62,13 @@ import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.tls.CertificateExpiry;
 import io.tidemark.internal.version.BuildVersion;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -303,6 +305,11 @@ public final class Node implements Extension {
   /** This node's storage, for its metrics. */
   public LocalStorage storage() {
     return storage;
+  }
+
+  /** Returns when the certificate of the port for Kafka's clients expires, if it has one. */
+  public Optional<CertificateExpiry> kafkaCertificateExpiry() {
+    return clientPorts.kafkaCertificateExpiry();
   }
 
   /** Counts of the requests to this node since its start, by kind. */

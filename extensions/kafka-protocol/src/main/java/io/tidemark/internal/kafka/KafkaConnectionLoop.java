@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.apache.kafka.common.memory.SimpleMemoryPool;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ChannelBuilder;
@@ -104,11 +103,11 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       ConnectionLimits.Maximum maximum,
       ClientQuotas quotas,
       MemoryBudget budget,
-      Consumer<String> keysFailed) {
+      TlsKeyRotation keyRotation) {
     this.router = router;
     this.limits = new ConnectionLimits<>(maximum);
     this.quotas = quotas;
-    this.keyRotation = new TlsKeyRotation(channels, keysFailed);
+    this.keyRotation = keyRotation;
     Metrics metrics = new Metrics();
     this.buffers = router.buffers;
     this.requestMemory = new KafkaRequestMemoryLimiter(budget);

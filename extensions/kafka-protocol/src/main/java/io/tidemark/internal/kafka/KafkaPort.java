@@ -2,6 +2,7 @@ package io.tidemark.internal.kafka;
 
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.ClientPort;
+import io.tidemark.internal.kafka.common.KafkaKeystore;
 import io.tidemark.internal.kafka.common.KafkaSettings;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -9,15 +10,18 @@ import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
+import io.tidemark.internal.tls.CertificateExpiry;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.apache.kafka.common.network.ChannelBuilder;
 import org.slf4j.Logger;
 
 /**
@@ -33,10 +37,15 @@ final class KafkaPort implements ClientPort {
    */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Opening a PKCS#12 file is deliberately slow, so not every scrape of the metrics does it. */
+  private static final long EXPIRY_CACHE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
   private final KafkaSettings settings;
   private final ServerSocketChannel server;
   private volatile KafkaConnectionLoop connections;
+  private Optional<CertificateExpiry> expiry = Optional.empty();
+  private long expiryReadAt;
 
   private KafkaPort(KafkaSettings settings, ServerSocketChannel server) {
     this.settings = settings;
@@ -71,6 +80,21 @@ final class KafkaPort implements ClientPort {
   }
 
   @Override
+  public synchronized Optional<CertificateExpiry> certificateExpiry() {
+    long now = System.nanoTime();
+    if (expiry.isEmpty() || now - expiryReadAt >= EXPIRY_CACHE_NANOS) {
+      expiryReadAt = now;
+      try {
+        expiry = settings.security().keys().map(KafkaKeystore::readExpiry);
+      } catch (IllegalArgumentException e) {
+        // The listener keeps its previous keys too, and TlsKeyRotation reports the failure.
+        LOG.debug("Cannot read when the certificate for Kafka's clients expires", e);
+      }
+    }
+    return expiry;
+  }
+
+  @Override
   public Runnable prepare(
       int brokerId,
       BrokerApi broker,
@@ -84,14 +108,11 @@ final class KafkaPort implements ClientPort {
             KafkaConnectionLoop.MAX_REQUEST_BYTES);
     RequestRouter router =
         new RequestRouter(brokerId, broker, settings, buffers, task -> connections.execute(task));
+    ChannelBuilder channels = settings.security().channels(router::versions, broker::image);
+    TlsKeyRotation keyRotation = new TlsKeyRotation(channels, settings.security(), keysFailed);
     connections =
         new KafkaConnectionLoop(
-            router,
-            settings.security().channels(router::versions, broker::image),
-            settings.maxConnections(),
-            quotas,
-            memory,
-            keysFailed);
+            router, channels, settings.maxConnections(), quotas, memory, keyRotation);
     threads.accept("tidemark-kafka-network", connections);
     return () -> {
       threads.accept("tidemark-kafka-accept", this::accept);

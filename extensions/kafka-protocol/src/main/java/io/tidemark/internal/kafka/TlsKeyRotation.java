@@ -1,5 +1,7 @@
 package io.tidemark.internal.kafka;
 
+import io.tidemark.internal.kafka.common.KafkaKeystore;
+import io.tidemark.internal.kafka.common.KafkaSecurity;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.Map;
@@ -20,10 +22,12 @@ final class TlsKeyRotation {
   private final RateLimitedLogger faults =
       new RateLimitedLogger(EscapingLogger.of(TlsKeyRotation.class));
   private final ChannelBuilder channels;
+  private final KafkaSecurity security;
   private final Consumer<String> failed;
   private long checkedAt = System.nanoTime();
 
-  TlsKeyRotation(ChannelBuilder channels, Consumer<String> failed) {
+  TlsKeyRotation(ChannelBuilder channels, KafkaSecurity security, Consumer<String> failed) {
+    this.security = security;
     this.failed = failed;
     this.channels = channels;
   }
@@ -33,9 +37,8 @@ final class TlsKeyRotation {
     if (now - checkedAt >= CHECK_NANOS && channels instanceof Reconfigurable tls) {
       checkedAt = now;
       try {
-        // Even without new settings, Kafka reloads the files if their modification time has
-        // changed.
-        tls.reconfigure(Map.of());
+        // Kafka reloads if these settings differ, or if a file has a new modification time.
+        tls.reconfigure(security.keys().map(KafkaKeystore::settings).orElse(Map.of()));
       } catch (RuntimeException e) {
         failed.accept(e.toString());
         faults.warn(

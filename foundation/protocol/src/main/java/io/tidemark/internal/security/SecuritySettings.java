@@ -120,7 +120,7 @@ public record SecuritySettings(
       if (authorization
           && read.text(ARTERY + "ssl.ssl-engine-provider").endsWith(".ConfigSSLEngineProvider")) {
         warnings.add(
-            "With ConfigSSLEngineProvider, Artery accepts a client's certificate as that of a node, for which no ACL applies. Close the nodes' ports to clients, or use RotatingKeysSSLEngineProvider");
+            "With ConfigSSLEngineProvider, Artery accepts a client's certificate as that of a node, for which no ACL applies. Close the nodes' ports to clients, or include tidemark-tls.conf");
       }
       if (!isLoopback(host)) {
         warnings.add(

@@ -3,6 +3,7 @@ package io.tidemark.internal.broker.access;
 import com.typesafe.config.Config;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.security.ClientQuotas;
+import io.tidemark.internal.tls.CertificateExpiry;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -29,6 +30,9 @@ public interface ClientPort extends AutoCloseable {
 
   /** The {@code host:port} by which clients reach it. */
   String address();
+
+  /** Returns when its certificate expires, or nothing without TLS. This may read files. */
+  Optional<CertificateExpiry> certificateExpiry();
 
   /**
    * Prepares to serve clients, and returns the action that starts serving.

@@ -39,7 +39,6 @@ public final class ClusterSecurity {
   private final Mode mode;
   private final Path dir;
   private final Map<String, String> secrets = new HashMap<>();
-  private final CertificateAuthority authority;
 
   /**
    * @param dir for the certificates
@@ -47,21 +46,14 @@ public final class ClusterSecurity {
   public ClusterSecurity(Mode mode, Path dir) throws IOException, GeneralSecurityException {
     this.mode = mode;
     this.dir = dir;
-    this.authority = mode == Mode.TLS ? new CertificateAuthority() : null;
     List.of(NODE, ADMIN, GUEST).forEach(name -> secrets.put(name, UUID.randomUUID().toString()));
-    if (authority != null) {
-      issueCertificates();
+    if (mode == Mode.TLS) {
+      CertificateAuthority authority = new CertificateAuthority();
+      for (String client : List.of(ADMIN, GUEST)) {
+        authority.issue(dir.resolve(client), "CN=" + client, "127.0.0.2");
+      }
+      authority.issue(dir.resolve(NODE), "CN=" + NODE, "127.0.0.1");
     }
-  }
-
-  /** Replaces all keys and certificates. Returns the serial number of the nodes' certificate. */
-  public long issueCertificates() throws IOException, GeneralSecurityException {
-    for (String client : List.of(ADMIN, GUEST)) {
-      // Use another address than the nodes, because Artery accepts a peer as a node if their
-      // certificates have any name in common.
-      authority.issue(dir.resolve(client), "CN=" + client, "127.0.0.2");
-    }
-    return authority.issue(dir.resolve(NODE), "CN=" + NODE, "127.0.0.1");
   }
 
   public Mode mode() {
@@ -123,7 +115,7 @@ public final class ClusterSecurity {
   }
 
   /** The current keys of a client, for sockets without an actor system. */
-  public SSLContext tlsOf(String client) throws IOException, GeneralSecurityException {
+  public SSLContext tlsOf(String client) {
     return CertificateAuthority.contextFor(dir.resolve(client));
   }
 

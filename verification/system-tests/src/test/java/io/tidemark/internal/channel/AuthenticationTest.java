@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.actor.ActorSystem;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.remote.artery.tcp.SSLEngineProvider;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.security.CertificateAuthority;
 import io.tidemark.internal.channel.handshake.ClientHandshake;
@@ -23,6 +25,7 @@ import io.tidemark.internal.channel.socket.ProtocolVersions;
 import io.tidemark.internal.channel.socket.SelectorLoop;
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.SecuritySettings;
+import io.tidemark.internal.tls.PemSslEngineProvider;
 import io.tidemark.internal.wire.ClientClusterCheck;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,18 +33,24 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import scala.Option;
 
 /** Greetings between the two ends of real sockets. It is here for the certificate authority. */
 @Timeout(120)
@@ -56,6 +65,8 @@ class AuthenticationTest {
   private static HandshakeCredentials node;
   private static HandshakeCredentials client;
   private static HandshakeCredentials foreign;
+  private static HandshakeCredentials frontEnd;
+  private static HandshakeCredentials verifyingHosts;
 
   private final BlockingQueue<ByteBuffer> echoes = new LinkedBlockingQueue<>();
   private FramedConnection connection;
@@ -69,12 +80,51 @@ class AuthenticationTest {
     new CertificateAuthority().issue(dir.resolve("foreign"), "CN=node", "127.0.0.1");
     node = certified(dir.resolve("node"));
     client = certified(dir.resolve("client"));
+    authority.issue(dir.resolve("front-end"), "CN=node", "*.shop.test");
+    frontEnd = certified(dir.resolve("front-end"));
+    verifyingHosts = certified(dir.resolve("node"), HostVerifyingProvider.class);
     foreign = certified(dir.resolve("foreign"));
   }
 
+  /** Verifies host names in the way of Akka's {@code hostname-verification = on}. */
+  public record HostVerifyingProvider(SSLEngineProvider keys) implements SSLEngineProvider {
+    public HostVerifyingProvider(ActorSystem system) {
+      this(new PemSslEngineProvider(system));
+    }
+
+    @Override
+    public SSLEngine createClientSSLEngine(String host, int port) {
+      SSLEngine engine = keys.createClientSSLEngine(host, port);
+      SSLParameters parameters = engine.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      engine.setSSLParameters(parameters);
+      return engine;
+    }
+
+    @Override
+    public SSLEngine createServerSSLEngine(String host, int port) {
+      return keys.createServerSSLEngine(host, port);
+    }
+
+    @Override
+    public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+      return Option.empty();
+    }
+
+    @Override
+    public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+      return Option.empty();
+    }
+  }
+
   private static HandshakeCredentials certified(Path keys) {
-    ActorTestKit kit =
-        ActorTestKit.create(ConfigFactory.parseMap(CertificateAuthority.settingsFor(keys)));
+    return certified(keys, PemSslEngineProvider.class);
+  }
+
+  private static HandshakeCredentials certified(Path keys, Class<?> provider) {
+    Map<String, String> settings = new HashMap<>(CertificateAuthority.settingsFor(keys));
+    settings.put("akka.remote.artery.ssl.ssl-engine-provider", provider.getName());
+    ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseMap(settings));
     KITS.add(kit);
     return credentials(
         NODE,
@@ -213,12 +263,31 @@ class AuthenticationTest {
   }
 
   @Test
-  void a_certificate_admits_only_the_node_that_it_names() throws IOException {
+  void only_the_certificate_of_a_node_opens_the_ports_for_nodes() throws IOException {
     assertEquals(NODE, greet(node, PortKind.LIVENESS, node));
     assertEquals("CN=alice", greet(client, PortKind.CLIENT, node));
-    assertRefused(claiming("127.0.0.3", node), PortKind.DATA, node);
     assertRefused(claiming("127.0.0.2", client), PortKind.DATA, node);
+    assertRefused(client, PortKind.LIVENESS, node);
+    assertRefused(node, PortKind.DATA, client);
+    assertRefused(foreign, PortKind.DATA, node);
     assertRefused(with(""), PortKind.DATA, node);
+  }
+
+  @Test
+  void a_node_whose_certificate_cannot_name_its_ip_address_connects_in_both_directions()
+      throws IOException {
+    for (PortKind port : List.of(PortKind.DATA, PortKind.LIVENESS)) {
+      assertEquals(NODE, greet(frontEnd, port, node));
+      assertEquals(NODE, greet(node, port, frontEnd));
+    }
+    assertRefused(client, PortKind.CLIENT, frontEnd);
+  }
+
+  @Test
+  void nodes_must_name_their_hosts_if_artery_verifies_host_names() throws IOException {
+    assertEquals(NODE, greet(verifyingHosts, PortKind.DATA, verifyingHosts));
+    assertRefused(verifyingHosts, PortKind.DATA, frontEnd);
+    assertRefused(frontEnd, PortKind.DATA, verifyingHosts);
   }
 
   @Test

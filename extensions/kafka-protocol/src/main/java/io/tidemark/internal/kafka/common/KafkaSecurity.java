@@ -2,11 +2,13 @@ package io.tidemark.internal.kafka.common;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.security.ConnectionLimits;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.config.AbstractConfig;
@@ -27,8 +29,8 @@ import org.apache.kafka.common.utils.Time;
  * Kafka's broker configuration, so that Kafka's own network classes can encrypt and authenticate
  * the connections.
  *
- * @param keystore the path of a PKCS#12 or PEM file with the node's key and certificate, or empty
- *     to disable TLS
+ * @param keystore the path of a PKCS#12 file, a PEM file or a directory with the node's key and
+ *     certificate, or empty to disable TLS
  * @param truststore the path of the file against which client certificates are verified, or empty
  *     if clients need no certificate
  * @param users the SASL passwords by user name, or empty to disable logins with a password
@@ -47,6 +49,14 @@ public record KafkaSecurity(
   /** True when clients have to authenticate. */
   boolean authenticates() {
     return hasLogin() || !truststore.isEmpty();
+  }
+
+  /** Returns the listener's keys, or nothing without TLS. */
+  public Optional<KafkaKeystore> keys() {
+    if (keystore.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(new KafkaKeystore(Path.of(keystore), keystorePassword));
   }
 
   public boolean hasLogin() {
@@ -96,9 +106,7 @@ public record KafkaSecurity(
   private Map<String, Object> config(ListenerName listener) {
     Map<String, Object> config = new HashMap<>();
     if (!keystore.isEmpty()) {
-      config.put(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, keystore);
-      config.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, typeOf(keystore));
-      putPassword(config, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG, keystorePassword);
+      config.putAll(keys().orElseThrow().settings());
       // Accept a rotated certificate with a different subject or alternative names, as a restart
       // would.
       config.put(BrokerSecurityConfigs.SSL_ALLOW_DN_CHANGES_CONFIG, true);
@@ -106,7 +114,7 @@ public record KafkaSecurity(
     }
     if (!truststore.isEmpty()) {
       config.put(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, truststore);
-      config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, typeOf(truststore));
+      config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, KafkaKeystore.typeOf(truststore));
       putPassword(config, SslConfigs.SSL_TRUSTSTORE_PASSWORD_CONFIG, truststorePassword);
       config.put(
           listener.configPrefix() + BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG, "required");
@@ -135,10 +143,6 @@ public record KafkaSecurity(
     if (!password.isEmpty()) {
       config.put(name, password);
     }
-  }
-
-  private static String typeOf(String file) {
-    return file.endsWith(".pem") ? "PEM" : "PKCS12";
   }
 
   private static String scramLogin() {

@@ -63,9 +63,10 @@ public final class ClientHandshake implements FramedConnection.Handler {
     }
     if (tls != null) {
       String host = target.address().getHostString();
-      MutualTls.checkHost(tls.session(), host);
-      if (target.port() != PortKind.CLIENT) {
-        certificates.checkIsNode(tls.session(), host, true);
+      if (target.port() == PortKind.CLIENT) {
+        MutualTls.checkHost(tls.session(), host);
+      } else {
+        certificates.checkPeerNode(tls.session(), host, true);
       }
     }
     greeted = true;

@@ -21,6 +21,9 @@ import javax.net.ssl.SSLSession;
  * Sets up mutual TLS 1.3 for Tidemark's own TCP connections. It uses the {@code SSLEngineProvider}
  * of Akka's remoting (Artery), so no separate keys have to be configured. Each new connection asks
  * the provider again, and thus picks up rotated certificates just as Artery does.
+ *
+ * <p>Invariant: the ports for nodes admit no peer that Artery would reject. They need not be
+ * stricter either, because a peer that Artery admits can reach every actor.
  */
 public final class MutualTls {
   private static final String PROVIDER = "akka.remote.artery.ssl.ssl-engine-provider";
@@ -37,6 +40,9 @@ public final class MutualTls {
 
   private final SSLEngineProvider provider;
 
+  /** Whether the provider makes Artery compare a peer's certificate with its host name. */
+  private final boolean verifiesHosts;
+
   public MutualTls(ExtendedActorSystem system) {
     this.provider =
         system
@@ -46,7 +52,12 @@ public final class MutualTls {
             .map(setup -> setup.sslEngineProvider().apply(system))
             .orElseGet(() -> configured(system));
     // Create one engine now, so that unreadable keys fail the startup instead of each connection.
-    provider.createClientSSLEngine("", 0);
+    String hostCheck =
+        provider
+            .createClientSSLEngine("", 0)
+            .getSSLParameters()
+            .getEndpointIdentificationAlgorithm();
+    this.verifiesHosts = hostCheck != null && !hostCheck.isEmpty();
   }
 
   private static SSLEngineProvider configured(ExtendedActorSystem system) {
@@ -92,8 +103,7 @@ public final class MutualTls {
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"});
-    // Tidemark's handshake checks the host names of nodes itself, because a client's certificate
-    // has none.
+    // Tidemark's handshake checks host names itself, because a client's certificate has none.
     parameters.setEndpointIdentificationAlgorithm("");
     engine.setSSLParameters(parameters);
     return engine;
@@ -102,6 +112,18 @@ public final class MutualTls {
   /** The subject of the peer's certificate, as in {@code CN=billing,O=Shop}. */
   static String subjectOf(SSLSession session) {
     return certificateOf(session).getSubjectX500Principal().getName();
+  }
+
+  /**
+   * Checks the peer of a connection between nodes. Its certificate must name its host only if
+   * Artery verifies host names too, because a node may have just an IP address that changes with
+   * each start, which a certificate cannot name in advance.
+   */
+  void checkPeerNode(SSLSession session, String host, boolean isCaller) {
+    checkIsNode(session, host, isCaller);
+    if (verifiesHosts) {
+      checkHost(session, host);
+    }
   }
 
   /** Checks that Artery would accept the peer as a node, too. */

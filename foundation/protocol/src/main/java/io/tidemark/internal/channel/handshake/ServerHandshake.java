@@ -88,8 +88,7 @@ public final class ServerHandshake implements FramedConnection.Handler {
       return MutualTls.subjectOf(session);
     }
     String host = ActorRefTable.addressOf(hello.from()).getHost().orElseThrow();
-    own.certificates().checkIsNode(session, host, false);
-    MutualTls.checkHost(session, host);
+    own.certificates().checkPeerNode(session, host, false);
     return hello.from();
   }
 

@@ -1,0 +1,45 @@
+package io.tidemark.management.internal.metrics;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.tls.CertificateExpiry;
+import io.tidemark.internal.tls.TlsFileWatcher;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Registers Micrometer gauges for the time until this node's TLS certificates and their authorities
+ * expire. Open connections outlive a certificate, so without these gauges a renewal that has failed
+ * would show only at the next restart.
+ */
+public final class CertificateMeters {
+  private CertificateMeters() {}
+
+  public static void bind(MeterRegistry registry, Node node) {
+    bind(registry, "node", () -> TlsFileWatcher.expiryIn(node.system().classicSystem()));
+    bind(registry, "kafka", node::kafkaCertificateExpiry);
+  }
+
+  private static void bind(
+      MeterRegistry registry, String port, Supplier<Optional<CertificateExpiry>> expiry) {
+    gauge(registry, port, "own", () -> expiry.get().map(CertificateExpiry::own));
+    gauge(registry, port, "authority", () -> expiry.get().flatMap(CertificateExpiry::authority));
+  }
+
+  private static void gauge(
+      MeterRegistry registry, String port, String certificate, Supplier<Optional<Instant>> end) {
+    Gauge.builder(
+            "tidemark.certificate.expiry.seconds",
+            () -> end.get().map(CertificateMeters::secondsUntil).orElse(Double.NaN))
+        .description("Time until a TLS certificate expires; NaN without TLS")
+        .tags("port", port, "certificate", certificate)
+        .register(registry);
+  }
+
+  private static double secondsUntil(Instant end) {
+    return (double) Duration.between(Instant.now(), end).toSeconds();
+  }
+}

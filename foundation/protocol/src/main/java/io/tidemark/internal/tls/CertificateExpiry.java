@@ -1,0 +1,59 @@
+package io.tidemark.internal.tls;
+
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * When the certificate of a port expires, and when the first of the authorities expires that vouch
+ * for that certificate.
+ *
+ * @param authority empty if the files contain none of these authorities
+ */
+public record CertificateExpiry(Instant own, Optional<Instant> authority) {
+  /**
+   * Trusted authorities that have not signed the chain do not count, so that an old authority that
+   * is left in a bundle raises no alert. If the root was renewed with the same key, its latest
+   * certificate counts.
+   *
+   * @param chain the port's certificate, followed by the intermediate authorities
+   */
+  public static CertificateExpiry of(List<X509Certificate> chain, List<X509Certificate> trusted) {
+    Stream<Instant> intermediates = chain.stream().skip(1).map(CertificateExpiry::endOf);
+    Stream<Instant> roots = endOfRoot(chain.get(chain.size() - 1), trusted).stream();
+    return new CertificateExpiry(
+        endOf(chain.get(0)), Stream.concat(intermediates, roots).min(Comparator.naturalOrder()));
+  }
+
+  /** Follows the issuers through the bundle, which may contain intermediate authorities too. */
+  private static Optional<Instant> endOfRoot(X509Certificate from, List<X509Certificate> trusted) {
+    List<X509Certificate> issuers = trusted.stream().filter(it -> hasSigned(it, from)).toList();
+    // Removing the issuers ends the recursion at a root, which has signed itself.
+    List<X509Certificate> others = trusted.stream().filter(it -> !issuers.contains(it)).toList();
+    return issuers.stream()
+        .max(Comparator.comparing(CertificateExpiry::endOf))
+        .map(
+            issuer ->
+                endOfRoot(issuer, others).filter(endOf(issuer)::isAfter).orElse(endOf(issuer)));
+  }
+
+  private static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
+    if (!issuer.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
+      return false;
+    }
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException otherKey) {
+      return false;
+    }
+  }
+
+  private static Instant endOf(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
+  }
+}

@@ -1,0 +1,138 @@
+package io.tidemark.internal.tls;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import com.typesafe.config.Config;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
+import java.nio.file.Path;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+
+/**
+ * Keeps an actor system's TLS keys up to date with their files, which it reads every second in the
+ * background. A handshake therefore never waits for the disk, and a broken renewal is reported
+ * before a new connection needs it. This class is thread-safe.
+ *
+ * <p>Invariant: the keys in use come from one version of the files, in which the key belongs to the
+ * certificate. While the files are unusable, the previous keys stay in use.
+ */
+public final class TlsFileWatcher implements Extension {
+  static final String SETTINGS = "akka.remote.artery.ssl.rotating-keys-engine";
+
+  private static final Logger LOG = EscapingLogger.of(TlsFileWatcher.class);
+  private static final String WORK = "Reloading the TLS certificates";
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final int MAX_READS = 3;
+
+  private static final class Id extends AbstractExtensionId<TlsFileWatcher> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public TlsFileWatcher createExtension(ExtendedActorSystem system) {
+      return new TlsFileWatcher(system);
+    }
+  }
+
+  private final List<Path> files;
+  private final SecureRandom random;
+  private final BackgroundFailures failures;
+  private List<Pem> loaded = List.of();
+  private String loggedFailure = "";
+  private volatile TlsKeys keys;
+
+  static TlsFileWatcher get(ActorSystem system) {
+    return Id.INSTANCE.get(system);
+  }
+
+  /** Returns when the certificates expire, or nothing without TLS or with another provider. */
+  public static Optional<CertificateExpiry> expiryIn(ActorSystem system) {
+    if (!system.hasExtension(Id.INSTANCE)) {
+      return Optional.empty();
+    }
+    return Optional.of(get(system).keys().expiry());
+  }
+
+  private TlsFileWatcher(ActorSystem system) {
+    Config config = system.settings().config().getConfig(SETTINGS);
+    this.files =
+        Stream.of("key-file", "cert-file", "ca-cert-file")
+            .map(setting -> Path.of(config.getString(setting)))
+            .toList();
+    this.random = randomNamed(config.getString("random-number-generator"));
+    this.failures = BackgroundFailures.get(system);
+    loadIfChanged();
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            INTERVAL,
+            INTERVAL,
+            this::reload,
+            system.dispatchers().lookup("akka.actor.default-blocking-io-dispatcher"));
+  }
+
+  private static SecureRandom randomNamed(String name) {
+    try {
+      boolean isDefault = name.isEmpty() || name.equals("SecureRandom");
+      return isDefault ? new SecureRandom() : SecureRandom.getInstance(name);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalArgumentException(
+          "%s.random-number-generator is %s, which this JVM does not have"
+              .formatted(SETTINGS, name),
+          e);
+    }
+  }
+
+  TlsKeys keys() {
+    return keys;
+  }
+
+  synchronized void reload() {
+    try {
+      if (loadIfChanged()) {
+        LOG.info(
+            "Reloaded the TLS files. New connections use the certificate in {}, which expires at {}",
+            files.get(1),
+            keys.expiry().own());
+      }
+      loggedFailure = "";
+      failures.clear(WORK);
+    } catch (RuntimeException e) {
+      String reason = String.valueOf(e.getMessage());
+      failures.report(WORK, reason);
+      if (!reason.equals(loggedFailure)) {
+        loggedFailure = reason;
+        LOG.warn("{}. The previous keys stay in use until the files are corrected", reason);
+      }
+    }
+  }
+
+  private synchronized boolean loadIfChanged() {
+    List<Pem> content = read();
+    if (content.equals(loaded)) {
+      return false;
+    }
+    // Kubernetes replaces all files at once, but that can happen between two of our reads.
+    for (int i = 0; i < MAX_READS; i++) {
+      List<Pem> again = read();
+      if (again.equals(content)) {
+        keys = TlsKeys.of(content.get(0), content.get(1), content.get(2), random);
+        loaded = content;
+        return true;
+      }
+      content = again;
+    }
+    throw new IllegalArgumentException("The TLS files %s keep changing".formatted(files));
+  }
+
+  private List<Pem> read() {
+    return files.stream().map(Pem::read).toList();
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.internal.tls;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/**
+ * One version of an actor system's key, certificate and trusted authorities, ready for use. Each
+ * version has its own {@code SSLContext}, so that a peer cannot resume a TLS session after its
+ * authority has been removed.
+ */
+public record TlsKeys(SSLContext context, X509Certificate certificate, CertificateExpiry expiry) {
+  /**
+   * @param certificates the own certificate, followed by any intermediate authorities
+   * @param authorities one or more trusted authorities
+   * @throws IllegalArgumentException if a file is unusable
+   */
+  public static TlsKeys of(Pem key, Pem certificates, Pem authorities, SecureRandom random) {
+    List<X509Certificate> chain = certificates.certificates();
+    List<X509Certificate> trusted = authorities.certificates();
+    try {
+      // The stores exist only in memory, so they need no password.
+      char[] password = new char[0];
+      KeyStore own = emptyStore();
+      own.setKeyEntry(
+          "own", key.privateKeyOf(chain.get(0)), password, chain.toArray(X509Certificate[]::new));
+      KeyManagerFactory keys =
+          KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+      keys.init(own, password);
+
+      KeyStore anchors = emptyStore();
+      for (int i = 0; i < trusted.size(); i++) {
+        anchors.setCertificateEntry("authority-" + i, trusted.get(i));
+      }
+      TrustManagerFactory trust =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(anchors);
+
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(keys.getKeyManagers(), trust.getTrustManagers(), random);
+      return new TlsKeys(context, chain.get(0), CertificateExpiry.of(chain, trusted));
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalArgumentException(
+          "Cannot use the TLS files %s, %s and %s: %s".formatted(key, certificates, authorities, e),
+          e);
+    }
+  }
+
+  private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    return store;
+  }
+}
