@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -55,6 +56,8 @@ import java.util.UUID;
  * @param compressesHeaders whether Artery compresses actor references or manifests
  * @param archive the settings for copying records to the object store, or null if no object store
  *     is configured
+ * @param retiredMachineTypes the state machine types that this node may have run before, but that
+ *     its readiness does not wait for
  */
 public record TidemarkSettings(
     int brokerId,
@@ -74,7 +77,8 @@ public record TidemarkSettings(
     boolean compressesHeaders,
     ArchiveSettings archive,
     BackupSettings backup,
-    RestoreOrder restore) {
+    RestoreOrder restore,
+    Set<String> retiredMachineTypes) {
 
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
@@ -191,7 +195,9 @@ public record TidemarkSettings(
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
         archive(read, MemoryBudgetExtension.bytesIn(config)),
         backup(read, MemoryBudgetExtension.bytesIn(config)),
-        restore(read));
+        restore(read),
+        Set.copyOf(
+            read.list("tidemark.retired-machine-types", "a list of names of state machine types")));
   }
 
   private static RestoreOrder restore(SettingsReader read) {

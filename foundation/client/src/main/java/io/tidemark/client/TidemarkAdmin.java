@@ -141,8 +141,9 @@ public final class TidemarkAdmin {
    * {@code READ} and {@code DELETE} permissions on the type's topic. If the type is started again,
    * it is empty, and its revisions continue above all earlier revisions.
    *
-   * <p>Fails as long as any registered node has started the type, even if that node is down. The
-   * type that implements locks cannot be removed.
+   * <p>Fails as long as any registered node has started the type, even if that node is down. First
+   * deploy a release without the type, which lists it in {@code tidemark.retired-machine-types}.
+   * The type that implements locks cannot be removed.
    *
    * <p>Also fails while the type has parked messages, or undelivered messages or results for other
    * types. To find them, this method reads the type's whole log, and fails with {@link

@@ -18,16 +18,9 @@ import java.util.function.ToLongFunction;
  * seen in sync. The high watermark is no suitable target, because it is briefly too low after a
  * start. The node does not wait for a partition whose local replica is out of sync or whose ISR is
  * below its minimum size, and it stops waiting for a partition that makes no progress for five
- * minutes, or for ten seconds if the application has not started the partition's state machine
- * type.
+ * minutes.
  */
 public final class InitialLoadTracker {
-  /**
-   * How long to wait for state machine types that ran here before the restart. The application may
-   * initialize them late, or never again.
-   */
-  static final long START_NANOS = 10_000_000_000L;
-
   /**
    * How long to wait without progress, so that one unreadable log cannot keep all nodes out of
    * service.
@@ -66,20 +59,14 @@ public final class InitialLoadTracker {
     for (PartitionId id : image.partitionsOn(self)) {
       TopicImage topic = image.topicsById().get(id.topicId());
       boolean runs = hosted.contains(topic.name()) || TopicName.isOfJournal(topic.name());
-      if ((runs || ranHere(topic, image)) && canLoad(topic, image.partition(id))) {
+      if (runs && canLoad(topic, image.partition(id))) {
         Progress current = advanced(id, now);
         next.put(id, current);
-        isDone &=
-            current.applied() >= current.target()
-                || now - current.since() >= (runs ? STALL_NANOS : START_NANOS);
+        isDone &= current.applied() >= current.target() || now - current.since() >= STALL_NANOS;
       }
     }
     progress = next;
     return isDone;
-  }
-
-  private boolean ranHere(TopicImage topic, MetadataImage image) {
-    return image.hosting(topic.name()).hosts().stream().anyMatch(it -> it.brokerId() == self);
   }
 
   /**

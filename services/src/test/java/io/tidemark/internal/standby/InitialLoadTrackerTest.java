@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,6 +9,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -51,12 +53,42 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void a_type_that_is_not_started_is_awaited_briefly_and_only_if_it_ran_here() {
-    declare(TopicName.LOCKS, 2);
-    assertTrue(isDone(0));
+  void a_type_that_is_not_started_has_nothing_to_load() {
     declare(TopicName.LOCKS, 1);
-    assertFalse(isDone(0));
-    assertTrue(isDone(InitialLoadTracker.START_NANOS));
+    assertTrue(isDone(0));
+  }
+
+  private List<String> missingOn(int node, Set<String> hosted, String... retired) {
+    return MissingMachineTypes.on(node, cluster.image, hosted, Set.of(retired));
+  }
+
+  private void restart(int node) {
+    cluster.die(node);
+    cluster.restart(node, 2, true);
+  }
+
+  @Test
+  void a_type_is_missing_on_a_node_that_ran_it_until_it_is_started_or_retired() {
+    declare(TopicName.LOCKS, 1);
+    declare(TopicName.MACHINES + "map.prices", 1);
+    declare(TopicName.JOURNAL, 1);
+    restart(1);
+
+    assertEquals(List.of("locks", "map.prices"), missingOn(1, Set.of()));
+    assertEquals(List.of(), missingOn(1, Set.of(TopicName.LOCKS), "map.prices"));
+    assertEquals(List.of(), missingOn(2, Set.of()));
+  }
+
+  @Test
+  void a_type_stays_missing_when_another_node_restarts_and_declares_it_again() {
+    declare(TopicName.LOCKS, 1);
+    declare(TopicName.LOCKS, 2);
+    restart(1);
+    restart(2);
+    declare(TopicName.LOCKS, 2);
+
+    assertEquals(List.of("locks"), missingOn(1, Set.of()));
+    assertEquals(2, cluster.image.hosting(TopicName.LOCKS).hosts().size());
   }
 
   @Test

@@ -15,10 +15,12 @@ import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.standby.InitialLoadTracker;
+import io.tidemark.internal.standby.MissingMachineTypes;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -61,6 +64,7 @@ public final class StandbyHost implements NodeObserver {
   private static final long CHECKPOINT_WAIT_SECONDS = 3;
 
   private record Hosted(
+      TopicDeclaration declared,
       TopicDeclarationSender declarer,
       String dispatcher,
       Function<ReplicatedStateContext, ReplicatedState> state) {}
@@ -120,7 +124,8 @@ public final class StandbyHost implements NodeObserver {
     }
     if (hosted.putIfAbsent(
             topic,
-            new Hosted(new TopicDeclarationSender(system, node, declared), dispatcher, state))
+            new Hosted(
+                declared, new TopicDeclarationSender(system, node, declared), dispatcher, state))
         != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
@@ -219,6 +224,23 @@ public final class StandbyHost implements NodeObserver {
    */
   public synchronized boolean haveLoaded() {
     return firstLoad.isDone(standbySet.image(), hosted.keySet(), System.nanoTime());
+  }
+
+  /** Returns the state machine types that ran on this node before, and that it has not started. */
+  public synchronized List<String> missingTypes(Set<String> retired) {
+    return MissingMachineTypes.on(node.self(), standbySet.image(), hosted.keySet(), retired);
+  }
+
+  /**
+   * Describes a state machine type that was started with a wrong number of partitions. {@link
+   * #host} cannot reject such a type before the node has registered.
+   */
+  public synchronized Optional<String> conflictingType() {
+    return hosted.values().stream()
+        .map(Hosted::declared)
+        .filter(declared -> TopicName.isOfMachines(declared.topic()))
+        .flatMap(declared -> declared.conflictIn(standbySet.image()).stream())
+        .findFirst();
   }
 
   private long applied(PartitionId partition) {

@@ -155,6 +155,16 @@ public final class NodeReadiness {
     if (!isInSync(settings.brokerId(), image)) {
       return Optional.of("its replicas to catch up with their leaders");
     }
+    List<String> missing = standbys.missingTypes(settings.retiredMachineTypes());
+    if (!missing.isEmpty()) {
+      return Optional.of(
+          "the application to start the state machine types %s, which this node ran before. Call Machines.init for them during startup. If this release no longer has them, list them in tidemark.retired-machine-types"
+              .formatted(missing));
+    }
+    Optional<String> conflict = standbys.conflictingType();
+    if (conflict.isPresent()) {
+      return Optional.of("a corrected release, because " + conflict.get());
+    }
     if (!standbys.haveLoaded()) {
       return Optional.of("its state machines and the replicated journal to load");
     }
