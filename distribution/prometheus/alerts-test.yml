@@ -19,10 +19,10 @@ tests:
       - {series: 'tidemark_isr_shrinks_total{instance="a"}', values: '0x720'}
       - {series: 'tidemark_disk_free_bytes{instance="a"}', values: '50x720'}
       - {series: 'tidemark_disk_size_bytes{instance="a"}', values: '100x720'}
-      - {series: 'tidemark_flush_duration_total{instance="a",le="0.016777216"}', values: '0+100x720'}
-      - {series: 'tidemark_flush_duration_total{instance="a",le="+Inf"}', values: '0+100x720'}
-      - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="0.016777216"}', values: '0+100x720'}
-      - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="+Inf"}', values: '0+100x720'}
+      - {series: 'tidemark_flush_duration_seconds_bucket{instance="a",le="0.016777216"}', values: '0+100x720'}
+      - {series: 'tidemark_flush_duration_seconds_bucket{instance="a",le="+Inf"}', values: '0+100x720'}
+      - {series: 'tidemark_request_duration_seconds_bucket{instance="a",request="Produce",le="0.016777216"}', values: '0+100x720'}
+      - {series: 'tidemark_request_duration_seconds_bucket{instance="a",request="Produce",le="+Inf"}', values: '0+100x720'}
       - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '5x720'}
       - {series: 'tidemark_compaction_failed{instance="a"}', values: '0x690 1x5 0x25'}
       - {series: 'tidemark_compaction_overdue_seconds{instance="a"}', values: '0x720'}
@@ -102,17 +102,17 @@ tests:
   - name: TidemarkSlowDisk
     interval: 1m
     input_series:
-      - {series: 'tidemark_flush_duration_total{instance="a",le="0.016777216"}', values: '0x720'}
-      - {series: 'tidemark_flush_duration_total{instance="a",le="+Inf"}', values: '0+100x720'}
-      - {series: 'tidemark_flush_duration_total{instance="a",le="0.536870912"}', values: '0+100x720'}
+      - {series: 'tidemark_flush_duration_seconds_bucket{instance="a",le="0.016777216"}', values: '0x720'}
+      - {series: 'tidemark_flush_duration_seconds_bucket{instance="a",le="+Inf"}', values: '0+100x720'}
+      - {series: 'tidemark_flush_duration_seconds_bucket{instance="a",le="0.536870912"}', values: '0+100x720'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkSlowDisk", alertstate="firing", severity="warning"})', eval_time: 718m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkSlowWrites
     interval: 1m
     input_series:
-      - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="0.016777216"}', values: '0x720'}
-      - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="+Inf"}', values: '0+100x720'}
-      - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="4.294967296"}', values: '0+100x720'}
+      - {series: 'tidemark_request_duration_seconds_bucket{instance="a",request="Produce",le="0.016777216"}', values: '0x720'}
+      - {series: 'tidemark_request_duration_seconds_bucket{instance="a",request="Produce",le="+Inf"}', values: '0+100x720'}
+      - {series: 'tidemark_request_duration_seconds_bucket{instance="a",request="Produce",le="4.294967296"}', values: '0+100x720'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkSlowWrites", alertstate="firing", severity="warning"})', eval_time: 718m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkGroupStalled
@@ -210,3 +210,29 @@ tests:
       - {series: 'tidemark_problems{instance="a",kind="REASSIGNMENT_IN_PROGRESS",severity="info"}', values: '1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkUnhealthy", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: two healthy clusters raise no alert, although their sums would
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_controller_active{namespace="shop",job="app",instance="a"}', values: '1x60'}
+      - {series: 'tidemark_controller_active{namespace="billing",job="app",instance="b"}', values: '1x60'}
+      - {series: 'tidemark_controller_active{namespace="billing",job="other",instance="c"}', values: '1x60'}
+      - {series: 'tidemark_isr_shrinks_total{namespace="shop",job="app",instance="a"}', values: '0+0.5x60'}
+      - {series: 'tidemark_isr_shrinks_total{namespace="billing",job="app",instance="b"}', values: '0+0.5x60'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 50m, exp_samples: []}
+  - name: a cluster without a controller or without nodes raises an alert beside a healthy one
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_controller_active{namespace="healthy",job="app",instance="a"}', values: '1x60'}
+      - {series: 'tidemark_controller_active{namespace="headless",job="app",instance="b"}', values: '0x60'}
+      - {series: 'tidemark_controller_active{namespace="gone",job="app",instance="c"}', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertname="TidemarkNoController", alertstate="firing"})
+        eval_time: 50m
+        exp_samples: [{labels: '{namespace="headless"}', value: 1}, {labels: '{namespace="gone"}', value: 1}]
+  - name: a server that has never seen a node raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="app",instance="a"}', values: '0x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkNoController", alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}

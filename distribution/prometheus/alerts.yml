@@ -1,57 +1,62 @@
 # Alerts for Prometheus. Each description says what to do; docs/how-to/troubleshooting.md says more.
+# The labels namespace and job tell clusters apart, so every aggregation must keep them.
 groups:
   - name: tidemark
     rules:
       - alert: TidemarkNoController
-        expr: absent(tidemark_controller_active) or sum(tidemark_controller_active) != 1
+        # A cluster whose nodes are all gone has no series, so it counts as 0 for a day.
+        expr: >-
+          (sum by (namespace, job) (tidemark_controller_active)
+          or 0 * max by (namespace, job) (last_over_time(tidemark_controller_active[1d]))) != 1
+          or absent_over_time(tidemark_controller_active[1d])
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: No active controller, or more than one
           description: Leaders cannot move. Check that a majority of the voters runs, and that they reach each other.
       - alert: TidemarkPartitionsOffline
-        expr: sum(tidemark_partitions_offline) > 0
+        expr: sum by (namespace, job) (tidemark_partitions_offline) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} partitions have no leader'
           description: They can be neither read nor written. Start the nodes that had their replicas in sync last.
       - alert: TidemarkPartitionsUnderMinIsr
-        expr: sum(tidemark_partitions_under_min_isr) > 0
+        expr: sum by (namespace, job) (tidemark_partitions_under_min_isr) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} partitions reject writes with acks = all'
           description: Too few of their replicas are in sync. Start the missing nodes.
       - alert: TidemarkPartitionsUnderReplicated
-        expr: sum(tidemark_partitions_under_replicated) > 0
+        expr: sum by (namespace, job) (tidemark_partitions_under_replicated) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} partitions have replicas that are not in sync'
           description: One more failure may stop writes. Look for nodes that are down, slow, or have a damaged disk.
       - alert: TidemarkNodeDown
-        expr: sum(tidemark_brokers_fenced) > 0
+        expr: sum by (namespace, job) (tidemark_brokers_fenced) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} nodes are down'
           description: Start them again. Unregister a node that was removed for good.
       - alert: TidemarkVoterLost
-        expr: sum(tidemark_voter_awaiting_promotion) > 0
+        expr: sum by (namespace, job) (tidemark_voter_awaiting_promotion) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} voters have a new directory, and do not vote yet'
           description: Stop no other voter. Check that the node reaches the controller, and that the other voters run.
       - alert: TidemarkUncleanElection
-        expr: sum(increase(tidemark_leader_elections_unclean_total[10m])) > 0
+        expr: sum by (namespace, job) (increase(tidemark_leader_elections_unclean_total[10m])) > 0
         labels: {severity: critical}
         annotations:
           summary: A partition was elected a leader that may lack acknowledged records
           description: The controller's log names the partition, and how far the log of each replica reached.
       - alert: TidemarkIsrUnstable
-        expr: sum(increase(tidemark_isr_shrinks_total[15m])) > 10
+        expr: sum by (namespace, job) (increase(tidemark_isr_shrinks_total[15m])) > 10
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -72,21 +77,21 @@ groups:
           summary: 'The disk of {{ $labels.instance }} is full within a day'
           description: Shorten the retention, delete records, or enlarge the disk.
       - alert: TidemarkSlowDisk
-        expr: histogram_quantile(0.99, sum by (le, instance) (rate(tidemark_flush_duration_total[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (namespace, job, le, instance) (rate(tidemark_flush_duration_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} needs {{ $value | humanizeDuration }} for a flush (p99)'
           description: Writes wait for it. Look for other load on the disk.
       - alert: TidemarkSlowWrites
-        expr: histogram_quantile(0.99, sum by (le) (rate(tidemark_request_duration_total{request="Produce"}[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (namespace, job, le) (rate(tidemark_request_duration_seconds_bucket{request="Produce"}[5m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Writes take {{ $value | humanizeDuration }} (p99)'
           description: Look for slow disks, and for replicas that are not in sync.
       - alert: TidemarkGroupStalled
-        expr: max by (group) (tidemark_group_stalled_seconds) > 300
+        expr: max by (namespace, job, group) (tidemark_group_stalled_seconds) > 300
         labels: {severity: warning}
         annotations:
           summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
@@ -120,7 +125,7 @@ groups:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit for {{ $labels.limit }}'
           description: See docs/reference/limits.md for the way around. For memory, tidemark_memory_used_bytes shows who holds it.
       - alert: TidemarkMemoryExceeded
-        expr: sum by (instance, pool) (tidemark_memory_used_bytes) > 1.2 * sum by (instance, pool) (tidemark_memory_limit_bytes)
+        expr: sum by (namespace, job, instance, pool) (tidemark_memory_used_bytes) > 1.2 * sum by (namespace, job, instance, pool) (tidemark_memory_limit_bytes)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -142,7 +147,7 @@ groups:
           description: Replaced and deleted values stay on the disk. The dashboard names the partition and the reason.
       - alert: TidemarkBackupOverdue
         # Raise the limit if you have raised tidemark.backup.interval or upload-interval.
-        expr: max(tidemark_backup_age_seconds) > 900
+        expr: max by (namespace, job) (tidemark_backup_age_seconds) > 900
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -159,7 +164,7 @@ groups:
           summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} ({{ $labels.port }} port) expires in {{ $value | humanizeDuration }}'
           description: New connections will fail then. Renew the certificate, or rotate the authority. If you have, 'tidemark status' says why the node cannot load the new files.
       - alert: TidemarkUnhealthy
-        expr: max by (kind) (max_over_time(tidemark_problems{severity!="info"}[2m])) > 0
+        expr: max by (namespace, job, kind) (max_over_time(tidemark_problems{severity!="info"}[2m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

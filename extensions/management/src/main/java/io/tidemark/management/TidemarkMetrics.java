@@ -83,9 +83,11 @@ public final class TidemarkMetrics implements MeterBinder {
     updates.add(new MachineMeters(registry)::update);
     ResourceLimitMeters limits = new ResourceLimitMeters(registry, node, memory);
     updates.add(snapshot -> limits.update());
-    new RequestMeters(node).bindTo(registry);
+    RequestMeters requests = new RequestMeters(registry, node);
+    updates.add(snapshot -> requests.update());
     CertificateMeters.bind(registry, node);
-    new StorageMeters(node.storage()).bindTo(registry);
+    StorageMeters storage = new StorageMeters(registry, node.storage());
+    updates.add(snapshot -> storage.update());
   }
 
   /**

@@ -144,9 +144,12 @@ class ManagementTest {
     assertThat(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}"))
         .isNotNaN()
         .isGreaterThan(0);
-    assertEquals(
-        healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"),
-        healthy.get("tidemark_request_duration_total{le=\"+Inf\",request=\"Produce\"}"));
+    await(
+        it ->
+            it.get("tidemark_requests_seconds_count{request=\"Produce\"}")
+                .equals(
+                    it.get(
+                        "tidemark_request_duration_seconds_bucket{request=\"Produce\",le=\"+Inf\"}")));
     assertThat(healthy.get("tidemark_disk_free_bytes")).isNotNaN().isGreaterThan(0);
 
     int killed = Tidemark.get(TIDEMARK.node(1)).isController() ? 2 : 1;

@@ -1,5 +1,7 @@
 package io.tidemark.internal.metrics;
 
+import java.util.function.LongConsumer;
+
 /**
  * A histogram of durations, from which the node's metrics report latency percentiles. Each range
  * between two powers of two is divided into eight buckets, so a reported percentile is at most one
@@ -11,6 +13,8 @@ public final class LatencyHistogram {
 
   /** The number of buckets. Values below 8 ns are exact. */
   static final int BUCKETS = (Long.SIZE - STEPS_BITS) * STEPS;
+
+  public static final LatencyHistogram EMPTY = new LatencyHistogram(new long[BUCKETS], 0, 0);
 
   private final long[] counts;
   private final long sumNanos;
@@ -52,15 +56,18 @@ public final class LatencyHistogram {
   }
 
   /**
-   * Returns how many durations were at most {@code nanos}. The result is exact when {@code nanos}
-   * is one below a power of 2.
+   * Passes each duration that was recorded after an earlier snapshot to the action. A duration is
+   * rounded to the middle of its bucket, so it never moves past a power of 2.
    */
-  public long countUpTo(long nanos) {
-    long found = 0;
-    for (int bucket = 0; bucket < counts.length && upperBound(bucket) <= nanos; bucket++) {
-      found += counts[bucket];
+  public void forEachSince(LatencyHistogram earlier, LongConsumer action) {
+    long lowest = 0;
+    for (int bucket = 0; bucket < counts.length; bucket++) {
+      long middle = lowest + (upperBound(bucket) - lowest) / 2;
+      for (long i = earlier.counts[bucket]; i < counts[bucket]; i++) {
+        action.accept(middle);
+      }
+      lowest = upperBound(bucket) + 1;
     }
-    return found;
   }
 
   public long sumNanos() {

@@ -3,13 +3,14 @@ package io.tidemark.management.internal.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.metrics.LatencyHistogram;
 import io.tidemark.internal.security.RequestStatistics;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Registers Micrometer meters for the count, latency, errors and bytes of the requests that this
@@ -27,13 +28,15 @@ public final class RequestMeters {
           "Group.CommitOffsets");
 
   private final Node node;
+  private final List<LatencyTimer> durations = new ArrayList<>();
 
-  public RequestMeters(Node node) {
+  public RequestMeters(MeterRegistry registry, Node node) {
     this.node = node;
+    KINDS.forEach(kind -> bind(registry, kind));
   }
 
-  public void bindTo(MeterRegistry registry) {
-    KINDS.forEach(kind -> bind(registry, kind));
+  public void update() {
+    durations.forEach(LatencyTimer::update);
   }
 
   private void bind(MeterRegistry registry, String kind) {
@@ -59,18 +62,22 @@ public final class RequestMeters {
           .description("Size of the records that were written or read")
           .register(registry);
     }
-    HistogramCounters.bind(registry, "request", List.of("request", kind), () -> timesOf(kind));
+    Timer.Builder timer =
+        Timer.builder("tidemark.request.duration")
+            .tag("request", kind)
+            .description("Durations of requests");
+    durations.add(new LatencyTimer(registry, timer, () -> timesOf(kind)));
   }
 
   private long count(String kind, ToLongFunction<RequestStatistics> value) {
     return node.requests().stream().filter(it -> it.request().equals(kind)).mapToLong(value).sum();
   }
 
-  private @Nullable LatencyHistogram timesOf(String kind) {
+  private LatencyHistogram timesOf(String kind) {
     return node.requests().stream()
         .filter(it -> it.request().equals(kind))
         .map(RequestStatistics::times)
         .findAny()
-        .orElse(null);
+        .orElse(LatencyHistogram.EMPTY);
   }
 }

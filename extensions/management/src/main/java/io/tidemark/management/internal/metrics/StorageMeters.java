@@ -3,11 +3,11 @@ package io.tidemark.management.internal.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.tidemark.internal.journal.LocalStorage;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
-import java.util.List;
 
 /**
  * Registers Micrometer meters for the disk that holds this node's logs: its size and free space,
@@ -19,19 +19,23 @@ public final class StorageMeters {
   }
 
   private final LocalStorage storage;
+  private final LatencyTimer flushes;
 
-  public StorageMeters(LocalStorage storage) {
+  public StorageMeters(MeterRegistry registry, LocalStorage storage) {
     this.storage = storage;
-  }
-
-  public void bindTo(MeterRegistry registry) {
     space(registry, "free", "Free space on the disk of the logs", FileStore::getUsableSpace);
     space(registry, "size", "Size of the disk of the logs", FileStore::getTotalSpace);
     FunctionCounter.builder("tidemark.storage.written", storage, it -> it.metrics().bytes())
         .baseUnit("bytes")
         .description("Written to logs and journals")
         .register(registry);
-    HistogramCounters.bind(registry, "flush", List.of(), () -> storage.metrics().flush());
+    Timer.Builder timer =
+        Timer.builder("tidemark.flush.duration").description("Durations of disk flushes");
+    this.flushes = new LatencyTimer(registry, timer, () -> storage.metrics().flush());
+  }
+
+  public void update() {
+    flushes.update();
   }
 
   private void space(MeterRegistry registry, String name, String description, Space space) {
