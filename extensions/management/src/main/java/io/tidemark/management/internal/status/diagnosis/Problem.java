@@ -155,6 +155,9 @@ public record Problem(
         Severity.WARNING,
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),
     GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed."),
+    DRAINED_NODE_RUNS(
+        Severity.WARNING,
+        "Stop the node. If you want to use it again, as after scaling up, cancel its drain on the dashboard, or send DELETE to /tidemark/api/drain?node=ID."),
     DRAINING(Severity.INFO, "Stop the node when it is drained."),
     REASSIGNMENT_IN_PROGRESS(
         Severity.INFO,

@@ -2,6 +2,7 @@ package io.tidemark.management.internal.status.diagnosis;
 
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
+import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.management.internal.status.ClusterHealth;
 import io.tidemark.management.internal.status.ClusterView;
@@ -63,6 +64,12 @@ final class ReassignmentDiagnosis {
   private static Problem drainOf(int id, ClusterView view) {
     long replicas = ClusterHealth.replicasOn(id, view.image());
     if (view.mayStop(id)) {
+      // A pod that returns after scaling down is ready and looks healthy, but stays empty.
+      RegisteredBroker broker = view.image().brokers().get(id);
+      if (broker != null && view.stateOf(broker) == ClusterView.State.UP) {
+        return Kind.DRAINED_NODE_RUNS.of(
+            "Node %s is drained, but still runs: it gets no replicas and no vote.", id);
+      }
       return Kind.DRAINING.of("Node %s is drained: it has no replicas and no vote.", id);
     }
     return replicas > 0

@@ -399,6 +399,21 @@ class ClusterStatusReportTest {
   }
 
   @Test
+  void a_drained_node_is_a_warning_while_it_runs_and_not_after_it_has_stopped() {
+    UUID uuid = new UUID(0, 4);
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            4, uuid, uuid, "n4:1", 0, "", 1 << 20, "", 0, "", 0, 0));
+    apply(new MetadataRecord.BrokerUnfenced(4, image.brokers().get(4).epoch()));
+    apply(new MetadataRecord.NodeChanged(4, NodeState.ACTIVE.with(NodeState.Mode.DRAINING)));
+    reports(4, SOUND, WHOLE);
+    assertOnly(Kind.DRAINED_NODE_RUNS, "Node 4 is drained, but still runs");
+
+    peers.put(4, NodeObservation.without(Contact.ENDED));
+    assertTrue(status().healthy(), status().problems()::toString);
+  }
+
+  @Test
   void a_voter_with_another_directory_is_lost() {
     voters.set(2, new Voter(3, new UUID(9, 9), "n3:1"));
     assertOnly(Kind.VOTER_LOST, "voter 3");
