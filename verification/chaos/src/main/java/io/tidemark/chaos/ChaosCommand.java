@@ -9,6 +9,7 @@ import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.chaos.attack.AttackCommand;
 import io.tidemark.chaos.damage.DamageRepairCommand;
 import io.tidemark.chaos.fault.FaultKind;
+import io.tidemark.chaos.fault.HostsFile;
 import io.tidemark.chaos.workload.ChaosWorkload;
 import io.tidemark.chaos.workload.ChaosWorkloads;
 import io.tidemark.chaos.workload.OperationTimeline;
@@ -79,9 +80,9 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
       paramLabel = "FAULT",
       split = ",",
       description =
-          "Some of kill, restart, pause, cut, cut-one-way, slow-disk, hanging-disk, full-disk,"
-              + " slow-dns, blocked-dispatcher and clock-jump; or none (default: all). The fault"
-              + " 'cut' is a network partition.")
+          "Some of kill, restart, pause, changed-address, silent-host, cut, cut-one-way, slow-disk,"
+              + " hanging-disk, full-disk, slow-dns, blocked-dispatcher and clock-jump; or none"
+              + " (default: all). The fault 'cut' is a network partition.")
   private List<String> faults;
 
   @Option(
@@ -150,6 +151,13 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     output =
         Files.createDirectories(
             output == null ? cluster.parent().resolve("chaos-" + seed) : output);
+    HostsFile names = HostsFile.install(output.resolve("hosts"), BenchCluster.NODES);
+    cluster.require(
+        plan.upgrade() != null
+            || plan.kinds().stream().noneMatch(FaultKind::changesAddress)
+            || HostsFile.canChangeAddresses(),
+        "changed-address and silent-host need loopback addresses besides 127.0.0.1, which this"
+            + " host lacks; choose other faults with --faults");
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("seed", seed);
     parameters.put("seconds", seconds);
@@ -157,7 +165,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     cluster.addTo(parameters);
     parameters.put("svg", output.resolve("chaos.svg").toString());
     System.out.println("seed " + seed);
-    return BenchmarkRunner.execute(cluster, parameters, nodeOptions(plan), this::measure);
+    return BenchmarkRunner.execute(cluster, parameters, nodeOptions(plan, names), this::measure);
   }
 
   private List<FaultKind> chosenKinds() {
@@ -168,7 +176,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     return Arrays.stream(FaultKind.values()).filter(it -> chosen.contains(it.toString())).toList();
   }
 
-  private BenchCluster.NodeOptions nodeOptions(ChaosRun.Plan plan) {
+  private BenchCluster.NodeOptions nodeOptions(ChaosRun.Plan plan, HostsFile names) {
     return new BenchCluster.NodeOptions() {
       @Override
       public void prepare(NodeProcesses nodes) throws IOException {
@@ -182,7 +190,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
             new ChaosRun(
                 plan,
                 ChaosWorkloads.all().stream().filter(it -> loads.contains(it.name())).toList(),
-                nodes);
+                nodes,
+                names);
       }
 
       @Override

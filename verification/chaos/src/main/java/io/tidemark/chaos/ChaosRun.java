@@ -8,6 +8,7 @@ import io.tidemark.chaos.fault.ChaosFault;
 import io.tidemark.chaos.fault.FaultEpisode;
 import io.tidemark.chaos.fault.FaultKind;
 import io.tidemark.chaos.fault.FaultSchedule;
+import io.tidemark.chaos.fault.HostsFile;
 import io.tidemark.chaos.fault.Nemesis;
 import io.tidemark.chaos.fault.ShutdownRecorder;
 import io.tidemark.chaos.workload.ChaosWorkload;
@@ -78,22 +79,24 @@ public final class ChaosRun {
   private long sampledAt;
 
   /** Prepares the nodes, which must not run yet. */
-  public ChaosRun(Plan plan, List<ChaosWorkload> loads, NodeProcesses nodes) throws IOException {
+  public ChaosRun(Plan plan, List<ChaosWorkload> loads, NodeProcesses nodes, HostsFile names)
+      throws IOException {
     this.plan = plan;
     this.loads = loads;
     this.nodes = nodes;
-    this.nemesis = new Nemesis(nodes);
+    this.nemesis = new Nemesis(nodes, names);
     List<String> settings = new ArrayList<>();
     for (ChaosWorkload load : loads) {
       settings.add(load.nodeSettings());
     }
     settings.add("akka.extensions += \"" + ShutdownRecorder.class.getName() + "\"");
     nodes.withSettings(String.join("\n", settings));
-    nodes.withHostName();
+    nodes.withHostNames(HostsFile::nameOf);
   }
 
   public List<String> jvmOptions(int id) {
     List<String> options = new ArrayList<>(nemesis.jvmOptions(id, plan.upgrade() == null));
+    options.add("-Dtidemark.kafka.host=" + nodes.hostOf(id));
     options.add("-Dtidemark.kafka.port=" + nodes.kafkaPortOf(id));
     if (plan.upgrade() != null) {
       options.addAll(plan.upgrade().jvmOptions(id));

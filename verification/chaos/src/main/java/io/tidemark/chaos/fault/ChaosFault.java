@@ -25,7 +25,15 @@ public record ChaosFault(
       case CUT_ONE_WAY -> "cut %s>%s".formatted(node, peer);
       case SLOW_DISK, SLOW_DNS -> "%s %s (%s ms)".formatted(kind, node, amountMs);
       case CLOCK_JUMP -> String.format(Locale.ROOT, "%s %d (%+d s)", kind, node, amountMs / 1_000);
-      case KILL, RESTART, PAUSE, HANGING_DISK, FULL_DISK, BLOCKED_DISPATCHER -> kind + " " + node;
+      case KILL,
+          RESTART,
+          PAUSE,
+          CHANGED_ADDRESS,
+          SILENT_HOST,
+          HANGING_DISK,
+          FULL_DISK,
+          BLOCKED_DISPATCHER ->
+          kind + " " + node;
     };
   }
 

@@ -10,6 +10,8 @@ public enum FaultKind {
   KILL(Part.PROCESS),
   RESTART(Part.PROCESS),
   PAUSE(Part.PROCESS),
+  CHANGED_ADDRESS(Part.PROCESS),
+  SILENT_HOST(Part.PROCESS),
   CUT(Part.LINK),
   CUT_ONE_WAY(Part.LINK),
   SLOW_DISK(Part.DISK),
@@ -39,6 +41,11 @@ public enum FaultKind {
 
   public Part part() {
     return part;
+  }
+
+  /** Returns whether the node has a new IP address after this fault. */
+  public boolean changesAddress() {
+    return this == CHANGED_ADDRESS || this == SILENT_HOST;
   }
 
   /** Returns whether the node may shut down under this fault without failing the test. */

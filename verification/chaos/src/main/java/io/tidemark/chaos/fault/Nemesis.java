@@ -32,11 +32,19 @@ public final class Nemesis {
   private final Map<Integer, Process> stopping = new HashMap<>();
   private final Set<Integer> exited = new TreeSet<>();
 
-  public Nemesis(NodeProcesses nodes) {
+  /** The stopping nodes whose address becomes silent when they have exited. */
+  private final Set<Integer> leavingAddress = new HashSet<>();
+
+  private final HostsFile names;
+  private final NodeHosts hosts;
+
+  public Nemesis(NodeProcesses nodes, HostsFile names) {
     this.nodes = nodes;
+    this.names = names;
     for (int id = 1; id <= nodes.count(); id++) {
       faults.put(id, new NodeFaults(nodes.directoryOf(id)).withLinks());
     }
+    this.hosts = new NodeHosts(nodes, names, faults.values());
   }
 
   /**
@@ -45,6 +53,7 @@ public final class Nemesis {
   public List<String> jvmOptions(int id, boolean withAgent) {
     List<String> options = new ArrayList<>(withAgent ? faults.get(id).jvmOptions() : List.of());
     options.add("-D" + ShutdownRecorder.FILE + "=" + shutdownsOf(id));
+    options.add(names.jvmOption());
     return options;
   }
 
@@ -64,6 +73,15 @@ public final class Nemesis {
       case PAUSE -> {
         nodes.pause(id);
         yield () -> nodes.resume(id);
+      }
+      case CHANGED_ADDRESS -> {
+        stopping.put(id, nodes.beginStop(id));
+        leavingAddress.add(id);
+        yield keepDown(id);
+      }
+      case SILENT_HOST -> {
+        hosts.vanish(id);
+        yield keepDown(id);
       }
       case CUT -> {
         Runnable there = cut(id, fault.peer());
@@ -94,6 +112,9 @@ public final class Nemesis {
     stopping.values().removeIf(it -> !it.isAlive());
     boolean allRun = true;
     for (int id : faults.keySet()) {
+      if (!stopping.containsKey(id) && leavingAddress.remove(id)) {
+        hosts.silence(id);
+      }
       Process process = nodes.process(id);
       if (process == null || !process.isAlive()) {
         allRun = false;
@@ -101,6 +122,7 @@ public final class Nemesis {
           exited.add(id);
         }
         if (!keptDown.contains(id) && !stopping.containsKey(id)) {
+          hosts.prepareStart(id);
           nodes.start(id);
         }
       }
@@ -151,8 +173,9 @@ public final class Nemesis {
     return nodes.directoryOf(id).resolve("shutdowns").toFile();
   }
 
-  /** Kills the processes that are still stopping, since nobody else knows them. */
-  public void close() {
+  /** Kills the processes that are still stopping, and releases the nodes' old addresses. */
+  public void close() throws IOException {
     stopping.values().forEach(Process::destroyForcibly);
+    hosts.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.chaos.workload;
 
 import io.tidemark.bench.accounts.AccountLoad;
+import io.tidemark.internal.channel.artery.ArteryConnectionMonitor;
 import io.tidemark.internal.cli.local.ProcessCluster;
 
 /**
@@ -30,6 +31,9 @@ final class EntityWorkload implements ChaosWorkload {
   public void start(ProcessCluster started, OperationTimeline times) {
     cluster = started;
     timeline = times;
+    // The deposits travel through Artery from outside the cluster. As in a client that connects by
+    // remoting, something must close the connections to a vanished host.
+    ArteryConnectionMonitor.start(cluster.system());
     deposits =
         new AccountLoad(
             cluster.system().classicSystem(),

@@ -45,7 +45,7 @@ final class KafkaClientWorkload implements ChaosWorkload {
     topic = new CheckedTopic(cluster, name());
     String servers =
         IntStream.rangeClosed(1, cluster.nodes().count())
-            .mapToObj(id -> "127.0.0.1:" + cluster.nodes().kafkaPortOf(id))
+            .mapToObj(id -> cluster.nodes().hostOf(id) + ":" + cluster.nodes().kafkaPortOf(id))
             .collect(Collectors.joining(","));
     producer =
         new KafkaProducer<>(

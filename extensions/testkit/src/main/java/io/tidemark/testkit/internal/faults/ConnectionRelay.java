@@ -44,18 +44,28 @@ final class ConnectionRelay {
     return "cut-from-" + port;
   }
 
+  static String bypassFor(InetSocketAddress target) {
+    // The faults are stored as properties, in whose names a colon is a separator.
+    String ipAddress = target.getAddress().getHostAddress().replace(':', '-');
+    return "bypass-" + ipAddress + "-" + target.getPort();
+  }
+
   /**
-   * Starts a relay to the target, and returns the relay's address. If the target is unresolved or
-   * refuses connections, returns the original address, so that the node sees the real error.
+   * Starts a relay to the target, and returns the relay's address. If the target is unresolved,
+   * refuses connections or is known to be silent, returns the original address, so that the node
+   * sees the real error or timeout.
    */
   static SocketAddress route(SocketAddress to) {
     if (!(to instanceof InetSocketAddress target) || target.isUnresolved()) {
       return to;
     }
+    if (FaultHooks.isOn(bypassFor(target))) {
+      return to;
+    }
     ConnectionRelay relay = new ConnectionRelay(target);
     try {
       relay.probe();
-      ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+      ServerSocket listener = new ServerSocket(0, 1, relay.listenAddress());
       start(() -> relay.run(listener));
       return listener.getLocalSocketAddress();
     } catch (ConnectException refused) {
@@ -63,6 +73,15 @@ final class ConnectionRelay {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Returns the target's own IP address if it is a loopback address. A node compares the address of
+   * a connection with the peer's DNS record, and would take a difference for a replaced host.
+   */
+  private InetAddress listenAddress() {
+    InetAddress address = target.getAddress();
+    return address.isLoopbackAddress() ? address : InetAddress.getLoopbackAddress();
   }
 
   /**

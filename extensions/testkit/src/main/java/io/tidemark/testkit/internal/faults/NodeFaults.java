@@ -2,6 +2,7 @@ package io.tidemark.testkit.internal.faults;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -134,6 +135,14 @@ public final class NodeFaults {
       here.run();
       there.run();
     };
+  }
+
+  /**
+   * Makes the node connect to these ports directly. The relay for {@link #cutLink} accepts every
+   * connection at once, and would hide that an attempt to reach a silent address times out.
+   */
+  public Runnable bypassRelay(List<InetSocketAddress> targets) {
+    return begin(targets.stream().map(ConnectionRelay::bypassFor).toList(), 1);
   }
 
   /** Ends all faults of the node. */

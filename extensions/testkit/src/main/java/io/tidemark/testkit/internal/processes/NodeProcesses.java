@@ -61,8 +61,12 @@ public final class NodeProcesses implements AutoCloseable {
   private final Map<Integer, Process> processes = new HashMap<>();
 
   private final Map<Integer, ProcessPause> pauses = new HashMap<>();
+
+  /** The suspended processes that other processes have replaced. */
+  private final List<Process> abandoned = new ArrayList<>();
+
   private final List<String> arguments = new ArrayList<>();
-  private String host = "127.0.0.1";
+  private IntFunction<String> hosts = id -> "127.0.0.1";
   private boolean http;
   private boolean standaloneTuning;
   private boolean closed;
@@ -108,18 +112,24 @@ public final class NodeProcesses implements AutoCloseable {
 
   public List<String> clientAddresses() {
     return IntStream.rangeClosed(1, count())
-        .mapToObj(id -> "127.0.0.1:" + portOf(id, PortKind.CLIENT))
+        .mapToObj(id -> hostOf(id) + ":" + portOf(id, PortKind.CLIENT))
         .toList();
   }
 
   public synchronized List<String> addresses() {
-    return IntStream.rangeClosed(1, count()).mapToObj(id -> host + ":" + arteryPortOf(id)).toList();
+    return IntStream.rangeClosed(1, count())
+        .mapToObj(id -> hostOf(id) + ":" + arteryPortOf(id))
+        .toList();
   }
 
-  /** Makes the nodes look each other up as {@code localhost}. Call it before they start. */
-  public synchronized void withHostName() {
-    host = "localhost";
-    arguments.add("--host=" + host);
+  /** Returns the name or IP address at which the node listens. */
+  public synchronized String hostOf(int id) {
+    return hosts.apply(id);
+  }
+
+  /** Gives each node a host name instead of {@code 127.0.0.1}. Call it before they start. */
+  public synchronized void withHostNames(IntFunction<String> names) {
+    hosts = names;
   }
 
   /** Gives all nodes these settings, in HOCON. Call it once, before they start. */
@@ -199,6 +209,8 @@ public final class NodeProcesses implements AutoCloseable {
                 String.valueOf(id),
                 "--dir",
                 dataOf(id).toString(),
+                "--host",
+                hostOf(id),
                 "--port",
                 String.valueOf(arteryPortOf(id)),
                 "--rack",
@@ -314,6 +326,19 @@ public final class NodeProcesses implements AutoCloseable {
     }
   }
 
+  /**
+   * Suspends the node's process for good, so that it neither answers nor closes its connections.
+   * The node then counts as stopped. The process is killed by {@link #close} at the latest.
+   */
+  public synchronized Process abandon(int id) throws IOException {
+    pause(id);
+    pauses.remove(id);
+    Process process = remove(id);
+    abandoned.removeIf(it -> !it.isAlive());
+    abandoned.add(process);
+    return process;
+  }
+
   private synchronized Process remove(int id) {
     return processes.remove(id);
   }
@@ -362,6 +387,7 @@ public final class NodeProcesses implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
+    abandoned.forEach(process -> process.destroyForcibly().onExit().join());
     processes.values().forEach(Process::destroy);
     long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_SECONDS);
     for (Process process : processes.values()) {

@@ -157,6 +157,21 @@ class NodeFaultsTest {
     assertEquals("ConnectException", ask("connect " + port));
   }
 
+  @Test
+  void a_connection_to_a_bypassed_port_does_not_pass_through_the_relay() throws Exception {
+    try (ServerSocket server = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
+      String port = String.valueOf(server.getLocalPort());
+      ask("connect " + port);
+      assertThat(ask("peer-port")).isNotEqualTo(port);
+
+      faults.bypassRelay(List.of((InetSocketAddress) server.getLocalSocketAddress()));
+      awaitFollowed();
+      ask("connect " + port);
+
+      assertEquals(port, ask("peer-port"));
+    }
+  }
+
   private static void assertBlocksUntil(Runnable end, String command) throws Exception {
     awaitFollowed();
     send(command);
@@ -231,6 +246,7 @@ class NodeFaultsTest {
       LongSupplier reference = System::currentTimeMillis;
       return switch (words[0]) {
         case "has" -> FaultHooks.isOn(words[1]);
+        case "peer-port" -> socket.socket().getPort();
         case "space" -> Files.getFileStore(Path.of(".")).getUsableSpace();
         case "clock" ->
             Math.min(

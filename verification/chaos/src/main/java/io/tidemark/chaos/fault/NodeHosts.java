@@ -1,0 +1,103 @@
+package io.tidemark.chaos.fault;
+
+import io.tidemark.internal.journal.directory.DirectoryLock;
+import io.tidemark.testkit.internal.faults.NodeFaults;
+import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Moves the chaos test's nodes to new IP addresses, as Kubernetes does when it replaces a pod. The
+ * node keeps its host name, ports and storage directory, and its old address answers nothing.
+ *
+ * <p>The old address stays silent until the same node moves again, and so does the suspended
+ * process of a vanished host. A peer that still uses a dead connection or the old address is
+ * therefore not rescued when the fault ends.
+ */
+final class NodeHosts implements Closeable {
+  private final NodeProcesses nodes;
+  private final HostsFile names;
+  private final Collection<NodeFaults> agents;
+
+  /** What keeps each node's previous address silent. */
+  private final Map<Integer, List<Closeable>> previousHosts = new HashMap<>();
+
+  /** The nodes whose names still point to a silent address. */
+  private final Set<Integer> moving = new HashSet<>();
+
+  NodeHosts(NodeProcesses nodes, HostsFile names, Collection<NodeFaults> agents) {
+    this.nodes = nodes;
+    this.names = names;
+    this.agents = agents;
+  }
+
+  /** Suspends the node for good, with all its connections open, and silences its address. */
+  void vanish(int id) throws IOException {
+    Process suspended = nodes.abandon(id);
+    silence(id);
+    previousHosts.get(id).add(suspended::destroyForcibly);
+  }
+
+  /** Silences the address of a node that has exited or is suspended. */
+  void silence(int id) throws IOException {
+    releasePreviousHost(id);
+    List<Closeable> resources = new ArrayList<>();
+    previousHosts.put(id, resources);
+    moving.add(id);
+    List<InetSocketAddress> ports =
+        Stream.concat(nodes.portsOf(id).stream(), Stream.of(nodes.kafkaPortOf(id)))
+            .map(port -> new InetSocketAddress(names.addressOf(id), port))
+            .toList();
+    for (NodeFaults agent : agents) {
+      resources.add(agent.bypassRelay(ports)::run);
+    }
+    for (InetSocketAddress port : ports) {
+      resources.add(new SilentPort(port));
+    }
+  }
+
+  /** Gives the node a new address if its current one is silent. Call it before each start. */
+  void prepareStart(int id) throws IOException {
+    if (moving.remove(id)) {
+      names.changeAddress(id);
+      breakLock(nodes.dataOf(id).resolve(DirectoryLock.FILE));
+    }
+  }
+
+  /**
+   * Replaces the storage directory's lock file by a copy. A vanished host's lock ends with the
+   * host, but the suspended process that stands for it still holds the lock on the original.
+   */
+  private static void breakLock(Path lock) throws IOException {
+    if (Files.exists(lock)) {
+      Path copy = Files.copy(lock, lock.resolveSibling("lock.copy"));
+      Files.move(copy, lock, StandardCopyOption.ATOMIC_MOVE);
+    }
+  }
+
+  private void releasePreviousHost(int id) throws IOException {
+    for (Closeable resource : previousHosts.getOrDefault(id, List.of())) {
+      resource.close();
+    }
+    previousHosts.remove(id);
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (int id : List.copyOf(previousHosts.keySet())) {
+      releasePreviousHost(id);
+    }
+  }
+}
