@@ -6,6 +6,7 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import com.typesafe.config.Config;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
@@ -74,7 +75,7 @@ public final class TlsFileWatcher implements Extension {
         .scheduleWithFixedDelay(
             INTERVAL,
             INTERVAL,
-            this::reload,
+            FatalFailureMonitor.get(system).vital(this::reload),
             system.dispatchers().lookup("akka.actor.default-blocking-io-dispatcher"));
   }
 
