@@ -82,7 +82,7 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             - {name: management, containerPort: 8558}
-          # Recovery after a crash can take minutes.
+          # The port opens last, which can take long on a busy host.
           startupProbe:
             httpGet: {path: /alive, port: management}
             periodSeconds: 2
