@@ -237,6 +237,34 @@
               <outputDirectory>${project.build.directory}/other-jackson</outputDirectory>
             </configuration>
           </execution>
+          <execution>
+            <!-- For the test that runs the Kubernetes example. As dependencies, these would change the nodes of all other tests. -->
+            <id>example-libraries</id>
+            <phase>process-test-resources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.typesafe.akka</groupId>
+                  <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
+                  <version>${akka.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.fasterxml.jackson.module</groupId>
+                  <artifactId>jackson-module-scala_${scala.binary}</artifactId>
+                  <version>${jackson.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.thoughtworks.paranamer</groupId>
+                  <artifactId>paranamer</artifactId>
+                  <version>2.8.3</version>
+                </artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}/example-libraries</outputDirectory>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

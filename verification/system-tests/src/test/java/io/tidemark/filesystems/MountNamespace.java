@@ -2,63 +2,28 @@ package io.tidemark.filesystems;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidemark.jvm.JavaCommand;
 import io.tidemark.jvm.Mounts;
-import java.io.BufferedReader;
+import io.tidemark.processes.NamespacedJvm;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.lang.reflect.Method;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.Assertions;
-import org.junit.jupiter.api.extension.AfterAllCallback;
-import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.InvocationInterceptor;
-import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /**
- * Runs the test methods of a class in a second JVM, as root and in a private mount namespace. The
- * methods take no parameters, and share that JVM until one of them fails.
- *
- * <p>No other process sees what the tests mount. The kernel removes the mounts and their loop
- * devices when the second JVM exits, which it does as soon as its standard input is closed. So
- * nothing is left behind even if the build is killed.
+ * Runs the tests of a class in a private mount namespace, in which they can mount loop devices and
+ * change the host's boot ID. The kernel removes the mounts and the loop devices afterwards.
  */
-final class MountNamespace implements InvocationInterceptor, AfterAllCallback {
-  private static final String PASSED = "The test in the mount namespace has passed.";
-  private static final String FAILED = "The test in the mount namespace has failed:";
-  private static final Duration TEST_TIMEOUT = Duration.ofMinutes(10);
-
-  /**
-   * Keeps temporary files in memory, and makes the boot ID writable. The shell remains the JVM's
-   * parent, because sudo would suspend itself whenever its own child is suspended.
-   */
-  private static final String SETUP =
+final class MountNamespace extends NamespacedJvm {
+  private static final String MAKE_BOOT_ID_WRITABLE =
       """
-      mount -t tmpfs tidemark-test "$0"
       cat /proc/sys/kernel/random/boot_id >"$0/boot-id"
       mount --bind "$0/boot-id" /proc/sys/kernel/random/boot_id
-      LC_ALL=C.UTF-8 "$@" || exit
       """;
 
-  private static boolean isInside;
-
-  private Path directory;
-  private Process jvm;
-
-  /** Returns a new directory that exists only in the namespace. */
-  static Path newDirectory() throws IOException {
-    if (!isInside) {
-      throw new IllegalStateException("Annotate the test with @ExtendWith(MountNamespace.class)");
-    }
-    return Files.createTempDirectory("disk");
+  MountNamespace() {
+    super(List.of(), MAKE_BOOT_ID_WRITABLE, Duration.ofMinutes(10));
   }
 
   /** Makes the nodes that start from now on believe that the host has rebooted. */
@@ -67,100 +32,7 @@ final class MountNamespace implements InvocationInterceptor, AfterAllCallback {
   }
 
   @Override
-  public void interceptTestMethod(
-      Invocation<Void> invocation,
-      ReflectiveInvocationContext<Method> test,
-      ExtensionContext context)
-      throws Exception {
-    invocation.skip();
-    if (jvm == null) {
-      start(test.getTargetClass());
-    }
-    jvm.outputWriter().append(test.getExecutable().getName()).append('\n').flush();
-    BufferedReader output = jvm.inputReader();
-    try {
-      Assertions.assertTimeoutPreemptively(TEST_TIMEOUT, () -> awaitSuccess(output));
-    } catch (AssertionError e) {
-      stop();
-      throw e;
-    }
-  }
-
-  private void start(Class<?> testClass) throws IOException {
+  protected void assumePrivilege() {
     assumeTrue(Mounts.canUseLoopDevices(), Mounts.WHY_SKIPPED);
-    directory = Files.createTempDirectory("tidemark-mounts");
-    List<String> options =
-        List.of(
-            "-ea",
-            "-Dakka.fail-mixed-versions=off",
-            "-Xms512m",
-            "-Xmx1g",
-            "-XX:-UsePerfData",
-            "-Djava.io.tmpdir=" + directory);
-    ProcessBuilder java = JavaCommand.of(options, MountNamespace.class, testClass.getName());
-    java.command()
-        .addAll(
-            0,
-            Mounts.asRoot(
-                "unshare",
-                "--mount",
-                "--propagation=private",
-                "sh",
-                "-ec",
-                SETUP,
-                directory.toString()));
-    jvm = java.start();
-  }
-
-  private static void awaitSuccess(BufferedReader output) throws IOException {
-    for (String line = output.readLine(); line != null; line = output.readLine()) {
-      if (line.endsWith(PASSED)) {
-        return;
-      }
-      if (line.endsWith(FAILED)) {
-        throw new AssertionError(output.lines().collect(Collectors.joining("\n")));
-      }
-      System.out.println(line);
-    }
-    throw new AssertionError("The JVM in the mount namespace has exited. See the test's output.");
-  }
-
-  @Override
-  public void afterAll(ExtensionContext context) throws Exception {
-    if (jvm != null) {
-      stop();
-    }
-  }
-
-  private void stop() throws Exception {
-    Process stopping = jvm;
-    jvm = null;
-    stopping.getOutputStream().close();
-    stopping.onExit().get(TEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    Files.delete(directory);
-  }
-
-  /** Runs the methods of the given class whose names arrive on standard input. */
-  public static void main(String[] arguments) {
-    isInside = true;
-    try (var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-      input.lines().forEach(method -> new Thread(() -> runTest(arguments[0], method)).start());
-    } catch (IOException e) {
-      e.printStackTrace();
-    } finally {
-      Runtime.getRuntime().halt(0);
-    }
-  }
-
-  private static void runTest(String className, String method) {
-    try {
-      Object test = Class.forName(className).getDeclaredConstructor().newInstance();
-      test.getClass().getDeclaredMethod(method).invoke(test);
-      System.out.println(PASSED);
-    } catch (ReflectiveOperationException e) {
-      System.out.println(FAILED);
-      Objects.requireNonNullElse(e.getCause(), e).printStackTrace();
-      Runtime.getRuntime().halt(1);
-    }
   }
 }

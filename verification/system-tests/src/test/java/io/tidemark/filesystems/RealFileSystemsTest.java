@@ -10,6 +10,7 @@ import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
+import io.tidemark.processes.ShellScript;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;

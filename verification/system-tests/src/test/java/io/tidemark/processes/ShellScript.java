@@ -1,4 +1,4 @@
-package io.tidemark.filesystems;
+package io.tidemark.processes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,11 +10,11 @@ import java.util.stream.Stream;
  * A running Bash script. It has its own session, so that it can still undo a fault after the
  * build's process group has been interrupted or killed.
  */
-final class ShellScript {
+public final class ShellScript {
   private final String script;
   private final Process process;
 
-  ShellScript(String script, Object... arguments) throws IOException {
+  public ShellScript(String script, Object... arguments) throws IOException {
     this.script = script;
     var shell = new ProcessBuilder("setsid", "--wait", "bash", "-euc", script, "bash");
     Stream.of(arguments).map(String::valueOf).forEach(shell.command()::add);
@@ -22,16 +22,16 @@ final class ShellScript {
   }
 
   /** Runs a script that must succeed, and returns its output. */
-  static String run(String script, Object... arguments) throws IOException {
+  public static String run(String script, Object... arguments) throws IOException {
     return new ShellScript(script, arguments).finish();
   }
 
-  void expectLine(String line) throws IOException {
+  public void expectLine(String line) throws IOException {
     assertThat(process.inputReader().readLine()).as("the output of %s", script).isEqualTo(line);
   }
 
   /** Closes the script's input, waits until it has succeeded, and returns its remaining output. */
-  String finish() throws IOException {
+  public String finish() throws IOException {
     process.getOutputStream().close();
     String output = process.inputReader().lines().collect(Collectors.joining("\n"));
     assertThat(process.onExit().join().exitValue())
