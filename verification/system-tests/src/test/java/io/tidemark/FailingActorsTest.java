@@ -66,6 +66,7 @@ class FailingActorsTest {
         "tidemark-standby-.*",
         "tidemark-replicas",
         "tidemark-join",
+        "tidemark-artery-monitor",
         "tidemark-history");
   }
 
