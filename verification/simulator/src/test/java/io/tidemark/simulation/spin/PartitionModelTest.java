@@ -40,6 +40,7 @@ class PartitionModelTest {
     assumeTrue(Spin.isInstalled(), "the model needs the programs spin and gcc on the PATH");
   }
 
+  @Tag("share-model")
   @ParameterizedTest(name = "{0} records, {1} faults, {2}")
   @CsvSource({"2, 2, REPORTED_LOSS", "2, 2, SILENT_LOSS", "1, 3, SILENT_LOSS"})
   void the_invariants_hold_in_every_state(int records, int faults, Disks disks) throws Exception {
@@ -57,6 +58,7 @@ class PartitionModelTest {
         .hasMessageContaining("max search depth too small");
   }
 
+  @Tag("share-model")
   @ParameterizedTest
   @EnumSource
   void a_planted_bug_violates_an_invariant_and_the_cores_do_not_follow_its_trace(PlantedBug bug)
