@@ -308,6 +308,7 @@
                   <excludes>
                     <exclude>**/interop/*</exclude>
                     <exclude>**/backups/*</exclude>
+                    <exclude>**/kubernetes/KubernetesTest</exclude>
                     <exclude>**/cli/UpgradeTest</exclude>
                     <exclude>**/cli/BenchTest</exclude>
                     <exclude>**/*$*</exclude>
@@ -323,6 +324,7 @@
                   <includes>
                     <include>**/interop/*Test</include>
                     <include>**/backups/*Test</include>
+                    <include>**/kubernetes/KubernetesTest</include>
                     <include>**/cli/UpgradeTest</include>
                     <include>**/cli/BenchTest</include>
                   </includes>
