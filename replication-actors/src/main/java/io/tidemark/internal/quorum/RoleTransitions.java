@@ -384,11 +384,16 @@ class RoleTransitions {
     resign(ResignationCause.SLOW_DISK, step);
   }
 
-  /** Logs a warning, because the other voters may not hear of this resignation, and resigns. */
+  /**
+   * Resigns and logs the reason, because the other voters may not hear of this resignation. The
+   * line is not a warning, because the last voter of a cluster that is being shut down resigns in
+   * this way too. {@link ElectionStallReporter} warns if the quorum stays without a leader.
+   */
   void resignWithoutMajority(QuorumStep step) {
     String message =
         "broker %s resigns as the controller, because no majority of the voters has fetched from it for %s ms. The voters elect a controller when a majority of them is connected again";
-    warn(message.formatted(me.self(), leading.majoritySilenceMs(step.now())), step);
+    String line = message.formatted(me.self(), leading.majoritySilenceMs(step.now()));
+    step.replicate(out -> out.add(new ReplicaEffect.Report(false, line)));
     resign(ResignationCause.LOST_MAJORITY, step);
   }
 

@@ -107,7 +107,9 @@ class ElectionReasonTest {
     assertThat(leader.replica(ReplicaEffect.Report.class))
         .anyMatch(
             it ->
-                it.message().contains("no majority of the voters has fetched from it for 1600 ms"));
+                it.message().contains("no majority of the voters has fetched from it for 1600 ms"))
+        .as("the last voter of a cluster that shuts down gracefully must not log a warning")
+        .noneMatch(ReplicaEffect.Report::warning);
     assertEquals(List.of(ResignationCause.LOST_MAJORITY), announcedCauses(leader));
     assertEquals(
         new ElectionReason.LeaderResigned(1, ResignationCause.LOST_MAJORITY),
