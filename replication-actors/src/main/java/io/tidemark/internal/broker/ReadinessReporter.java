@@ -12,8 +12,9 @@ import java.util.Optional;
 
 /**
  * Produces the log lines that tell an operator when this node is ready, which means that it is
- * registered, is not fenced, and has all its replicas in sync, except those whose logs have failed.
- * Afterwards, it reports when this node is fenced and when other nodes stop or return.
+ * registered, is not fenced, is a member of the recognized Akka cluster, and has all its replicas
+ * in sync, except those whose logs have failed. Afterwards, it reports when this node is fenced and
+ * when other nodes stop or return.
  */
 final class ReadinessReporter {
   /**
@@ -62,11 +63,13 @@ final class ReadinessReporter {
     }
     seen = image;
     seenEpoch = brokerEpoch;
-    boolean serves = isInService(image.brokers().get(self), brokerEpoch);
+    RegisteredBroker me = image.brokers().get(self);
+    boolean serves = isInService(me, brokerEpoch);
     if (reported) {
       return serves ? othersChanged(image) : Optional.of(new Report(false, outOfService()));
     }
-    if (!serves || !behind.all().isEmpty() || image.backups().isClosed()) {
+    boolean hasJoined = serves && image.nodes().recognized().hasMember(me.uid());
+    if (!hasJoined || !behind.all().isEmpty() || image.backups().isClosed()) {
       readyAt = NEVER;
       return Optional.empty();
     }

@@ -91,8 +91,33 @@ class ReadinessReporterTest {
         readiness.report(image, epoch, SECOND));
   }
 
+  @Test
+  void a_node_is_not_reported_as_ready_while_it_is_outside_of_the_recognized_akka_cluster() {
+    long epoch = registers(1);
+    starts(2);
+    starts(3);
+
+    assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
+    joinsAkkaCluster(1);
+    assertEquals(
+        Optional.of("Node 1 ready: 3 of 3 nodes, 0 of its 0 replicas in sync"),
+        readiness.report(image, epoch, SECOND).map(Report::message));
+  }
+
   /** Returns the broker's epoch. */
   private long starts(int broker) {
+    long epoch = registers(broker);
+    joinsAkkaCluster(broker);
+    return epoch;
+  }
+
+  private void joinsAkkaCluster(int broker) {
+    long uid = image.brokers().get(broker).uid();
+    apply(new MetadataRecord.RecognizedClusterChanged(image.nodes().recognized().withMember(uid)));
+  }
+
+  /** Returns the broker's epoch. */
+  private long registers(int broker) {
     long epoch = image.nextOffset();
     apply(
         BrokerFixtures.registered(
