@@ -4,6 +4,7 @@ import static io.tidemark.testkit.NumberedRecords.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.ActorSystem;
@@ -28,10 +29,13 @@ import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.tls.PemSslEngineProvider;
 import io.tidemark.internal.wire.ClientClusterCheck;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -218,6 +222,37 @@ class AuthenticationTest {
     assertRefused(with("login = \"alice:of-the-nodes-0123456789\""), PortKind.CLIENT, with(SECRET));
     assertRefused(with("secret = of-alice-0123456789"), PortKind.DATA, with(SECRET));
     assertRefused(with(""), PortKind.LIVENESS, with(SECRET));
+  }
+
+  @Test
+  void a_slow_tls_handshake_is_closed_after_9_s_instead_of_3_s_while_it_makes_progress()
+      throws Exception {
+    PortListener listener =
+        new PortListener(
+            "data",
+            new InetSocketAddress("127.0.0.1", 0),
+            loop,
+            ServerHandshake.protocol(node, PortKind.DATA),
+            new ConnectionLimits.Maximum(9, 9));
+    listener.accept((accepted, who) -> accepted.close("nobody authenticates in this test"));
+    byte[] headerOfA16KiBHandshakeRecord = {22, 3, 3, 64, 0};
+    long connectedAt = System.nanoTime();
+
+    try (Socket slowPeer = new Socket("127.0.0.1", listener.number())) {
+      OutputStream output = slowPeer.getOutputStream();
+      output.write(headerOfA16KiBHandshakeRecord);
+      assertThrows(
+          IOException.class,
+          () -> {
+            while (true) {
+              output.write(0);
+              Thread.sleep(100);
+            }
+          });
+    }
+
+    assertThat(Duration.ofNanos(System.nanoTime() - connectedAt))
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(9));
   }
 
   private static HandshakeCredentials speaking(int lowest, int highest, HandshakeCredentials own) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
 import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.protocol.IdentityCheck;
@@ -41,6 +43,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    * its thread.
    */
   private static final int MAX_READS = 4;
+
+  /** Bounds the time for which an unauthenticated peer can keep a connection by sending slowly. */
+  private static final int MAX_TLS_HANDSHAKE_PERIODS = 3;
 
   /** Kept small, because an unauthenticated peer can make each connection buffer one such read. */
   private static final int UNFRAMED_BYTES = 32 << 10;
@@ -85,7 +90,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile SelectorLoop servingLoop;
 
   private SelectionKey key;
-  private Runnable cancelDeadline;
+  private volatile Runnable cancelDeadline;
   private volatile long lastReceivedAt;
   private volatile boolean connected;
   private volatile boolean refused;
@@ -125,9 +130,8 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    */
   public void greet(Handler greeting, InetSocketAddress target) {
     handler = greeting;
-    cancelDeadline =
-        loop.schedule(ConnectionLimits.GREETING_NANOS, () -> fail("no greeting within 3 s"));
-    closed.thenRun(cancelDeadline);
+    scheduleHandshakeDeadline(1);
+    closed.thenRun(() -> cancelDeadline.run());
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
@@ -138,6 +142,27 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     } catch (IOException | RuntimeException e) {
       failed(e);
     }
+  }
+
+  /**
+   * Closes the connection if its handshake has not ended after one more period. A TLS handshake in
+   * which the peer has sent something meanwhile gets another period. A starting node with little
+   * CPU time runs dozens of handshakes at once, and abandoning them would only add to its work.
+   */
+  private void scheduleHandshakeDeadline(int period) {
+    long receivedAtBefore = lastReceivedAt;
+    cancelDeadline =
+        loop.schedule(
+            ConnectionLimits.GREETING_NANOS,
+            () -> {
+              boolean isProgressing = tls != null && lastReceivedAt != receivedAtBefore;
+              if (isProgressing && period < MAX_TLS_HANDSHAKE_PERIODS && !closed.isDone()) {
+                scheduleHandshakeDeadline(period + 1);
+              } else {
+                long seconds = NANOSECONDS.toSeconds(period * ConnectionLimits.GREETING_NANOS);
+                fail("no greeting within " + seconds + " s");
+              }
+            });
   }
 
   /** Makes the connection read frames into pooled arrays. Call this method before {@link #open}. */
