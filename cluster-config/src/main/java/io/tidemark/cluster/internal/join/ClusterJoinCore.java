@@ -216,13 +216,18 @@ public final class ClusterJoinCore {
    */
   private Optional<String> chooseJoinTarget(
       List<RegisteredBroker> members, Set<Integer> refusing, long now) {
-    List<String> candidates =
+    List<RegisteredBroker> running =
         members.stream()
             .filter(it -> !it.shuttingDown() && !(it.fenced() && it.interrupted()))
-            .filter(it -> !refusing.contains(it.id()))
-            .map(RegisteredBroker::address)
             // An earlier process with another broker ID may have had this node's address.
-            .filter(address -> !address.equals(node.address()))
+            .filter(it -> !it.address().equals(node.address()))
+            .toList();
+    // If all of them refuse connections, a firewall may admit only Artery's port.
+    boolean allRefuse = running.stream().allMatch(it -> refusing.contains(it.id()));
+    List<String> candidates =
+        running.stream()
+            .filter(it -> allRefuse || !refusing.contains(it.id()))
+            .map(RegisteredBroker::address)
             .toList();
     if (candidates.isEmpty()) {
       return Optional.empty();

@@ -103,12 +103,27 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_does_not_join_members_that_are_fenced_or_refuse_connections() {
-    recognize(List.of(2L, 3L));
+  void a_node_does_not_join_a_fenced_member() {
+    recognize(List.of(2L));
     apply(new MetadataRecord.BrokerFenced(2, metadata.brokers().get(2).epoch(), true));
-    refusing = Set.of(3);
 
-    assertEquals(List.of(claim(1, false, 3L)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(claim(1, false)), decide(WANTS_TO_JOIN));
+  }
+
+  @Test
+  void a_node_prefers_to_join_a_member_that_does_not_refuse_connections() {
+    recognize(List.of(2L, 3L));
+    refusing = Set.of(2);
+
+    assertEquals(List.of(new Effect.Join("node-3"), claim(1, false, 2L)), decide(WANTS_TO_JOIN));
+  }
+
+  @Test
+  void a_node_still_joins_if_a_firewall_rejects_the_liveness_port_of_every_member() {
+    recognize(List.of(2L, 3L));
+    refusing = Set.of(2, 3);
+
+    assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
   }
 
   @Test
