@@ -22,8 +22,9 @@ import org.slf4j.Logger;
  * background. A handshake therefore never waits for the disk, and a broken renewal is reported
  * before a new connection needs it. This class is thread-safe.
  *
- * <p>Invariant: the keys in use come from one version of the files, in which the key belongs to the
- * certificate. While the files are unusable, the previous keys stay in use.
+ * <p>Invariant: the key in use belongs to the certificate in use, and a certificate that the
+ * authorities accept is never replaced by one that they reject. While the files are unusable, the
+ * previous keys stay in use.
  */
 public final class TlsFileWatcher implements Extension {
   static final String SETTINGS = "akka.remote.artery.ssl.rotating-keys-engine";
@@ -76,7 +77,7 @@ public final class TlsFileWatcher implements Extension {
             INTERVAL,
             INTERVAL,
             FatalFailureMonitor.get(system).vital(this::reload),
-            system.dispatchers().lookup("akka.actor.default-blocking-io-dispatcher"));
+            system.dispatchers().lookup("tidemark.blocking-dispatcher"));
   }
 
   private static SecureRandom randomNamed(String name) {
@@ -124,13 +125,30 @@ public final class TlsFileWatcher implements Extension {
     for (int i = 0; i < MAX_READS; i++) {
       List<Pem> again = read();
       if (again.equals(content)) {
-        keys = TlsKeys.of(content.get(0), content.get(1), content.get(2), random);
-        loaded = content;
+        install(content);
         return true;
       }
       content = again;
     }
     throw new IllegalArgumentException("The TLS files %s keep changing".formatted(files));
+  }
+
+  private void install(List<Pem> content) {
+    Pem authorities = content.get(2);
+    TlsKeys next = TlsKeys.of(content.get(0), content.get(1), authorities, random);
+    if (next.rejection().isPresent() && !loaded.isEmpty()) {
+      // The new authorities apply in any case, because one of the old ones may be compromised.
+      TlsKeys previous = TlsKeys.of(loaded.get(0), loaded.get(1), authorities, random);
+      if (previous.rejection().isEmpty()) {
+        keys = previous;
+        loaded = List.of(loaded.get(0), loaded.get(1), authorities);
+        throw new IllegalArgumentException(
+            "The authorities in %s reject the new certificate in %s, so other nodes would reject it too (%s). If it comes from a new authority, first add that authority on all nodes"
+                .formatted(files.get(2), files.get(1), next.rejection().get()));
+      }
+    }
+    keys = next;
+    loaded = content;
   }
 
   private List<Pem> read() {

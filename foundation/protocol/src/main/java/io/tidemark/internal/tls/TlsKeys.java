@@ -4,18 +4,28 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.SecureRandom;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * One version of an actor system's key, certificate and trusted authorities, ready for use. Each
  * version has its own {@code SSLContext}, so that a peer cannot resume a TLS session after its
  * authority has been removed.
+ *
+ * @param rejection why a peer with the same trusted authorities would reject the certificate when
+ *     these keys were loaded, or empty if it would accept it
  */
-public record TlsKeys(SSLContext context, X509Certificate certificate, CertificateExpiry expiry) {
+public record TlsKeys(
+    SSLContext context,
+    X509Certificate certificate,
+    CertificateExpiry expiry,
+    Optional<String> rejection) {
   /**
    * @param certificates the own certificate, followed by any intermediate authorities
    * @param authorities one or more trusted authorities
@@ -44,11 +54,24 @@ public record TlsKeys(SSLContext context, X509Certificate certificate, Certifica
 
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(keys.getKeyManagers(), trust.getTrustManagers(), random);
-      return new TlsKeys(context, chain.get(0), CertificateExpiry.of(chain, trusted));
+      return new TlsKeys(
+          context, chain.get(0), CertificateExpiry.of(chain, trusted), rejectionOf(chain, trust));
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalArgumentException(
           "Cannot use the TLS files %s, %s and %s: %s".formatted(key, certificates, authorities, e),
           e);
+    }
+  }
+
+  private static Optional<String> rejectionOf(
+      List<X509Certificate> chain, TrustManagerFactory trust) {
+    X509TrustManager manager = (X509TrustManager) trust.getTrustManagers()[0];
+    String keyAlgorithm = chain.get(0).getPublicKey().getAlgorithm();
+    try {
+      manager.checkClientTrusted(chain.toArray(X509Certificate[]::new), keyAlgorithm);
+      return Optional.empty();
+    } catch (CertificateException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
     }
   }
 

@@ -129,6 +129,26 @@ class PemSslEngineProviderTest {
   }
 
   @Test
+  void a_renewed_certificate_is_not_used_until_its_authority_is_in_the_bundle() throws Exception {
+    Issued old = root.issue("CN=node", PODS, KeyFormat.EC_SEC1);
+    CertificateAuthority next = new CertificateAuthority();
+    Issued renewed = next.issue("CN=node", PODS, KeyFormat.EC_SEC1);
+    ActorSystem system = system(old, root);
+    TlsFileWatcher files = TlsFileWatcher.get(system);
+
+    renewed.install(dir.resolve("0"), root);
+    files.reload();
+    assertThat(files.keys().certificate().getSerialNumber()).isEqualTo(old.serial());
+    assertThat(BackgroundFailures.get(system).current().get(0).reason())
+        .contains("reject the new certificate", "ca.crt");
+
+    renewed.install(dir.resolve("0"), root, next);
+    files.reload();
+    assertThat(files.keys().certificate().getSerialNumber()).isEqualTo(renewed.serial());
+    assertThat(BackgroundFailures.get(system).current()).isEmpty();
+  }
+
+  @Test
   void a_truncated_bundle_is_rejected_with_the_name_of_its_file() throws Exception {
     ActorSystem system = system(root.issue("CN=node", PODS, KeyFormat.EC_SEC1), root, root);
     Path bundle = dir.resolve("0/ca.crt");
