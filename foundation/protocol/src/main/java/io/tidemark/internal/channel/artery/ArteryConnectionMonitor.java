@@ -142,10 +142,12 @@ public final class ArteryConnectionMonitor {
     boolean isReachable =
         system.provider() instanceof ClusterActorRefProvider
             && ArteryControlStream.isReachableMember(context.getSystem(), peer);
+    StaleConnectionDetector<OutgoingConnection> detector =
+        detectors.computeIfAbsent(peer, it -> new StaleConnectionDetector<>());
+    long now = System.nanoTime();
     List<OutgoingConnection> stale =
-        detectors
-            .computeIfAbsent(peer, it -> new StaleConnectionDetector<>())
-            .ofReplacedProcess(uid, isReachable, open.keySet(), System.nanoTime());
+        detector.ofReplacedProcess(uid, isReachable, open.keySet(), now);
+    detector.recordAddresses(isReachable, Set.copyOf(open.values()), now);
     if (!stale.isEmpty()) {
       close(peer, stale, "a new process has started at that address");
     } else if (StaleConnectionDetector.needsLookup(isReachable, open) && resolving.add(peer)) {
@@ -159,10 +161,14 @@ public final class ArteryConnectionMonitor {
 
   private Behavior<Command> onResolved(Resolved lookup) {
     resolving.remove(lookup.peer());
-    close(
-        lookup.peer(),
-        StaleConnectionDetector.toFormerAddresses(lookup.open(), lookup.ipAddresses()),
-        "its host name now resolves to " + lookup.ipAddresses());
+    // Without a detector, all connections to the peer have closed during the lookup.
+    StaleConnectionDetector<OutgoingConnection> detector = detectors.get(lookup.peer());
+    if (detector != null) {
+      close(
+          lookup.peer(),
+          detector.toFormerAddresses(lookup.open(), lookup.ipAddresses()),
+          "its host name now resolves to " + lookup.ipAddresses());
+    }
     return Behaviors.same();
   }
 

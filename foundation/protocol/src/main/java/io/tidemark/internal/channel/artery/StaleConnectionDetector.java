@@ -1,8 +1,10 @@
 package io.tidemark.internal.channel.artery;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -19,8 +21,9 @@ import java.util.Set;
  * has introduced itself at the peer's address, or if the peer is silent and its host name now has
  * another IP address.
  *
- * <p>Invariant: while the same process stays reachable and all connections to it use one IP
- * address, none of them is closed, whatever DNS answers.
+ * <p>Invariant: once a reachable process has had all its connections at one IP address for three
+ * seconds, no connection to that address is closed while the process stays reachable, whatever DNS
+ * answers.
  *
  * @param <C> identifies a connection
  */
@@ -41,6 +44,14 @@ final class StaleConnectionDetector<C> {
 
   private long process = UNKNOWN_PROCESS;
 
+  /** The IP addresses of the open connections, and since when they have been the same. */
+  private Set<String> addresses = Set.of();
+
+  private long addressesSince;
+
+  /** The IP address at which the current process has responded to heartbeats, if that is known. */
+  private Optional<String> provenAddress = Optional.empty();
+
   /**
    * Records the peer's current state, and returns the connections that belong to its predecessor.
    *
@@ -56,6 +67,7 @@ final class StaleConnectionDetector<C> {
               .filter(connection -> now - usedSince.get(connection) >= MIN_AGE_NANOS)
               .toList();
       usedSince.clear();
+      forgetAddresses();
       process = uid;
       return stale;
     }
@@ -63,6 +75,26 @@ final class StaleConnectionDetector<C> {
       open.forEach(connection -> usedSince.putIfAbsent(connection, now));
     }
     return List.of();
+  }
+
+  /**
+   * Records the IP addresses of the open connections. If they stay at a single address while the
+   * peer is reachable, then heartbeats get through to that address, which proves more than DNS.
+   */
+  void recordAddresses(boolean isReachable, Set<String> current, long now) {
+    if (!isReachable) {
+      forgetAddresses();
+    } else if (!current.equals(addresses)) {
+      addresses = current;
+      addressesSince = now;
+    } else if (addresses.size() == 1 && now - addressesSince >= MIN_AGE_NANOS) {
+      provenAddress = addresses.stream().findAny();
+    }
+  }
+
+  private void forgetAddresses() {
+    addresses = Set.of();
+    provenAddress = Optional.empty();
   }
 
   /**
@@ -76,15 +108,18 @@ final class StaleConnectionDetector<C> {
   }
 
   /**
-   * Returns the connections to IP addresses that the peer's host name no longer has.
+   * Returns the connections to IP addresses that the peer's host name no longer has, except for an
+   * address at which the peer is known to respond.
    *
    * @param open the IP address of each connection that was open before the lookup began
    * @param resolved the result of the lookup, which proves nothing if it is empty
    */
-  static <C> List<C> toFormerAddresses(Map<C, String> open, Set<String> resolved) {
+  List<C> toFormerAddresses(Map<C, String> open, Set<String> resolved) {
     if (resolved.isEmpty()) {
       return List.of();
     }
-    return open.keySet().stream().filter(it -> !resolved.contains(open.get(it))).toList();
+    Set<String> valid = new HashSet<>(resolved);
+    provenAddress.ifPresent(valid::add);
+    return open.keySet().stream().filter(it -> !valid.contains(open.get(it))).toList();
   }
 }

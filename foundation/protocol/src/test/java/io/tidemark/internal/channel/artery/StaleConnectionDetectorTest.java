@@ -2,7 +2,6 @@ package io.tidemark.internal.channel.artery;
 
 import static io.tidemark.internal.channel.artery.StaleConnectionDetector.MIN_AGE_NANOS;
 import static io.tidemark.internal.channel.artery.StaleConnectionDetector.needsLookup;
-import static io.tidemark.internal.channel.artery.StaleConnectionDetector.toFormerAddresses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -63,12 +62,45 @@ class StaleConnectionDetectorTest {
   void only_connections_to_addresses_that_the_name_has_lost_are_reported() {
     Map<String, String> open = Map.of("control", "10.0.0.2", "ordinary", "10.0.0.1");
 
-    assertEquals(List.of("ordinary"), toFormerAddresses(open, Set.of("10.0.0.2", "10.0.0.3")));
+    assertEquals(
+        List.of("ordinary"), detector.toFormerAddresses(open, Set.of("10.0.0.2", "10.0.0.3")));
+  }
+
+  @Test
+  void a_stale_dns_answer_closes_no_connection_to_the_address_at_which_the_peer_responds() {
+    Map<String, String> open = reopenOneStreamAtAStaleAddress();
+
+    assertEquals(List.of(), detector.toFormerAddresses(open, Set.of("10.0.0.1")));
+    assertEquals(List.of("large"), detector.toFormerAddresses(open, Set.of("10.0.0.2")));
+  }
+
+  @Test
+  void dns_decides_again_once_the_peer_is_unreachable() {
+    Map<String, String> open = reopenOneStreamAtAStaleAddress();
+    detector.recordAddresses(false, Set.copyOf(open.values()), 2 * HOUR);
+
+    assertEquals(List.of("control"), detector.toFormerAddresses(open, Set.of("10.0.0.1")));
+  }
+
+  @Test
+  void dns_decides_again_once_a_new_process_has_introduced_itself() {
+    Map<String, String> open = reopenOneStreamAtAStaleAddress();
+    detector.ofReplacedProcess(NEW_PROCESS, true, open.keySet(), 2 * HOUR);
+
+    assertEquals(List.of("control"), detector.toFormerAddresses(open, Set.of("10.0.0.1")));
+  }
+
+  private Map<String, String> reopenOneStreamAtAStaleAddress() {
+    useOldProcess();
+    detector.recordAddresses(true, Set.of("10.0.0.2"), 0);
+    detector.recordAddresses(true, Set.of("10.0.0.2"), MIN_AGE_NANOS);
+    detector.recordAddresses(true, Set.of("10.0.0.2", "10.0.0.1"), HOUR);
+    return Map.of("control", "10.0.0.2", "large", "10.0.0.1");
   }
 
   @Test
   void a_failed_lookup_closes_nothing() {
-    assertEquals(List.of(), toFormerAddresses(Map.of("control", "10.0.0.1"), Set.of()));
+    assertEquals(List.of(), detector.toFormerAddresses(Map.of("control", "10.0.0.1"), Set.of()));
   }
 
   private void useOldProcess() {
