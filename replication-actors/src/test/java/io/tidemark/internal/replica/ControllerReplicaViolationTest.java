@@ -145,7 +145,8 @@ class ControllerReplicaViolationTest {
                     context -> {
                       activations.getRef().tell(context.getSelf());
                       return Behaviors.ignore();
-                    }));
+                    }),
+            /* isUnreachableForPeers= */ () -> false);
     controller = kit.spawn(ControllerReplica.create(setup));
     backupActor = activations.receiveMessage(TIMEOUT);
   }

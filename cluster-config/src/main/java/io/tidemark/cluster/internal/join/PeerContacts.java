@@ -5,6 +5,8 @@ import akka.actor.Identify;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import akka.cluster.MemberStatus;
+import akka.cluster.typed.Cluster;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -108,6 +110,14 @@ public final class PeerContacts implements Extension {
   /** The members that must respond before this node may join, as the cluster last named them. */
   public List<String> requiredToJoin() {
     return requiredToJoin;
+  }
+
+  /**
+   * Returns whether this node cannot join the Akka cluster yet, because members cannot reach it.
+   */
+  public boolean isHeldOutsideOfCluster() {
+    return !silentAmong(requiredToJoin).isEmpty()
+        && Cluster.get(system).selfMember().status().equals(MemberStatus.removed());
   }
 
   void requireToJoin(List<String> members) {

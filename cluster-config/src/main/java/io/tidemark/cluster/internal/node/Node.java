@@ -25,6 +25,7 @@ import io.tidemark.cluster.internal.hosting.NodeJournal;
 import io.tidemark.cluster.internal.hosting.NodeJournalRegistry;
 import io.tidemark.cluster.internal.hosting.StandbyHost;
 import io.tidemark.cluster.internal.join.ClusterJoin;
+import io.tidemark.cluster.internal.join.PeerContacts;
 import io.tidemark.cluster.internal.join.StartupIdentity;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.cluster.internal.replica.NodeDirectory;
@@ -199,7 +200,14 @@ public final class Node implements Extension {
     this.clusterJoin = new ClusterJoin(system, metadataCache);
     this.gate =
         new RequestGate(new AclAuthorizer(security, metadataCache::image), metadataCache::topicOf);
-    this.replicas = new NodeReplicas(system, settings, storage, metadataCache, gate);
+    this.replicas =
+        new NodeReplicas(
+            system,
+            settings,
+            storage,
+            metadataCache,
+            gate,
+            PeerContacts.get(system)::isHeldOutsideOfCluster);
     LimitingProxies.forArtery(system);
     ArteryConnectionMonitor.start(system);
     this.crashDetector =

@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 
 /**
  * Sets up a node's partition replicas and its replica of the controller quorum's metadata log, and
@@ -49,6 +50,7 @@ public final class NodeReplicas {
   private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
 
   private final ActorSystem<?> system;
+  private final BooleanSupplier isUnreachableForPeers;
   private final TidemarkSettings settings;
   private final LocalStorage storage;
   private final NodeMetadataCache metadataCache;
@@ -71,8 +73,10 @@ public final class NodeReplicas {
       TidemarkSettings settings,
       LocalStorage storage,
       NodeMetadataCache metadataCache,
-      RequestGate gate) {
+      RequestGate gate,
+      BooleanSupplier isUnreachableForPeers) {
     this.system = system;
+    this.isUnreachableForPeers = isUnreachableForPeers;
     this.settings = settings;
     this.storage = storage;
     this.metadataCache = metadataCache;
@@ -211,7 +215,8 @@ public final class NodeReplicas {
               metadataCache.votersChanged(voters, image, directoryId);
               directory.checkVote(voters, settings.brokerId());
             },
-            controller -> BackupActor.create(backups, controller)));
+            controller -> BackupActor.create(backups, controller),
+            isUnreachableForPeers));
   }
 
   private LogAccess.StorageContext storageContext(String journal) {

@@ -57,6 +57,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -123,6 +124,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
    * @param broker receives each new metadata image, and changes of the controller
    * @param voters receives the voters with each new image; must not block
    * @param backups creates the actor for backups, for this controller
+   * @param isUnreachableForPeers whether running nodes have yet to reach this node after its start
    */
   public record Setup(
       QuorumMember member,
@@ -132,7 +134,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
       QuorumMemberDirectory directory,
       ActorRef<BrokerMessage> broker,
       BiConsumer<List<Voter>, MetadataImage> voters,
-      Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> backups) {}
+      Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> backups,
+      BooleanSupplier isUnreachableForPeers) {}
 
   private final Setup setup;
   private final BackgroundLogger logger = new BackgroundLogger(getContext());
@@ -159,7 +162,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     this.applied = applied;
     this.quorum = new QuorumCore(setup.member(), setup.quorum());
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
-    this.transport = new QuorumTransport(context, setup.broker(), this::self);
+    this.transport =
+        new QuorumTransport(context, setup.broker(), this::self, setup.isUnreachableForPeers());
     this.truncations =
         new TruncationRecorder(setup.member().self(), () -> "the metadata log", setup.broker());
     this.log =

@@ -18,6 +18,7 @@ import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -37,12 +38,18 @@ final class QuorumTransport implements ControllerPort.Network {
   private final ActorContext<ReplicaMessage> context;
   private final ActorRef<?> broker;
   private final Supplier<NodeIdentity> self;
+  private final BooleanSupplier isUnreachableForPeers;
+  private final CandidacyDelay candidacyDelay = new CandidacyDelay();
   private final ArteryControlStream control;
   private final Map<String, ActorSelection> members = new HashMap<>();
   private final Map<Repetition, Long> sentToRemovedAt = new HashMap<>();
 
   QuorumTransport(
-      ActorContext<ReplicaMessage> context, ActorRef<?> broker, Supplier<NodeIdentity> self) {
+      ActorContext<ReplicaMessage> context,
+      ActorRef<?> broker,
+      Supplier<NodeIdentity> self,
+      BooleanSupplier isUnreachableForPeers) {
+    this.isUnreachableForPeers = isUnreachableForPeers;
     this.self = self;
     this.control = new ArteryControlStream(context.getSystem());
     this.context = context;
@@ -58,6 +65,10 @@ final class QuorumTransport implements ControllerPort.Network {
   @Override
   public void askVote(
       String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected) {
+    if (isUnreachableForPeers.getAsBoolean()
+        && !candidacyDelay.allowsRequestAt(System.nanoTime())) {
+      return;
+    }
     tell(
         address,
         new ReplicaMessage.Vote(self.get(), request, expected, context.getSelf().narrow()));

@@ -15,6 +15,8 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.NodeState;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -128,14 +130,44 @@ public record NewPartitions(
     MetadataImage image = changes.image();
     TopicImage known = image.topicsByName().get(topic);
     PartitionLeaderElection election = new PartitionLeaderElection(image.brokers(), known.config());
+    PartitionLeaderElection withoutRejoining =
+        new PartitionLeaderElection(withRejoiningBrokersFenced(image), known.config());
+    boolean isPinned = !assignment.isEmpty();
     int next = known.partitions();
     for (List<Integer> replicas :
         assignment.isEmpty() ? placement(known.id(), image) : assignment) {
-      changes.add(
-          new PartitionChanged(
-              new PartitionId(known.id(), next++),
-              election.create(including(required, replicas, image), !assignment.isEmpty())));
+      List<Integer> placed = including(required, replicas, image);
+      PartitionState state = withoutRejoining.create(placed, isPinned);
+      if (state.isr().isEmpty()) {
+        state = election.create(placed, isPinned);
+      }
+      changes.add(new PartitionChanged(new PartitionId(known.id(), next++), state));
     }
+  }
+
+  /**
+   * Returns the brokers, with those marked as fenced that have restarted and are not back in the
+   * Akka cluster. They cannot run replicas yet, which a stale DNS answer can prolong by a minute,
+   * so a new partition must not wait for them.
+   */
+  private static Map<Integer, RegisteredBroker> withRejoiningBrokersFenced(MetadataImage image) {
+    Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
+    for (RegisteredBroker broker : image.brokers().values()) {
+      if (isRejoining(broker, image)) {
+        brokers.put(broker.id(), broker.asFenced(/* forSilence= */ false));
+      }
+    }
+    return brokers;
+  }
+
+  /** A broker of a new cluster does not count, so that the first leaders are spread evenly. */
+  private static boolean isRejoining(RegisteredBroker broker, MetadataImage image) {
+    if (image.nodes().recognized().hasMember(broker.uid())) {
+      return false;
+    }
+    List<PartitionId> replicas = image.partitionsOn(broker.id());
+    return !replicas.isEmpty()
+        && replicas.stream().noneMatch(it -> image.partition(it).isr().contains(broker.id()));
   }
 
   /**

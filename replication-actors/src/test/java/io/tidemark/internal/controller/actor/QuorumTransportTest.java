@@ -123,7 +123,7 @@ class QuorumTransportTest {
     early.spawn(
         Behaviors.<ReplicaMessage>setup(
             context -> {
-              new QuorumTransport(context, brokerActor, null)
+              new QuorumTransport(context, brokerActor, null, () -> false)
                   .requestLogEnd(new RequestLogEnd(partition, broker));
               return Behaviors.monitor(ReplicaMessage.class, reports.getRef(), Behaviors.ignore());
             }));
@@ -138,7 +138,7 @@ class QuorumTransportTest {
             Behaviors.withTimers(
                 timers -> {
                   QuorumTransport mail =
-                      new QuorumTransport(context, null, () -> NodeIdentity.UNKNOWN);
+                      new QuorumTransport(context, null, () -> NodeIdentity.UNKNOWN, () -> false);
                   int[] epoch = {0};
                   ReplicaMessage tick = new ControllerReplica.Resign();
                   timers.startTimerWithFixedDelay(tick, EACH);

@@ -46,6 +46,21 @@ class TopicCreationTest {
   }
 
   @Test
+  void a_restarted_broker_is_left_out_of_a_new_isr_until_it_is_back_in_the_akka_cluster() {
+    controller.create("old", 3, Map.of());
+    controller.die(2);
+    controller.restart(2, /* incarnation= */ 2, /* clean= */ true);
+    assertFalse(controller.image.brokers().get(2).fenced());
+
+    PartitionId whileOutside = controller.create("early", 3, Map.of());
+    controller.withAkkaClusterOf(2);
+    PartitionId afterJoining = controller.create("late", 3, Map.of());
+
+    assertFalse(controller.state(whileOutside).isr().contains(2));
+    assertTrue(controller.state(afterJoining).isr().contains(2));
+  }
+
+  @Test
   void topic_names_follow_the_rules_of_kafka() {
     assertEquals(ErrorCode.NONE, error("a.b_c-D9", 1, 1, Map.of()));
     assertEquals(ErrorCode.NONE, error("x".repeat(249), 1, 1, Map.of()));
