@@ -67,6 +67,7 @@ class CertificateRotationTest {
 
     try (ForkedCluster cluster =
         new ForkedCluster(options())
+            .withManagementPorts()
             .start(ConfigFactory.parseMap(CertificateAuthority.settingsFor(adminKeys)))) {
       NodeProcesses nodes = cluster.nodes();
       TopicDescription before = cluster.createTopic("orders", 3);
