@@ -6,30 +6,33 @@ import java.time.Duration;
  * Lets the other voters win an election while some running nodes cannot reach this one, for example
  * because they still have its previous IP address. As the controller, this node would fence them.
  *
- * <p>The node's vote requests are dropped for a limited time, which to the quorum looks like a loss
- * of messages. The node still votes for others. The time is limited because this node may be the
- * only one whose log is complete enough to be elected.
+ * <p>The node's pre-vote requests are dropped for a limited time, which to the quorum looks like a
+ * loss of messages. The node still votes for others. The time is limited because this node may be
+ * the only one whose log is complete enough to be elected.
  */
 final class CandidacyDelay {
   static final long DELAY_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /** After so long without a vote request, the next request belongs to another election. */
+  /**
+   * After so long without a request, the next one begins another election, even in the same epoch.
+   */
   static final long ELECTION_GAP_NANOS = Duration.ofSeconds(10).toNanos();
 
-  private boolean hasRequested;
+  private int epoch = -1;
   private long firstRequestAt;
   private long lastRequestAt;
 
   /**
-   * Returns whether a node that some peers cannot reach may send a vote request now.
+   * Returns whether a node that some peers cannot reach may send a pre-vote request now.
    *
+   * @param requestEpoch the request's epoch, which pre-votes do not raise
    * @param now a monotonic time in nanoseconds
    */
-  boolean allowsRequestAt(long now) {
-    if (!hasRequested || now - lastRequestAt > ELECTION_GAP_NANOS) {
+  boolean allowsPreVote(int requestEpoch, long now) {
+    if (requestEpoch != epoch || now - lastRequestAt > ELECTION_GAP_NANOS) {
       firstRequestAt = now;
     }
-    hasRequested = true;
+    epoch = requestEpoch;
     lastRequestAt = now;
     return now - firstRequestAt >= DELAY_NANOS;
   }

@@ -65,8 +65,9 @@ final class QuorumTransport implements ControllerPort.Network {
   @Override
   public void askVote(
       String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected) {
-    if (isUnreachableForPeers.getAsBoolean()
-        && !candidacyDelay.allowsRequestAt(System.nanoTime())) {
+    if (request.preVote()
+        && isUnreachableForPeers.getAsBoolean()
+        && !candidacyDelay.allowsPreVote(request.epoch(), System.nanoTime())) {
       return;
     }
     tell(

@@ -8,20 +8,29 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 
 class CandidacyDelayTest {
+  private static final int EPOCH = 5;
+
   private final CandidacyDelay delay = new CandidacyDelay();
 
   @Test
   void a_node_that_peers_cannot_reach_asks_for_votes_only_if_nobody_else_wins_in_time() {
-    assertFalse(delay.allowsRequestAt(0));
-    assertFalse(delay.allowsRequestAt(DELAY_NANOS - 1));
-    assertTrue(delay.allowsRequestAt(DELAY_NANOS));
+    assertFalse(delay.allowsPreVote(EPOCH, 0));
+    assertFalse(delay.allowsPreVote(EPOCH, DELAY_NANOS - 1));
+    assertTrue(delay.allowsPreVote(EPOCH, DELAY_NANOS));
   }
 
   @Test
-  void the_delay_applies_again_in_a_later_election() {
-    delay.allowsRequestAt(0);
-    delay.allowsRequestAt(DELAY_NANOS);
+  void the_delay_applies_again_when_the_next_controller_fails() {
+    delay.allowsPreVote(EPOCH, 0);
 
-    assertFalse(delay.allowsRequestAt(DELAY_NANOS + ELECTION_GAP_NANOS + 1));
+    assertFalse(delay.allowsPreVote(EPOCH + 1, DELAY_NANOS));
+  }
+
+  @Test
+  void the_delay_applies_again_in_a_later_election_of_the_same_epoch() {
+    delay.allowsPreVote(EPOCH, 0);
+    delay.allowsPreVote(EPOCH, DELAY_NANOS);
+
+    assertFalse(delay.allowsPreVote(EPOCH, DELAY_NANOS + ELECTION_GAP_NANOS + 1));
   }
 }
