@@ -28,12 +28,12 @@ final class JournalProvider implements ReadJournalProvider, DurableStateStorePro
 
   @Override
   public JournalQueries javadslReadJournal() {
-    return new JournalQueries(stores, pluginId);
+    return ReadJournalFactory.forJava(stores, pluginId);
   }
 
   @Override
   public akka.persistence.query.scaladsl.ReadJournal scaladslReadJournal() {
-    return new ScalaJournalQueries(javadslReadJournal(), Persistence.get(system));
+    return ReadJournalFactory.forScala(javadslReadJournal(), Persistence.get(system));
   }
 
   @Override

@@ -62,7 +62,7 @@ import java.util.function.Predicate;
  * from {@code NoOffset} or a {@link JournalOffset}. They throw an {@link IllegalArgumentException}
  * for other kinds of offset, and for an offset that does not cover all requested slices.
  */
-public final class JournalQueries
+public class JournalQueries
     implements ReadJournal,
         CurrentEventsByPersistenceIdQuery,
         EventsByPersistenceIdQuery,
@@ -72,14 +72,6 @@ public final class JournalQueries
         EventsBySliceQuery,
         CurrentPersistenceIdsQuery,
         PersistenceIdsQuery,
-        // <!-- akka -->
-        akka.persistence.query.typed.javadsl.CurrentEventsByPersistenceIdTypedQuery,
-        akka.persistence.query.typed.javadsl.EventsByPersistenceIdTypedQuery,
-        akka.persistence.query.typed.javadsl.CurrentEventsByPersistenceIdStartingFromSnapshotQuery,
-        akka.persistence.query.typed.javadsl.EventsByPersistenceIdStartingFromSnapshotQuery,
-        akka.persistence.query.typed.javadsl.CurrentEventsBySliceStartingFromSnapshotsQuery,
-        akka.persistence.query.typed.javadsl.EventsBySliceStartingFromSnapshotsQuery,
-        // <!-- /akka -->
         PagedPersistenceIdsQuery,
         EventTimestampQuery,
         LoadEventQuery {
@@ -122,7 +114,8 @@ public final class JournalQueries
    * @throws IllegalArgumentException if the configuration has no such path
    */
   public static JournalQueries get(ClassicActorSystemProvider system, String configPath) {
-    return new JournalQueries(ReplicatedJournal.get(system, configPath).stores(), configPath);
+    return ReadJournalFactory.forJava(
+        ReplicatedJournal.get(system, configPath).stores(), configPath);
   }
 
   @Override
@@ -202,21 +195,24 @@ public final class JournalQueries
   }
 
   // <!-- akka -->
-  @Override
+  /** Like {@link #currentEventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdTyped(String id, long from, long to) {
     return byId(id, from, to, false);
   }
 
-  @Override
+  /** Like {@link #eventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
           String id, long from, long to) {
     return byId(id, from, to, true);
   }
 
-  @Override
+  /**
+   * Emits the entity's latest snapshot in the range of sequence numbers, as the event that {@code
+   * transform} makes of it, and then the existing events after that snapshot.
+   */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdStartingFromSnapshot(
@@ -224,7 +220,9 @@ public final class JournalQueries
     return fromSnapshot(id, from, to, false, transform);
   }
 
-  @Override
+  /**
+   * Like {@link #currentEventsByPersistenceIdStartingFromSnapshot}, but keeps emitting new events.
+   */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsByPersistenceIdStartingFromSnapshot(
@@ -232,7 +230,10 @@ public final class JournalQueries
     return fromSnapshot(id, from, to, true, transform);
   }
 
-  @Override
+  /**
+   * Like {@link #currentEventsBySlices}, but emits each entity's latest snapshot, as the event that
+   * {@code transform} makes of it, in place of the events that the snapshot covers.
+   */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlicesStartingFromSnapshots(
@@ -244,7 +245,7 @@ public final class JournalQueries
             .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
 
-  @Override
+  /** Like {@link #currentEventsBySlicesStartingFromSnapshots}, but keeps emitting new events. */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsBySlicesStartingFromSnapshots(

@@ -19,6 +19,7 @@ import akka.persistence.Persistence;
 import akka.persistence.journal.Tagged;
 import akka.persistence.query.EventEnvelope;
 import akka.persistence.query.Offset;
+import akka.persistence.query.PersistenceQuery;
 import akka.projection.ProjectionBehavior;
 import akka.projection.ProjectionId;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -58,6 +59,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import scala.jdk.javaapi.FutureConverters;
 
 @ExtendWith(SharedNode.class)
@@ -388,6 +391,22 @@ class JournalQueriesTest {
   }
 
   // <!-- akka -->
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CurrentEventsByPersistenceIdTypedQuery", "EventsByPersistenceIdTypedQuery",
+        "CurrentEventsByPersistenceIdStartingFromSnapshotQuery",
+            "EventsByPersistenceIdStartingFromSnapshotQuery",
+        "CurrentEventsBySliceStartingFromSnapshotsQuery", "EventsBySliceStartingFromSnapshotsQuery"
+      })
+  void the_plugin_implements_the_newer_query_interfaces_where_akka_has_them(String name)
+      throws ClassNotFoundException {
+    Object inScala = PersistenceQuery.get(system).readJournalFor(JournalQueries.IDENTIFIER);
+
+    assertInstanceOf(Class.forName("akka.persistence.query.typed.javadsl." + name), queries);
+    assertInstanceOf(Class.forName("akka.persistence.query.typed.scaladsl." + name), inScala);
+  }
+
   @Test
   void a_query_by_id_learns_of_a_purge_between_the_snapshot_and_the_events() {
     Notebook.of("Between|1").write("a").save("a").write("b");
