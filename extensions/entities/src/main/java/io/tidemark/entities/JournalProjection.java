@@ -107,16 +107,16 @@ public final class JournalProjection {
       String name,
       String entityType,
       Function<EventEnvelope<E>, CompletionStage<?>> handler) {
-    return start(system, JournalStores.DEFAULT_BLOCK, name, entityType, handler);
+    return start(system, JournalQueries.IDENTIFIER, name, entityType, handler);
   }
 
   /**
    * Like {@link #start(ClassicActorSystemProvider, String, String, Function)}, but for a specific
    * journal.
    *
-   * @param configPath the path of an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
-   *     String) additional journal}, or {@link JournalQueries#AFTER_MIGRATION} to skip the events
-   *     that a journal migration has copied
+   * @param configPath the ID of the query plugin of an {@linkplain
+   *     ReplicatedJournal#get(ClassicActorSystemProvider, String) additional journal}, or {@link
+   *     JournalQueries#AFTER_MIGRATION} to skip the events that a journal migration has copied
    */
   public static <E> JournalProjection start(
       ClassicActorSystemProvider system,
@@ -132,7 +132,7 @@ public final class JournalProjection {
             journal.stores(),
             "projection/" + name,
             entityType,
-            JournalStores.isAfterMigration(configPath),
+            journal.settings(),
             envelope ->
                 ForeignStages.detach(handler.apply(envelope))
                     .thenApply(done -> Done.getInstance()));

@@ -23,6 +23,7 @@ import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.query.FromSnapshotsQuery;
 import io.tidemark.entities.internal.query.JournalSources;
@@ -91,12 +92,12 @@ public class JournalQueries
   private final EventEnvelopeFactory envelopes;
   private final boolean skipsMigrated;
 
-  JournalQueries(JournalStores stores, String pluginId) {
-    this.skipsMigrated = JournalStores.isAfterMigration(pluginId);
+  JournalQueries(JournalStores stores, JournalPluginSettings settings) {
+    this.skipsMigrated = settings.skipsMigrated();
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
-    this.envelopes = new EventEnvelopeFactory(stores);
+    this.envelopes = new EventEnvelopeFactory(system, settings);
   }
 
   /**
@@ -108,14 +109,13 @@ public class JournalQueries
   }
 
   /**
-   * Returns the queries for an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
-   * String) additional journal}.
+   * Returns the queries of another query plugin, such as {@link #AFTER_MIGRATION} or the plugin of
+   * an additional journal.
    *
-   * @throws IllegalArgumentException if the configuration has no such path
+   * @throws IllegalArgumentException if the configuration has no plugin with this ID
    */
-  public static JournalQueries get(ClassicActorSystemProvider system, String configPath) {
-    return ReadJournalFactory.forJava(
-        ReplicatedJournal.get(system, configPath).stores(), configPath);
+  public static JournalQueries get(ClassicActorSystemProvider system, String queryPluginId) {
+    return PersistenceQuery.get(system).getReadJournalFor(JournalQueries.class, queryPluginId);
   }
 
   @Override

@@ -5,6 +5,7 @@ import akka.persistence.Persistence;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.scaladsl.Source;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 
 /**
@@ -22,13 +23,13 @@ import io.tidemark.entities.internal.journal.JournalStores;
 final class ReadJournalFactory {
   private ReadJournalFactory() {}
 
-  static JournalQueries forJava(JournalStores stores, String pluginId) {
+  static JournalQueries forJava(JournalStores stores, JournalPluginSettings settings) {
     // <!-- akka -->
     if (hasNewerInterfaces()) {
-      return NewerJavaQueries.create(stores, pluginId);
+      return NewerJavaQueries.create(stores, settings);
     }
     // <!-- /akka -->
-    return new JournalQueries(stores, pluginId);
+    return new JournalQueries(stores, settings);
   }
 
   static ScalaJournalQueries forScala(JournalQueries queries, Persistence persistence) {
@@ -61,12 +62,12 @@ final class ReadJournalFactory {
           akka.persistence.query.typed.javadsl.EventsByPersistenceIdStartingFromSnapshotQuery,
           akka.persistence.query.typed.javadsl.CurrentEventsBySliceStartingFromSnapshotsQuery,
           akka.persistence.query.typed.javadsl.EventsBySliceStartingFromSnapshotsQuery {
-    private NewerJavaQueries(JournalStores stores, String pluginId) {
-      super(stores, pluginId);
+    private NewerJavaQueries(JournalStores stores, JournalPluginSettings settings) {
+      super(stores, settings);
     }
 
-    static JournalQueries create(JournalStores stores, String pluginId) {
-      return new NewerJavaQueries(stores, pluginId);
+    static JournalQueries create(JournalStores stores, JournalPluginSettings settings) {
+      return new NewerJavaQueries(stores, settings);
     }
   }
 

@@ -12,6 +12,8 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalPlugin;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.entities.internal.query.JournalSources;
@@ -54,11 +56,13 @@ public final class ReplicatedJournal {
   private static final Duration POLL = Duration.ofMillis(20);
 
   private final ActorSystem<?> system;
+  private final JournalPluginSettings settings;
   private final JournalStores stores;
 
-  private ReplicatedJournal(ActorSystem<?> system, String configPath) {
+  private ReplicatedJournal(ActorSystem<?> system, String pluginId) {
     this.system = system;
-    this.stores = JournalStores.of(system, configPath);
+    this.settings = JournalPluginSettings.of(system.settings().config(), pluginId);
+    this.stores = JournalStores.of(system, settings);
   }
 
   /**
@@ -66,23 +70,24 @@ public final class ReplicatedJournal {
    * for the node to become ready.
    */
   public static ReplicatedJournal get(ClassicActorSystemProvider system) {
-    return get(system, JournalStores.DEFAULT_BLOCK);
+    return get(system, JournalPlugin.ID);
   }
 
   /**
-   * Returns an additional journal, for applications that store groups of entities separately.
+   * Returns the journal that a plugin names in its setting {@code journal-name}, for applications
+   * that store groups of entities separately.
    *
-   * @param configPath the path of the journal's settings, which are a copy of {@code
-   *     tidemark.entities}
-   * @throws IllegalArgumentException if the configuration has no such path
+   * @param pluginId the ID of a journal plugin or a query plugin, which also determines the event
+   *     adapters for {@link #stateAt}
+   * @throws IllegalArgumentException if the configuration has no such plugin of the replicated
+   *     journal
    */
-  public static ReplicatedJournal get(ClassicActorSystemProvider system, String configPath) {
-    if (!system.classicSystem().settings().config().hasPath(configPath)) {
-      throw new IllegalArgumentException(
-          "The journal %s has no settings. Add %s = ${tidemark.entities}"
-              .formatted(configPath, configPath));
-    }
-    return new ReplicatedJournal(Adapter.toTyped(system.classicSystem()), configPath);
+  public static ReplicatedJournal get(ClassicActorSystemProvider system, String pluginId) {
+    return new ReplicatedJournal(Adapter.toTyped(system.classicSystem()), pluginId);
+  }
+
+  JournalPluginSettings settings() {
+    return settings;
   }
 
   JournalStores stores() {
@@ -206,7 +211,7 @@ public final class ReplicatedJournal {
   private final class PointInTimeFold<E, S> {
     private static final int EVENTS_PER_TASK = 16;
 
-    private final EventEnvelopeFactory envelopes = new EventEnvelopeFactory(stores);
+    private final EventEnvelopeFactory envelopes = new EventEnvelopeFactory(system, settings);
     private final StreamId id;
     private final Instant moment;
     private final BiFunction<S, E, S> handler;

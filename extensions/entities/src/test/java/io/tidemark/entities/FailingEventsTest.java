@@ -128,7 +128,7 @@ class FailingEventsTest {
             Tidemark.get(system).client(), Serializer.string(), Serializer.string());
     return Outbox.<String, String, String>start(
         system,
-        "tenant",
+        "tenant.journal",
         "retyped",
         type,
         producer,
@@ -148,23 +148,24 @@ class FailingEventsTest {
     Outbox refused = retyped("Right");
     await().atMost(LONG).until(FailingEventsTest::failures, it -> it.contains("type 'Wrong'"));
     refused.stop();
-    result(Outbox.remove(system, "tenant", "retyped"));
+    result(Outbox.remove(system, "tenant.journal", "retyped"));
     Outbox right = retyped("Right");
 
     assertEquals(List.of("first", "passed"), SharedNode.awaitMessages(kit, "retyped", 2));
     right.stop();
-    result(Outbox.remove(system, "tenant", "retyped"));
+    result(Outbox.remove(system, "tenant.journal", "retyped"));
   }
 
   @Test
   void a_node_refuses_a_second_projection_with_one_name() {
-    JournalProjection.start(system, "tenant", "shared", "One", CompletableFuture::completedFuture);
+    JournalProjection.start(
+        system, "tenant.query", "shared", "One", CompletableFuture::completedFuture);
 
     assertThrows(
         IllegalStateException.class,
         () ->
             JournalProjection.start(
-                system, "tenant", "shared", "Two", CompletableFuture::completedFuture));
+                system, "tenant.query", "shared", "Two", CompletableFuture::completedFuture));
   }
 
   @Test
@@ -172,7 +173,7 @@ class FailingEventsTest {
     CompletableFuture<Object> handled = new CompletableFuture<>();
     Notebook.of(system, "Gone|1", "tenant.journal", "").write("a").delete(1);
     JournalProjection projection =
-        JournalProjection.start(system, "tenant", "gone", "Gone", it -> handled);
+        JournalProjection.start(system, "tenant.query", "gone", "Gone", it -> handled);
 
     assertSays(failureOf(projection.awaitEventsOf("Gone|1", Duration.ofMillis(500))), "within");
     handled.complete("");

@@ -36,7 +36,6 @@ public final class SharedNode implements BeforeAllCallback {
       akka.projection.jdbc.dialect = h2-dialect
       akka.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 2
       akka.projection.restart-backoff { min-backoff = 10 ms, max-backoff = 100 ms }
-      old = ${tidemark.entities} { partitions = 1 }
       tidemark.entities.journal {
         event-adapters.twice = "io.tidemark.entities.Notebook$Twice"
         event-adapter-bindings."java.lang.Long" = twice
@@ -45,15 +44,19 @@ public final class SharedNode implements BeforeAllCallback {
       }
       akka.actor.serializers.waiting = "io.tidemark.entities.JournalPluginTest$Waiting"
       akka.actor.serialization-bindings."io.tidemark.entities.JournalPluginTest$Secret" = waiting
-      tenant.partitions = 1
       tenant.journal {
+        journal-name = tenant, partitions = 1
         class = "io.tidemark.entities.internal.journal.JournalPlugin"
         event-adapters.calling = "io.tidemark.entities.JournalPluginTest$Calling"
         event-adapter-bindings."java.util.function.Supplier" = calling
       }
-      tenant.snapshot-store.class = "io.tidemark.entities.internal.journal.SnapshotPlugin"
-      tenant.state-store.class = "io.tidemark.entities.JournalProvider"
-      tenant.query.class = "io.tidemark.entities.JournalProvider"
+      tenant.snapshot-store = ${tidemark.entities.snapshot-store} { journal-name = tenant, partitions = 1 }
+      tenant.state-store = ${tidemark.entities.state-store} { journal-name = tenant, partitions = 1 }
+      tenant.query = ${tidemark.entities.query} { journal-name = tenant, partitions = 1, write-plugin = tenant.journal }
+      copied-journal = ${tidemark.entities.journal} { event-adapter-bindings."java.lang.Integer" = twice }
+      copied-snapshots = ${tidemark.entities.snapshot-store}
+      copied.state-store = ${tidemark.entities.state-store}
+      copied-query = ${tidemark.entities.query} { write-plugin = copied-journal }
       """;
 
   static TidemarkTestKit kit;

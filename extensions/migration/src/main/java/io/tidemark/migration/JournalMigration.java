@@ -8,6 +8,7 @@ import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import com.typesafe.config.Config;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.JournalQueries;
@@ -238,7 +239,8 @@ public final class JournalMigration {
       Plugins to,
       Options options,
       Consumer<Progress> progress) {
-    if (from.journal().equals(to.journal())) {
+    Config config = system.classicSystem().settings().config();
+    if (from.side().storage(config).equals(to.side().storage(config))) {
       throw new IllegalArgumentException("source and target are the same journal: " + to.journal());
     }
     return new JournalMigration(

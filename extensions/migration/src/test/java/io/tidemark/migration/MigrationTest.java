@@ -3,6 +3,7 @@ package io.tidemark.migration;
 import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -40,7 +41,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -53,22 +56,26 @@ class MigrationTest {
   private static final String SETTINGS =
       """
       include required(classpath("tidemark-journal.conf"))
-      old = ${tidemark.entities} { partitions = 1 }
-      brief = ${old}
-      left = ${old}
-      ahead = ${old}
-      behind = ${old}
-      retired = ${old}
-      adopted = ${old}
-      entered = ${old}
-      leaving = ${old}
-      first = ${old}
-      second = ${old}
-      third = ${old}
-      stray = ${old}
-      occupied = ${old}
+      copy-of-default = ${tidemark.entities.journal}
       inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.migration.MigrationTest$OldJournal" }
-      """;
+      """
+          + Stream.of(
+                  "old",
+                  "brief",
+                  "left",
+                  "ahead",
+                  "behind",
+                  "retired",
+                  "adopted",
+                  "entered",
+                  "leaving",
+                  "first",
+                  "second",
+                  "third",
+                  "stray",
+                  "occupied")
+              .map(name -> AnyJournal.settingsOf(name, 1))
+              .collect(Collectors.joining());
 
   @RegisterExtension
   static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode().withSettings(SETTINGS);
@@ -112,6 +119,17 @@ class MigrationTest {
             .getReadJournalFor(JournalQueries.class, plugin)
             .currentEventsBySlices(type, 0, 1023, Offset.noOffset())
             .map(it -> it.event()));
+  }
+
+  @Test
+  void a_migration_to_a_copy_of_the_source_plugin_is_rejected() {
+    JournalMigration.Plugins source = JournalMigration.Plugins.TIDEMARK;
+    var copy =
+        new JournalMigration.Plugins("copy-of-default", source.query(), source.snapshotStore());
+    JournalMigration.Options options = JournalMigration.Options.of(Set.of());
+
+    assertThatThrownBy(() -> JournalMigration.of(TIDEMARK.node(1), source, copy, options, it -> {}))
+        .hasMessageContaining("the same journal");
   }
 
   @Test
@@ -186,8 +204,10 @@ class MigrationTest {
     AnyJournal own = AnyJournal.tidemark(old.node(), "adopted");
     List.of("purged", "retained", "cleaned").forEach(it -> old.notebook(it).write(1, 2));
     result(old.migrationTo(own).finish());
-    result(JournalStores.of(own.system(), "adopted").call(it -> it.events().purge("purged")));
-    result(JournalStores.of(own.system(), "retired").call(it -> it.events().purge("cleaned")));
+    result(
+        JournalStores.of(own.system(), "adopted.journal").call(it -> it.events().purge("purged")));
+    result(
+        JournalStores.of(own.system(), "retired.journal").call(it -> it.events().purge("cleaned")));
     own.notebook("retained").save("all").delete(1);
     own.notebook("new").save("only");
 
@@ -337,11 +357,11 @@ class MigrationTest {
     Function<EventEnvelope<String>, CompletionStage<?>> handler =
         it -> it.event().equals("late") ? released : CompletableFuture.completedFuture(true);
     Notebook cart = own.notebook("Cart|a").write("early");
-    var projection = JournalProjection.start(own.system(), "left", "totals", "Cart", handler);
+    var projection = JournalProjection.start(own.system(), "left.query", "totals", "Cart", handler);
     Outbox outbox =
         Outbox.<String, String, String>start(
             own.system(),
-            "left",
+            "left.journal",
             "mail",
             "Cart",
             ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()),

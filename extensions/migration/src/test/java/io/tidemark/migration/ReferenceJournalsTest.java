@@ -55,8 +55,9 @@ class ReferenceJournalsTest {
     String blocks =
         IntStream.range(0, JOURNALS)
             .mapToObj(
-                "ordered%s = ${tidemark.entities} { partitions = 1 }\nspread%<s = ${tidemark.entities} { partitions = 4 }\n"
-                    ::formatted)
+                it ->
+                    AnyJournal.settingsOf("ordered" + it, 1)
+                        + AnyJournal.settingsOf("spread" + it, 4))
             .collect(Collectors.joining());
     kit =
         TidemarkTestKit.singleNode()

@@ -7,6 +7,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.handler.EventRetrier.Outcome;
 import io.tidemark.entities.internal.handler.EventRetrier.Status;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
@@ -68,16 +69,16 @@ public final class EventHandlerRunner<E, R> {
       JournalStores stores,
       String name,
       String entityType,
-      boolean skipsMigrated,
+      JournalPluginSettings plugin,
       Function<EventEnvelope<E>, CompletionStage<R>> handler) {
     this.stores = stores;
     this.reader = SharedJournalReader.of(stores);
     this.name = name;
     this.entityType = entityType;
-    this.skipsMigrated = skipsMigrated;
+    this.skipsMigrated = plugin.skipsMigrated();
     this.filter = ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
-    this.envelopes = new EventEnvelopeFactory(stores);
+    this.envelopes = new EventEnvelopeFactory(stores.system(), plugin);
     this.invoker = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
   }
 

@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -103,9 +104,13 @@ public final class ReaderRestarter {
         || (failure instanceof TidemarkException it && it.error() == ErrorCode.CLIENT_CLOSED);
   }
 
+  /** Appends the name of an additional journal, so that each journal has its own names. */
   public static String uniqueName(JournalStores stores, String name) {
-    return checkedName(name)
-        + (stores.block().equals(JournalStores.DEFAULT_BLOCK) ? "" : "@" + stores.block());
+    String topic = stores.journal().topic();
+    if (topic.equals(TopicName.JOURNAL)) {
+      return checkedName(name);
+    }
+    return checkedName(name) + "@" + topic.substring(TopicName.JOURNAL.length() + 1);
   }
 
   /**

@@ -63,7 +63,9 @@ public final class JournalPlugin extends AbstractActor {
 
   /** Called by Akka through reflection. */
   public JournalPlugin(Config settings, String pluginId) {
-    stores = JournalStores.of(system, pluginId);
+    stores =
+        JournalStores.of(
+            system, JournalPluginSettings.of(system.settings().config(), settings, pluginId));
     converter =
         new PersistentEventConverter(
             new PayloadSerialization(system),

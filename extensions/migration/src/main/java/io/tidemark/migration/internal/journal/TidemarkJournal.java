@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
+import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.PartitionReader;
@@ -80,8 +81,9 @@ public final class TidemarkJournal implements StoredJournal {
   private ProjectionAndOutboxOffsets readers = new ProjectionAndOutboxOffsets();
   private boolean hasCopies;
 
-  public TidemarkJournal(JournalStores stores, String sourceName) {
-    this.stores = stores;
+  public TidemarkJournal(
+      ActorSystem<?> system, String journalId, String snapshotStoreId, String sourceName) {
+    this.stores = JournalStores.of(system, journalId);
     JournalStores.Started plain =
         stores.call(CompletableFuture::completedFuture).toCompletableFuture().join();
     this.streams = new MigrationJournalPartitions(plain.streams());
@@ -92,12 +94,8 @@ public final class TidemarkJournal implements StoredJournal {
             new EventStore(streams),
             new SnapshotStore(streams),
             new StateStore(streams));
-    this.plugins =
-        new PersistencePluginClient(
-            stores.system(),
-            stores.journalPluginId(),
-            stores.block() + ".snapshot-store",
-            stores.block() + ".state-store");
+    // Durable states are read directly from the journal that the journal plugin names.
+    this.plugins = new PersistencePluginClient(system, journalId, snapshotStoreId, journalId);
     this.origin = sourceName.hashCode() | Integer.MIN_VALUE;
     this.completionMarkers = new MigrationCompletionMarkers(stores.system(), streams, origin);
     this.ends = new long[stores.journal().partitions()];
@@ -112,7 +110,7 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public String name() {
-    return stores.block();
+    return stores.journal().topic();
   }
 
   @Override
