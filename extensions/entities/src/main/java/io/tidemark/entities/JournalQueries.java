@@ -60,8 +60,10 @@ import java.util.function.Predicate;
  *
  * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but
  * never the events of an entity that was erased with {@link ReplicatedJournal#purge}. They start
- * from {@code NoOffset} or a {@link JournalOffset}. They throw an {@link IllegalArgumentException}
- * for other kinds of offset, and for an offset that does not cover all requested slices.
+ * from {@code NoOffset}, from a {@link JournalOffset}, or at the time given by {@code
+ * Offset.timestamp}. They throw an {@link IllegalArgumentException} for other kinds of offset, for
+ * a {@code TimestampOffset} that another plugin has emitted, and for an offset that does not cover
+ * all requested slices.
  */
 public class JournalQueries
     implements ReadJournal,

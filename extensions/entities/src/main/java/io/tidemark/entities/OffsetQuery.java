@@ -2,14 +2,17 @@ package io.tidemark.entities;
 
 import akka.NotUsed;
 import akka.persistence.query.Offset;
+import akka.persistence.query.TimestampOffset;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.query.QueryStartTime;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -36,9 +39,41 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
    * @param elements creates a converter for each materialization
    */
   <T> Source<T, NotUsed> source(Supplier<Elements<T>> elements) {
+    // An offset that lists events as seen was stored by a projection of another journal. Its time
+    // does not say which events are still missing, so startOf rejects it.
+    if (from instanceof TimestampOffset offset && offset.seen().isEmpty()) {
+      return sourceAt(
+          new QueryStartTime(SharedJournalReader.of(stores), offset.timestamp()), elements);
+    }
+    return sourceFrom(startOf(from), elements);
+  }
 
-    JournalOffset start =
-        JournalOffset.startOf(from, stores.journal(), filter.minSlice(), filter.maxSlice());
+  private JournalOffset startOf(Offset offset) {
+    return JournalOffset.startOf(offset, stores.journal(), filter.minSlice(), filter.maxSlice());
+  }
+
+  /**
+   * Finds the start in all partitions before it emits anything. Otherwise, a query that resumed
+   * from the first element's offset would emit the old events of the other partitions.
+   */
+  private <T> Source<T, NotUsed> sourceAt(QueryStartTime time, Supplier<Elements<T>> elements) {
+    JournalOffset beginning = startOf(Offset.noOffset());
+    return time.recordsBefore(filter, beginning.starts().keySet())
+        .fold(beginning, (start, older) -> start.with(older.partition(), older.after(), 0))
+        .flatMapConcat(start -> sourceFrom(start, () -> onceStarted(time, elements.get())));
+  }
+
+  private static <T> Elements<T> onceStarted(QueryStartTime time, Elements<T> elements) {
+    Function<ScanResult, CompletionStage<Boolean>> hasStarted = time.newStartDetector();
+    return found ->
+        hasStarted
+            .apply(found)
+            .thenCompose(
+                started ->
+                    started ? elements.of(found) : CompletableFuture.completedFuture(List.of()));
+  }
+
+  private <T> Source<T, NotUsed> sourceFrom(JournalOffset start, Supplier<Elements<T>> elements) {
     return SharedJournalReader.of(stores)
         .elements(
             filter,

@@ -96,7 +96,7 @@ class EntitiesExamplesTest {
             .map(it -> it.group(1))
             .toList();
 
-    assertEquals(7, examples.size());
+    assertEquals(8, examples.size());
     for (String it : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(it.replaceAll("\\s", "")), it);
     }
@@ -133,6 +133,10 @@ class EntitiesExamplesTest {
     result(upToDate);
     assertEquals(Map.of(1L, 5), stored);
     assertEquals(List.of("5"), SharedNode.awaitMessages(SharedNode.kit, "deposits", 1));
+    Source<EventEnvelope<Integer>, NotUsed> newDeposits =
+        JournalQueries.get(system)
+            .eventsBySlices("Account", 0, 1023, Offset.timestamp(Instant.now()));
+    assertEquals(List.of(), all(newDeposits.takeWithin(Duration.ofMillis(200))));
     Instant moment = Instant.now();
     CompletionStage<Integer> balance =
         ReplicatedJournal.get(system).stateAt("Account|anna", moment, 0, Account::applyDeposit);
