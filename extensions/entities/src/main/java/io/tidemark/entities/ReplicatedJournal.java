@@ -164,18 +164,6 @@ public final class ReplicatedJournal {
       String persistenceId,
       Supplier<CompletionStage<Optional<Offset>>> storedOffset,
       Duration timeout) {
-    return awaitProjection(persistenceId, storedOffset, timeout, false);
-  }
-
-  /**
-   * @param passesDeletions whether the projection stores its offset after a deletion. Only then can
-   *     a caller wait for deleted events
-   */
-  CompletionStage<Done> awaitProjection(
-      String persistenceId,
-      Supplier<CompletionStage<Optional<Offset>>> storedOffset,
-      Duration timeout,
-      boolean passesDeletions) {
     int partition = stores.journal().partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
     String late =
         "Entity %s: the projection has not handled its events within %s; check that it runs"
@@ -184,7 +172,7 @@ public final class ReplicatedJournal {
         .pool()
         .deliver(
             stores
-                .call(started -> started.events().lastEventOffset(persistenceId, passesDeletions))
+                .call(started -> started.events().lastEventOffset(persistenceId))
                 .thenCompose(
                     last ->
                         Source.tick(Duration.ZERO, POLL, last)

@@ -109,7 +109,7 @@ public final class JournalMigration {
     /**
      * Returns options that migrate all entities with all checks enabled.
      *
-     * @param projections the old names of the projections that will keep their read model. The
+     * @param projections the names of the projections that will keep their read model. The
      *     migration fails unless the source has their offsets, because it could not otherwise
      *     verify that they have handled all events.
      */
@@ -137,7 +137,8 @@ public final class JournalMigration {
 
     /**
      * Returns a copy that lets the migration finish although the named projections are behind, for
-     * example because you will rebuild them.
+     * example because you will rebuild them. Their offsets are carried over only if they are also
+     * among the projections that keep their read model.
      */
     public Options withIgnoredProjections(Set<String> names) {
       return new Options(ids, tags, projections, names, accepted);

@@ -18,7 +18,6 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.Outbox;
@@ -38,7 +37,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -312,11 +310,10 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void outboxes_projections_and_queries_continue_after_the_migrated_events() {
+  void outboxes_and_queries_continue_after_the_migrated_events() {
     old("Moved|a").write("old", "large".repeat(120_000));
     result(migrate("Moved|a", it -> {}));
     migrated("Moved|a").write("new");
-    List<String> handled = new CopyOnWriteArrayList<>();
     var producer =
         ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string());
     result(TIDEMARK.client().ensureTopic(NewTopic.of("moved", 1, 1)));
@@ -328,26 +325,17 @@ class MigrationTest {
             "Moved",
             producer,
             it -> List.of(new ProducerRecord<>("moved", "", it.event())));
-    var projection =
-        JournalProjection.<String>start(
-            TIDEMARK.node(1),
-            JournalQueries.AFTER_MIGRATION,
-            "moved",
-            "Moved",
-            it -> CompletableFuture.completedFuture(handled.add(it.event())));
 
     assertEquals(List.of("new"), SharedNode.awaitMessages(TIDEMARK, "moved", 1));
     outbox.stop();
     result(Outbox.remove(TIDEMARK.node(1), "moved"));
-    result(projection.awaitEventsOf("Moved|a", Duration.ofSeconds(60)));
-    assertEquals(List.of("new"), handled);
     assertEquals(List.of("new"), bySlices(JournalQueries.AFTER_MIGRATION, "Moved"));
     assertEquals(3, bySlices(JournalQueries.IDENTIFIER, "Moved").size());
   }
 
   @Test
   @Tag("long")
-  void the_way_back_waits_for_outboxes_and_projections() {
+  void the_way_back_waits_for_outboxes() {
     AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "left");
     var migration =
         own.migrationTo(
@@ -357,7 +345,6 @@ class MigrationTest {
     Function<EventEnvelope<String>, CompletionStage<?>> handler =
         it -> it.event().equals("late") ? released : CompletableFuture.completedFuture(true);
     Notebook cart = own.notebook("Cart|a").write("early");
-    var projection = JournalProjection.start(own.system(), "left.query", "totals", "Cart", handler);
     Outbox outbox =
         Outbox.<String, String, String>start(
             own.system(),
@@ -371,13 +358,11 @@ class MigrationTest {
               return List.of();
             });
     result(published);
-    result(projection.awaitEventsOf("Cart|a", Duration.ofSeconds(60)));
     cart.write("late").save("all").delete(1);
 
-    assertSays(failureOf(migration.finish()), "[outbox/mail@left, totals] have not handled");
+    assertSays(failureOf(migration.finish()), "[outbox/mail@left] have not handled");
 
     released.complete(true);
-    result(projection.awaitEventsOf("Cart|a", Duration.ofSeconds(60)));
     own.notebook("Other|a").write("of no interest");
     await()
         .atMost(Duration.ofSeconds(60))
@@ -385,8 +370,7 @@ class MigrationTest {
         .untilAsserted(
             () ->
                 assertEquals(
-                    List.of("outbox/mail@left", "totals"),
-                    result(migration.finish()).projections()));
+                    List.of("outbox/mail@left"), result(migration.finish()).projections()));
     outbox.stop();
   }
 }

@@ -57,7 +57,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
     return Stages.all(
             readers,
             reader ->
-                isBehind(reader, persistenceId)
+                isBehindWith(reader, persistenceId)
                     .thenApply(isBehind -> Optional.of(reader.id().name()).filter(it -> isBehind)))
         .thenApply(names -> names.stream().flatMap(Optional::stream).distinct().sorted().toList());
   }
@@ -71,15 +71,38 @@ public record ProjectionBacklog(JournalPartitions journal) {
         .isPresent();
   }
 
-  private CompletionStage<Boolean> isBehind(StoredProjection projection, String persistenceId) {
+  private CompletionStage<Boolean> isBehindWith(StoredProjection projection, String persistenceId) {
     int slice = StreamId.Kind.EVENTS.of(persistenceId).slice();
-    int partition = journal.journal().partitionOf(slice);
-    ScanFilter filter = queryOf(projection).orElseThrow().filter().inSlices(slice, slice);
-    Predicate<ScannedRecord> isOfEntity =
-        entry -> entry.id().persistenceId().equals(persistenceId) && !entry.isPurge();
+    Query query = queryOf(projection).orElseThrow().inSlices(slice, slice);
+    return isBehind(projection, query, persistenceId::equals);
+  }
+
+  /** Returns whether a record tracks a query of this journal. */
+  public boolean isSourceOf(StoredProjection projection) {
+    return queryOf(projection).isPresent();
+  }
+
+  /**
+   * Returns whether one of the selected entities has an unprocessed event.
+   *
+   * @param projection a record for which {@link #isSourceOf} is true
+   */
+  public CompletionStage<Boolean> isBehind(
+      StoredProjection projection, Predicate<String> persistenceIds) {
+    return isBehind(projection, queryOf(projection).orElseThrow(), persistenceIds);
+  }
+
+  private CompletionStage<Boolean> isBehind(
+      StoredProjection projection, Query query, Predicate<String> persistenceIds) {
+    Predicate<ScannedRecord> isWanted =
+        entry -> persistenceIds.test(entry.id().persistenceId()) && !entry.isPurge();
     // A projection whose offset is not in the log's history cannot have processed anything new.
-    return firstPage(partition, filter, startOf(projection, partition), isOfEntity)
-        .thenApply(page -> page.diverges() || hasEvent(page, isOfEntity));
+    return Stages.all(
+            query.partitions(),
+            partition ->
+                firstPage(partition, query.filter(), startOf(projection, partition), isWanted)
+                    .thenApply(page -> page.diverges() || hasEvent(page, isWanted)))
+        .thenApply(partitions -> partitions.contains(true));
   }
 
   /** Returns the lag of one record, which is none if the record tracks no query of this journal. */

@@ -13,7 +13,17 @@ public sealed interface ProjectionRecordId {
    * The record of one {@code ProjectionId}. It holds the pause flag and, unless the projection
    * reads by slices, the offset.
    */
-  record Instance(String name, String key) implements ProjectionRecordId {}
+  record Instance(String name, String key) implements ProjectionRecordId {
+    /** Names the instance in errors, and in the cluster's status while it fails. */
+    public String describe() {
+      return descriptionPrefix(name) + key + "')";
+    }
+
+    /** Returns how the descriptions of all instances of a projection begin. */
+    public static String descriptionPrefix(String name) {
+      return "Projection '" + name + "' (key '";
+    }
+  }
 
   /**
    * The offset of a projection by slices in one journal partition. It does not depend on an

@@ -77,12 +77,8 @@ public final class EventStore {
     return new EventReplay(stream(persistenceId), head, from, to);
   }
 
-  /**
-   * Finds the offset of the record with the entity's last event, or −1 if there is none.
-   *
-   * @param countsDeletions whether a deletion marker also counts as an event
-   */
-  public CompletionStage<Long> lastEventOffset(String persistenceId, boolean countsDeletions) {
+  /** Finds the offset of the record with the entity's last event, or −1 if there is none. */
+  public CompletionStage<Long> lastEventOffset(String persistenceId) {
     EntityStream stream = stream(persistenceId);
     return stream.fromHead(
         head -> {
@@ -93,7 +89,6 @@ public final class EventStore {
                   record -> {
                     JournalRecord value = JournalRecord.decode(record.value());
                     if (value instanceof JournalRecord.LargeValueCommit
-                        || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
                         || (value instanceof JournalRecord.Events write
                             && !write.events().isEmpty())) {
                       found[0] = record.offset();

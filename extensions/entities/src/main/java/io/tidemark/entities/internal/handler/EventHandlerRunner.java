@@ -33,7 +33,7 @@ import java.util.function.Function;
 
 /**
  * Reads the events of one entity type from the replicated journal, and passes them in order to the
- * application's handler in a projection or an outbox.
+ * application's handler in an outbox.
  *
  * <p>Each journal partition has its own stream, which emits the handler's results together with the
  * position that the caller can store as its offset. If the handler fails, only that partition
@@ -46,11 +46,10 @@ public final class EventHandlerRunner<E, R> {
   public static final Duration MAX_CALL = Duration.ofSeconds(30);
 
   /**
-   * The handler's results for one record, and the position after that record.
-   *
-   * @param hasRecord false if this only reports progress past records that do not match
+   * The handler's results for one record, and the position after that record. Without results, it
+   * may only report progress past records that do not match.
    */
-  public record Handled<R>(int partition, LogPosition after, boolean hasRecord, List<R> results) {}
+  public record Handled<R>(int partition, LogPosition after, List<R> results) {}
 
   private final JournalStores stores;
   private final SharedJournalReader reader;
@@ -137,8 +136,7 @@ public final class EventHandlerRunner<E, R> {
             : reader
                 .eventsOf(found.entry(), skipsMigrated)
                 .thenCompose(events -> handleWrite(retrier, found, events));
-    return results.thenApply(
-        values -> new Handled<>(found.partition(), found.after(), found.entry() != null, values));
+    return results.thenApply(values -> new Handled<>(found.partition(), found.after(), values));
   }
 
   /**

@@ -38,12 +38,6 @@ import java.util.function.Function;
  * without blocking a thread.
  */
 public final class JournalStores {
-  /**
-   * Marks the durable state that holds a projection's offset. The prefix is followed by the
-   * projection's name in the persistence ID, and by its entity type in the tag.
-   */
-  public static final String PROJECTION_PREFIX = "tidemark-projection|";
-
   /** The stores on a node that has started. */
   public record Started(
       TidemarkClient client,
@@ -70,7 +64,6 @@ public final class JournalStores {
   private final ElasticThreadPool pool;
   private final Executor serializers;
   private final Map<ActorRef, EntityIncarnation> incarnations = new ConcurrentHashMap<>();
-  private final Map<String, ProjectionSlot> projections = new ConcurrentHashMap<>();
   private final CompletableFuture<Started> started;
 
   private JournalStores(ActorSystem<?> system, JournalTopic journal) {
@@ -141,10 +134,6 @@ public final class JournalStores {
   /** Runs the application's handlers, and completes each stage that the application gets. */
   public ElasticThreadPool pool() {
     return pool;
-  }
-
-  public ProjectionSlot projectionSlot(String name) {
-    return projections.computeIfAbsent(name, absent -> new ProjectionSlot());
   }
 
   LocalWriteTracker writes() {

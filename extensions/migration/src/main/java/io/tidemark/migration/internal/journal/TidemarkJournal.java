@@ -13,6 +13,7 @@ import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.internal.entityjournal.store.EventReplay;
 import io.tidemark.internal.entityjournal.store.EventStore;
@@ -51,11 +52,8 @@ import java.util.stream.IntStream;
  * #inOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
-  /**
-   * Marks the durable states that hold projections' offsets. They are not migrated, because the
-   * offsets mean nothing in another journal.
-   */
-  private static final String PROJECTION_OFFSET_PREFIX = JournalStores.PROJECTION_PREFIX;
+  /** Marks the outboxes in the result of {@link #projections}. */
+  public static final String OUTBOX_NAME_PREFIX = "outbox/";
 
   private static final ByteBuffer CLOSED =
       StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
@@ -78,7 +76,7 @@ public final class TidemarkJournal implements StoredJournal {
   private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
   private final Set<String> writtenByOthers = ConcurrentHashMap.newKeySet();
   private final Map<Integer, Long> closedAt = new HashMap<>();
-  private ProjectionAndOutboxOffsets readers = new ProjectionAndOutboxOffsets();
+  private OutboxOffsets outboxes = new OutboxOffsets();
   private boolean hasCopies;
 
   public TidemarkJournal(
@@ -123,7 +121,7 @@ public final class TidemarkJournal implements StoredJournal {
   public Map<String, EntityFingerprint> versions() {
     Map<String, EntityFingerprint> all = new HashMap<>();
     writtenByOthers.clear();
-    readers = new ProjectionAndOutboxOffsets();
+    outboxes = new OutboxOffsets();
     for (int partition = 0; partition < ends.length; partition++) {
       PartitionReader reader = readerOf(partition);
       ends[partition] = await(it -> reader.latest());
@@ -137,19 +135,27 @@ public final class TidemarkJournal implements StoredJournal {
    * call of {@link #versions} found.
    */
   public Map<String, Boolean> projections(Predicate<String> isCopied) {
-    return readers.areAtEnd(
-        isCopied,
-        group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
+    Map<String, Boolean> all =
+        outboxes.areAtEnd(
+            isCopied,
+            group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
+    all.putAll(projectionOffsets().areAtEnd(isCopied));
+    return all;
+  }
+
+  public TidemarkProjections projectionOffsets() {
+    return new TidemarkProjections(stores.system(), streams);
   }
 
   private void note(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, EntityFingerprint> all) {
-    readers.note(record);
+    outboxes.note(record);
     if (CLOSED.equals(record.key())) {
       closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
     }
     StreamId stream = StreamId.parse(record.key());
-    if (stream == null || stream.persistenceId().startsWith(PROJECTION_OFFSET_PREFIX)) {
+    // The offsets of projections are no entities, and TidemarkProjections carries them over.
+    if (stream == null || stream.persistenceId().startsWith(ProjectionStore.PREFIX)) {
       return;
     }
     String id = stream.persistenceId();

@@ -8,6 +8,8 @@ import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -166,12 +168,21 @@ public final class R2dbcJournal extends SqlJournal {
 
   @Override
   public Map<String, Boolean> projections() {
+    return projectionOffsets().read(journal, stateTables());
+  }
+
+  @Override
+  public Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords() {
+    return projectionOffsets().portableRecords();
+  }
+
+  private R2dbcProjectionOffsets projectionOffsets() {
     boolean isKnown = root.hasPath(OFFSETS + ".use-connection-factory");
     SqlDatabase offsets =
         isKnown ? databaseOf(root.getString(OFFSETS + ".use-connection-factory")) : database;
     Config store =
         isKnown ? root.getConfig(OFFSETS + ".offset-store") : R2dbcProjectionOffsets.DEFAULTS;
-    return new R2dbcProjectionOffsets(offsets, store).read(journal, stateTables());
+    return new R2dbcProjectionOffsets(offsets, store);
   }
 
   @Override

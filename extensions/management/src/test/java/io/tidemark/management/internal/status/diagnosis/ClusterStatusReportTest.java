@@ -127,7 +127,7 @@ class ClusterStatusReportTest {
   }
 
   private ClusterStatusReport status() {
-    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of());
+    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), List.of());
   }
 
   @Test
