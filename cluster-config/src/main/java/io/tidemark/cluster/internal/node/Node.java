@@ -261,14 +261,19 @@ public final class Node implements Extension {
                 ready.completeExceptionally(
                     new IllegalStateException(
                         "Node %s shut down before it was ready".formatted(settings.brokerId()))));
+    EntityShutdown entityShutdown = new EntityShutdown(system, this::voterAddresses);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),
             "tidemark-leave",
-            () ->
-                new ControlledShutdown(system, actor, settings.brokerId())
-                    .run(this::isLastOfVoters)
-                    .whenComplete((done, failure) -> replicas.stop()));
+            () -> {
+              ControlledShutdown handover =
+                  new ControlledShutdown(system, actor, settings.brokerId());
+              return entityShutdown
+                  .run()
+                  .thenCompose(stopped -> handover.run(this::isLastOfVoters))
+                  .whenComplete((done, failure) -> replicas.stop());
+            });
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),

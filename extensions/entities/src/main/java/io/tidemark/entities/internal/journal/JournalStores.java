@@ -53,7 +53,6 @@ public final class JournalStores {
 
     @Override
     public All createExtension(ActorSystem<?> system) {
-      SingleNodeEntityShutdown.atShutdown(system);
       return new All(new ConcurrentHashMap<>());
     }
   }
