@@ -65,8 +65,8 @@ import java.util.function.Function;
  * <p>The events are themselves stored in a topic, whose partitions the nodes divide among
  * themselves through the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire.
  * For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction keeps all
- * unpublished events, even while the outbox is stopped, so {@code remove} an outbox that you no
- * longer need.
+ * unpublished events, even while the outbox is stopped, and {@link ReplicatedJournal#purge} waits
+ * for them. So {@code remove} an outbox that you no longer need.
  *
  * <p>If the function that turns an event into records throws, or a topic cannot accept a record,
  * the event is retried and reported in the cluster's status until it succeeds or you {@link #skip}
@@ -203,7 +203,7 @@ public final class Outbox {
   }
 
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
-    RunningOutboxes.get(log.system()).add(log.name(), running);
+    RunningOutboxes.get(log.system()).add(log, running);
     ForeignStages.detach(
             ReaderRestarter.restartWithBackoff(
                     "Outbox " + log.name(), () -> run(producer.forBytes()))
@@ -229,7 +229,7 @@ public final class Outbox {
    */
   public CompletionStage<Done> stop() {
     running.shutdown();
-    RunningOutboxes.get(log.system()).remove(log.name(), running);
+    RunningOutboxes.get(log.system()).remove(log, running);
     return ApplicationDispatcher.pool(log.system())
         .deliver(
             invoker.stop().thenCompose(idle -> streamEnded).thenCompose(ended -> consumerEnded));

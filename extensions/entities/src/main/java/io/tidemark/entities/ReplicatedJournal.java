@@ -17,9 +17,7 @@ import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.entities.internal.query.JournalSources;
-import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
@@ -53,6 +51,7 @@ public final class ReplicatedJournal {
    */
   public static final String STATE_STORE = "tidemark.entities.state-store";
 
+  private static final Duration PURGE_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(20);
 
   private final ActorSystem<?> system;
@@ -97,28 +96,41 @@ public final class ReplicatedJournal {
   /**
    * Erases an entity's events, snapshots, durable state and sequence number. Stop the entity first.
    *
+   * <p>The purge first waits up to 30 seconds until all outboxes, and all projections whose offsets
+   * Tidemark stores, have processed the entity's events and durable state. That includes those that
+   * are stopped or paused. If they have not, nothing is erased, and the stage fails with {@link
+   * ErrorCode#REQUEST_TIMED_OUT} and a message that names them. A projection's handler must
+   * therefore not wait for the purge of the entity whose event it is handling.
+   *
    * <p>Once the stage has completed, a recovery finds nothing, and running queries on all nodes
    * emit no more of the entity's data. Compaction removes the bytes from disk later. A purge takes
    * about a second, so run purges in parallel if you have many. If the stage fails, call this
    * method again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
-    return stores
-        .pool()
-        .deliver(
-            stores.call(
-                started ->
-                    started
-                        .states()
-                        .get(persistenceId)
-                        .thenCompose(
-                            state ->
-                                started
-                                    .events()
-                                    .purge(
-                                        persistenceId,
-                                        state.map(JournalRecord.State::tag).orElse("")))
-                        .thenCompose(done -> SharedJournalReader.of(stores).outwaitLeases())));
+    return purge(persistenceId, PURGE_TIMEOUT);
+  }
+
+  /**
+   * Like {@link #purge(String)}, with another limit for the wait.
+   *
+   * @param timeout how long to wait for outboxes and projections. With zero, the purge fails unless
+   *     they have already processed everything. Requests to an unavailable cluster have their own
+   *     timeouts
+   */
+  public CompletionStage<Done> purge(String persistenceId, Duration timeout) {
+    EntityPurge purge = new EntityPurge(stores, persistenceId);
+    return stores.pool().deliver(stores.call(started -> purge.afterReaders(timeout)));
+  }
+
+  /**
+   * Like {@link #purge(String)}, but erases the entity at once. <b>Events that an outbox has not
+   * yet published, or a projection has not yet processed, never reach them.</b> Use it if those
+   * events must not be passed on, or if an outbox or a projection keeps failing at one of them.
+   */
+  public CompletionStage<Done> purgeWithoutWaiting(String persistenceId) {
+    EntityPurge purge = new EntityPurge(stores, persistenceId);
+    return stores.pool().deliver(stores.call(started -> purge.withoutWaiting()));
   }
 
   /**

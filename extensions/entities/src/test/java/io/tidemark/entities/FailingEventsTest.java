@@ -84,7 +84,7 @@ class FailingEventsTest {
     assertSays(failureOf(outbox.skip(idIn("Poison", 0), 3)), "nothing was skipped");
     result(outbox.skip(idIn("Poison", 0), 2));
     IntStream.range(1, bad.size())
-        .mapToObj(it -> ReplicatedJournal.get(system).purge(idIn("Poison", it)))
+        .mapToObj(it -> ReplicatedJournal.get(system).purgeWithoutWaiting(idIn("Poison", it)))
         .toList()
         .forEach(SharedNode::result);
 

@@ -6,6 +6,7 @@ import static io.tidemark.entities.SharedNode.result;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.Done;
 import akka.persistence.journal.Tagged;
 import akka.persistence.query.EventEnvelope;
 import akka.persistence.query.Offset;
@@ -21,8 +22,10 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -98,6 +101,24 @@ class ProjectionOffsetsTest {
     result(offsets.call(store -> store.remove("sliced")));
 
     assertEquals(List.of(), behind("Unstarted|1"));
+  }
+
+  @Test
+  void a_purge_waits_for_a_projection_and_names_it_after_its_timeout() {
+    Query query = queryOf(IndexKey.tag(StreamId.Kind.EVENTS, "closing"));
+    StoredProjection projection = start(new ProjectionRecordId.Instance("mail", "0"), query);
+    Notebook.of("Projected|1").write(new Tagged("closed", Set.of("closing")));
+    ReplicatedJournal entities = ReplicatedJournal.get(SharedNode.system);
+
+    CompletionStage<Done> patient = entities.purge("Projected|1", Duration.ofSeconds(80));
+    Throwable impatient = failureOf(entities.purge("Projected|1", Duration.ofMillis(200)));
+
+    SharedNode.assertSays(impatient, "Projected|1", "the projection 'mail'");
+    List<EventEnvelope> events =
+        all(JournalQueries.get(SharedNode.system).currentEventsByTag("closing", Offset.noOffset()));
+    save(projection, events.get(0).offset());
+    result(patient);
+    assertEquals(List.of(), Notebook.of("Projected|1").recovered());
   }
 
   @Test

@@ -157,14 +157,12 @@ public final class EventStore {
    * 1.
    */
   public CompletionStage<Void> purge(String persistenceId) {
-    return purge(persistenceId, "");
+    return purge(new JournalCommand.Purge(persistenceId, "")).thenApply(erased -> null);
   }
 
-  /**
-   * Erases an entity, and reports the deletion of its durable state to queries by the given tag.
-   */
-  public CompletionStage<Void> purge(String persistenceId, String stateTag) {
-    return stream(persistenceId).purge(stateTag);
+  /** Runs a purge, and returns false if the entity has written more than the command expects. */
+  public CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
+    return stream(purge.persistenceId()).purge(purge);
   }
 
   private EntityStream stream(String persistenceId) {

@@ -50,6 +50,14 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                         }));
   }
 
+  /** Returns false if the reader is known to read another entity type. */
+  public CompletionStage<Boolean> mayRead(String type) {
+    return streams
+        .head(partition, key())
+        .thenCompose(this::read)
+        .thenApply(noted -> noted.isEmpty() || noted.contains(type));
+  }
+
   /** Removes the stored entity type, for a reader whose offset is being deleted. */
   public CompletionStage<Result> forget() {
     return write(ANY, List.of());
