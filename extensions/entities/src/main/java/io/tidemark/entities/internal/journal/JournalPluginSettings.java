@@ -25,6 +25,7 @@ import java.util.stream.IntStream;
  */
 public record JournalPluginSettings(
     JournalTopic journal, String writePluginId, boolean skipsMigrated) {
+  static final String DEFAULT_PLUGIN = "tidemark.entities.journal";
   static final String JOURNAL_NAME = "journal-name";
   static final String WRITE_PLUGIN = "write-plugin";
 
@@ -54,7 +55,7 @@ public record JournalPluginSettings(
       throw new IllegalArgumentException(
           ("%s is not a plugin of the replicated journal, because it has no setting %s. Use the ID"
                   + " of a plugin such as %s, or of a copy of its settings")
-              .formatted(pluginId, JOURNAL_NAME, JournalPlugin.ID));
+              .formatted(pluginId, JOURNAL_NAME, DEFAULT_PLUGIN));
     }
     SettingsReader read = new SettingsReader(config);
     String partitions = pluginId + ".partitions";

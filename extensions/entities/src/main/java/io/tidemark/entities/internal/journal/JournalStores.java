@@ -92,7 +92,7 @@ public final class JournalStores {
 
   /** Returns the stores of the journal that the default plugins use. */
   public static JournalStores of(ActorSystem<?> system) {
-    return of(system, JournalPlugin.ID);
+    return of(system, JournalPluginSettings.DEFAULT_PLUGIN);
   }
 
   /** Returns the stores of the journal that a plugin in the actor system's configuration names. */
