@@ -55,7 +55,7 @@ final class EntityShutdown {
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
 
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
   private static final Set<MemberStatus> NOT_LEAVING =
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
