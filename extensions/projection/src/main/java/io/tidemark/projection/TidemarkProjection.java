@@ -18,6 +18,7 @@ import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.projection.internal.AnySourceProvider;
 import io.tidemark.projection.internal.ProjectionDefinition;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -60,9 +61,7 @@ public final class TidemarkProjection {
       SourceProvider<O, E> sourceProvider,
       Supplier<Handler<E>> handler) {
     return ProjectionDefinition.atLeastOnce(
-        projectionId,
-        AnySourceProvider.ofJava(sourceProvider),
-        () -> ProjectionDefinition.adapt(handler.get()));
+        projectionId, adapt(sourceProvider), () -> ProjectionDefinition.adapt(handler.get()));
   }
 
   /**
@@ -78,7 +77,7 @@ public final class TidemarkProjection {
       Supplier<Handler<List<E>>> handler) {
     return ProjectionDefinition.groupedWithin(
         projectionId,
-        AnySourceProvider.ofJava(sourceProvider),
+        adapt(sourceProvider),
         () -> ProjectionDefinition.adaptGrouped(handler.get()));
   }
 
@@ -94,7 +93,7 @@ public final class TidemarkProjection {
       SourceProvider<O, E> sourceProvider,
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
     return ProjectionDefinition.atLeastOnceFlow(
-        projectionId, AnySourceProvider.ofJava(sourceProvider), handler.asScala());
+        projectionId, adapt(sourceProvider), handler.asScala());
   }
 
   /**
@@ -108,9 +107,7 @@ public final class TidemarkProjection {
       SourceProvider<O, E> sourceProvider,
       Supplier<Handler<E>> handler) {
     return ProjectionDefinition.atMostOnce(
-        projectionId,
-        AnySourceProvider.ofJava(sourceProvider),
-        () -> ProjectionDefinition.adapt(handler.get()));
+        projectionId, adapt(sourceProvider), () -> ProjectionDefinition.adapt(handler.get()));
   }
 
   /**
@@ -129,5 +126,12 @@ public final class TidemarkProjection {
         .deliver(
             ProjectionOffsets.get(typed)
                 .call(store -> store.remove(name).thenApply(removed -> Done.getInstance())));
+  }
+
+  private static <O, E> AnySourceProvider<O, E> adapt(SourceProvider<O, E> provider) {
+    if ((Object) provider instanceof TidemarkSourceProvider<?, ?> topic) {
+      return AnySourceProvider.ofJava(provider, Optional.of(topic.partition()));
+    }
+    return AnySourceProvider.ofJava(provider, Optional.empty());
   }
 }

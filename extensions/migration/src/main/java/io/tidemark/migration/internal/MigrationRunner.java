@@ -13,6 +13,7 @@ import io.tidemark.migration.internal.RecoveryVerifier.Proven;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
 import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.OutboxOffsets;
 import io.tidemark.migration.internal.journal.StoredJournal;
 import io.tidemark.migration.internal.journal.TidemarkJournal;
 import io.tidemark.migration.internal.sql.JdbcJournal;
@@ -225,7 +226,7 @@ public final class MigrationRunner {
     Set<String> names = new HashSet<>(atEnd);
     names.removeAll(plan.ignoredProjections());
     names.addAll(plan.expected().projections());
-    names.removeIf(name -> name.startsWith(TidemarkJournal.OUTBOX_NAME_PREFIX));
+    names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
     Map<ProjectionRecordId, ProjectionRecord> portable = new HashMap<>();
     if (source instanceof TidemarkJournal old) {
       portable.putAll(old.projectionOffsets().portableRecords());

@@ -6,7 +6,9 @@ import akka.projection.scaladsl.SourceProvider;
 import akka.projection.scaladsl.VerifiableSourceProvider;
 import akka.stream.Attributes;
 import akka.stream.scaladsl.Source;
+import io.tidemark.client.TopicPartition;
 import io.tidemark.internal.dispatch.ForeignStages;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -22,23 +24,31 @@ import scala.jdk.javaapi.OptionConverters;
  * implementation needs, and can add a stream attribute to its source.
  *
  * @param original the application's provider, whose class says more about the source
+ * @param partition the partition that the provider reads, if it is Tidemark's provider for topics
  */
 public record AnySourceProvider<O, E>(
     Object original,
+    Optional<TopicPartition> partition,
     Function<Function0<Future<Option<O>>>, Future<Source<E, NotUsed>>> sources,
     Function<E, O> offsets,
     ToLongFunction<E> creationTimes)
     implements VerifiableSourceProvider<O, E> {
 
-  public static <O, E> AnySourceProvider<O, E> ofScala(SourceProvider<O, E> provider) {
+  public static <O, E> AnySourceProvider<O, E> ofScala(
+      SourceProvider<O, E> provider, Optional<TopicPartition> partition) {
     return new AnySourceProvider<>(
-        provider, provider::source, provider::extractOffset, provider::extractCreationTime);
+        provider,
+        partition,
+        provider::source,
+        provider::extractOffset,
+        provider::extractCreationTime);
   }
 
   public static <O, E> AnySourceProvider<O, E> ofJava(
-      akka.projection.javadsl.SourceProvider<O, E> provider) {
+      akka.projection.javadsl.SourceProvider<O, E> provider, Optional<TopicPartition> partition) {
     return new AnySourceProvider<>(
         provider,
+        partition,
         offset -> scalaSourceOf(provider, offset),
         provider::extractOffset,
         provider::extractCreationTime);
@@ -59,6 +69,7 @@ public record AnySourceProvider<O, E>(
   AnySourceProvider<O, E> withAttribute(Attributes.Attribute attribute, ExecutionContext executor) {
     return new AnySourceProvider<>(
         original,
+        partition,
         offset ->
             sources
                 .apply(offset)

@@ -16,7 +16,6 @@ import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
-import io.tidemark.projection.TidemarkSourceProvider;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -37,12 +36,10 @@ final class InstanceOffsets {
   final ProjectionOffsets store;
   final JournalOffsetCodec codec;
   final OffsetSerializer serializer;
-  private final Object provider;
+  private final AnySourceProvider<?, ?> provider;
 
-  /**
-   * @param provider the application's source provider, for Java or for Scala
-   */
-  InstanceOffsets(ActorSystem<?> system, ProjectionId projectionId, Object provider) {
+  InstanceOffsets(
+      ActorSystem<?> system, ProjectionId projectionId, AnySourceProvider<?, ?> provider) {
     this.id = new ProjectionRecordId.Instance(projectionId.name(), projectionId.key());
     this.store = ProjectionOffsets.get(system);
     this.codec = new JournalOffsetCodec(system);
@@ -54,15 +51,15 @@ final class InstanceOffsets {
    * Returns the source as far as the provider reveals it. A query reveals itself when it starts.
    */
   ProjectionSource providersSource() {
-    if (provider instanceof TidemarkSourceProvider<?, ?> topic) {
-      return new ProjectionSource.Topic(topic.partition().topic(), topic.partition().partition());
-    }
-    return ProjectionSource.UNKNOWN;
+    return provider
+        .partition()
+        .<ProjectionSource>map(it -> new ProjectionSource.Topic(it.topic(), it.partition()))
+        .orElse(ProjectionSource.UNKNOWN);
   }
 
   /** Returns whether the provider says which slices it reads. */
   boolean knowsSlices() {
-    return provider instanceof BySlicesSourceProvider;
+    return provider.original() instanceof BySlicesSourceProvider;
   }
 
   CompletionStage<ProjectionRecord> read(ProjectionRecordId recordId) {
@@ -83,7 +80,7 @@ final class InstanceOffsets {
     if (!(instance.source() instanceof Query query)) {
       return Optional.empty();
     }
-    if (query.isBySlices() && provider instanceof BySlicesSourceProvider slices) {
+    if (query.isBySlices() && provider.original() instanceof BySlicesSourceProvider slices) {
       return Optional.of(query.inSlices(slices.minSlice(), slices.maxSlice()));
     }
     return Optional.of(query);

@@ -11,7 +11,6 @@ import akka.projection.internal.InternalProjectionState;
 import akka.projection.internal.ProjectionSettings;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.projection.TidemarkProjection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import scala.Option;
@@ -34,7 +33,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
 
   ProjectionAttempt(
       ActorSystem<?> system,
-      ProjectionDefinition<O, E> projection,
+      ProjectionParts<O, E> projection,
       InstanceOffsets offsets,
       OffsetWriter writer,
       StatusObserver<E> observer) {
@@ -90,7 +89,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
 
   @Override
   public LoggingAdapter logger() {
-    return Logging.getLogger(system.classicSystem(), TidemarkProjection.class);
+    return Logging.getLogger(system.classicSystem(), ProjectionAttempt.class);
   }
 
   @Override

@@ -39,8 +39,6 @@ import scala.jdk.javaapi.DurationConverters;
  * <p>Akka has one interface for each of the four kinds of projection, in Java and in Scala. They
  * differ only in the options that they offer, so this class implements all eight, and each factory
  * returns it as the interface that fits.
- *
- * @param restartBackoff empty if the settings of Akka Projections apply
  */
 public record ProjectionDefinition<O, E>(
     ProjectionId projectionId,
@@ -49,7 +47,8 @@ public record ProjectionDefinition<O, E>(
     HandlerStrategy handlerStrategy,
     StatusObserver<E> statusObserver,
     Optional<RestartSettings> restartBackoff)
-    implements akka.projection.javadsl.AtLeastOnceProjection<O, E>,
+    implements ProjectionParts<O, E>,
+        akka.projection.javadsl.AtLeastOnceProjection<O, E>,
         akka.projection.javadsl.AtLeastOnceFlowProjection<O, E>,
         akka.projection.javadsl.AtMostOnceProjection<O, E>,
         akka.projection.javadsl.GroupedProjection<O, E>,

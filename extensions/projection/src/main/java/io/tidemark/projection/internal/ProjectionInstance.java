@@ -34,7 +34,7 @@ import scala.jdk.javaapi.OptionConverters;
  */
 final class ProjectionInstance<O, E> implements RunningProjection, RunningProjectionManagement<O> {
   private final ActorSystem<?> system;
-  private final ProjectionDefinition<O, E> projection;
+  private final ProjectionParts<O, E> projection;
   private final InstanceOffsets offsets;
   private final FailureReporter<E> reporter;
   private final SharedKillSwitch restarts = KillSwitches.shared("restarts");
@@ -43,11 +43,10 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   private CompletableFuture<Done> attemptEnded = CompletableFuture.completedFuture(Done.done());
   private boolean isStopped;
 
-  ProjectionInstance(ActorSystem<?> system, ProjectionDefinition<O, E> projection) {
+  ProjectionInstance(ActorSystem<?> system, ProjectionParts<O, E> projection) {
     this.system = system;
     this.projection = projection;
-    this.offsets =
-        new InstanceOffsets(system, projection.projectionId(), projection.provider().original());
+    this.offsets = new InstanceOffsets(system, projection.projectionId(), projection.provider());
     this.reporter =
         new FailureReporter<>(
             projection.statusObserver(),

@@ -11,8 +11,10 @@ import akka.projection.scaladsl.GroupedProjection;
 import akka.projection.scaladsl.Handler;
 import akka.projection.scaladsl.SourceProvider;
 import akka.stream.scaladsl.FlowWithContext;
+import io.tidemark.projection.TidemarkSourceProvider;
 import io.tidemark.projection.internal.AnySourceProvider;
 import io.tidemark.projection.internal.ProjectionDefinition;
+import java.util.Optional;
 import scala.Function0;
 import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
@@ -41,8 +43,7 @@ public final class TidemarkProjection {
       ProjectionId projectionId,
       SourceProvider<O, E> sourceProvider,
       Function0<Handler<E>> handler) {
-    return ProjectionDefinition.atLeastOnce(
-        projectionId, AnySourceProvider.ofScala(sourceProvider), handler);
+    return ProjectionDefinition.atLeastOnce(projectionId, adapt(sourceProvider), handler);
   }
 
   /**
@@ -53,8 +54,7 @@ public final class TidemarkProjection {
       ProjectionId projectionId,
       SourceProvider<O, E> sourceProvider,
       Function0<Handler<Seq<E>>> handler) {
-    return ProjectionDefinition.groupedWithin(
-        projectionId, AnySourceProvider.ofScala(sourceProvider), handler);
+    return ProjectionDefinition.groupedWithin(projectionId, adapt(sourceProvider), handler);
   }
 
   /** Creates a projection whose handler is a flow, which must not reorder the envelopes. */
@@ -62,8 +62,7 @@ public final class TidemarkProjection {
       ProjectionId projectionId,
       SourceProvider<O, E> sourceProvider,
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
-    return ProjectionDefinition.atLeastOnceFlow(
-        projectionId, AnySourceProvider.ofScala(sourceProvider), handler);
+    return ProjectionDefinition.atLeastOnceFlow(projectionId, adapt(sourceProvider), handler);
   }
 
   /** Creates a projection that saves each envelope's offset before it calls the handler. */
@@ -71,8 +70,7 @@ public final class TidemarkProjection {
       ProjectionId projectionId,
       SourceProvider<O, E> sourceProvider,
       Function0<Handler<E>> handler) {
-    return ProjectionDefinition.atMostOnce(
-        projectionId, AnySourceProvider.ofScala(sourceProvider), handler);
+    return ProjectionDefinition.atMostOnce(projectionId, adapt(sourceProvider), handler);
   }
 
   /**
@@ -81,5 +79,12 @@ public final class TidemarkProjection {
    */
   public static Future<Done> remove(ClassicActorSystemProvider system, String name) {
     return FutureConverters.asScala(io.tidemark.projection.TidemarkProjection.remove(system, name));
+  }
+
+  private static <O, E> AnySourceProvider<O, E> adapt(SourceProvider<O, E> provider) {
+    if ((Object) provider instanceof TidemarkSourceProvider<?, ?> topic) {
+      return AnySourceProvider.ofScala(provider, Optional.of(topic.partition()));
+    }
+    return AnySourceProvider.ofScala(provider, Optional.empty());
   }
 }

@@ -74,6 +74,18 @@ public record ProjectionRecord(
     return positions.stream().filter(it -> it.partition() == partition).findFirst();
   }
 
+  /**
+   * Returns the offset of the first unprocessed record in a topic. {@code TidemarkSourceProvider}
+   * stores a text that begins with the last processed offset, under the partition's name.
+   */
+  public long nextOffsetIn(ProjectionSource.Topic topic) {
+    return offset.stream()
+        .filter(entry -> entry.key().equals(topic.topic() + "-" + topic.partition()))
+        .mapToLong(entry -> Long.parseLong(entry.value().split("\\D", 2)[0]) + 1)
+        .findFirst()
+        .orElse(0);
+  }
+
   ByteBuffer encode() {
     FieldWriter out = new FieldWriter().number(VERSION);
     ProjectionSource.write(out, source);

@@ -36,10 +36,10 @@ public sealed interface ProjectionRecordId {
   /** Where the instances of a projection begin after a journal migration. */
   record Migrated(String name) implements ProjectionRecordId {}
 
-  /** Returns the ID of the durable state that holds the record. */
-  default String persistenceId() {
+  /** Returns a text that is different for each record, for its durable state's persistence ID. */
+  default String path() {
     // Names and keys may contain any character, so the length keeps different IDs apart.
-    String start = ProjectionStore.PREFIX + name().length() + ":" + name();
+    String start = name().length() + ":" + name();
     if (this instanceof Instance instance) {
       return start + "/key/" + instance.key();
     }

@@ -23,19 +23,7 @@ public sealed interface ProjectionSource {
   record Unknown() implements ProjectionSource {}
 
   /** One partition of a topic. */
-  record Topic(String topic, int partition) implements ProjectionSource {
-    /**
-     * Returns the offset of the first unprocessed record. {@code TidemarkSourceProvider} stores a
-     * text that begins with the offset of the last processed record, under the partition's name.
-     */
-    public long nextOffsetIn(ProjectionRecord record) {
-      return record.offset().stream()
-          .filter(entry -> entry.key().equals(topic + "-" + partition))
-          .mapToLong(entry -> Long.parseLong(entry.value().split("\\D", 2)[0]) + 1)
-          .findFirst()
-          .orElse(0);
-    }
-  }
+  record Topic(String topic, int partition) implements ProjectionSource {}
 
   /**
    * A query for the events or durable states in a replicated journal.

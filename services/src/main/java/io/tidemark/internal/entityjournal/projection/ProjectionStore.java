@@ -70,7 +70,7 @@ public final class ProjectionStore {
   /** Reads a record, which is in the phase NEW if it does not exist. */
   public CompletionStage<StoredProjection> read(ProjectionRecordId id) {
     return states
-        .get(id.persistenceId())
+        .get(persistenceIdOf(id))
         .thenApply(
             state ->
                 new StoredProjection(
@@ -92,7 +92,7 @@ public final class ProjectionStore {
    */
   public CompletionStage<StoredProjection> replace(StoredProjection old, ProjectionRecord record) {
     long revision = old.revision() + 1;
-    return put(old.id().persistenceId(), revision, record.encode())
+    return put(persistenceIdOf(old.id()), revision, record.encode())
         .thenApply(done -> new StoredProjection(old.id(), revision, record));
   }
 
@@ -120,7 +120,7 @@ public final class ProjectionStore {
         .thenApply(ids -> ids.stream().filter(id -> id.name().equals(name)).toList())
         .thenCompose(
             ids ->
-                Stages.all(ids, id -> states.delete(id.persistenceId(), 0, 0))
+                Stages.all(ids, id -> states.delete(persistenceIdOf(id), 0, 0))
                     .thenCompose(done -> changeDirectory(all -> ids.forEach(all::remove))));
   }
 
@@ -193,6 +193,10 @@ public final class ProjectionStore {
 
   private static Optional<ByteBuffer> bytesOf(Optional<State> state) {
     return state.flatMap(State::value).map(payload -> payload.bytes().duplicate());
+  }
+
+  private static String persistenceIdOf(ProjectionRecordId id) {
+    return PREFIX + id.path();
   }
 
   private static long revisionOf(Optional<State> state) {

@@ -124,7 +124,7 @@ final class ProjectionLagProbe {
     if (log.highWatermark() < 0) {
       return Optional.empty();
     }
-    long next = Math.max(log.startOffset(), source.nextOffsetIn(record));
+    long next = Math.max(log.startOffset(), record.nextOffsetIn(source));
     return Optional.of(new Lag(Math.max(0, log.highWatermark() - next), Long.MAX_VALUE));
   }
 }

@@ -25,7 +25,10 @@ import java.util.function.Predicate;
  * While the migration scans the journal's topic, this class collects the outboxes and the position
  * of each entity's last event. It then compares those positions with the committed offsets.
  */
-final class OutboxOffsets {
+public final class OutboxOffsets {
+  /** Distinguishes the names of outboxes from those of projections. */
+  public static final String NAME_PREFIX = "outbox/";
+
   private static final String OUTBOX = JournalState.HOLDS + GroupRequestRules.OUTBOX_PREFIX;
 
   private record PartitionOffset(int partition, long offset) {}
@@ -67,7 +70,7 @@ final class OutboxOffsets {
           .partitions()
           .forEach((partition, it) -> next.put(partition.partition(), it.committed()));
       all.put(
-          TidemarkJournal.OUTBOX_NAME_PREFIX + key.substring(OUTBOX.length()),
+          NAME_PREFIX + key.substring(OUTBOX.length()),
           lastEvents.values().stream()
               .allMatch(it -> it.offset() < next.getOrDefault(it.partition(), 0L)));
     }

@@ -52,9 +52,6 @@ import java.util.stream.IntStream;
  * #inOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
-  /** Marks the outboxes in the result of {@link #projections}. */
-  public static final String OUTBOX_NAME_PREFIX = "outbox/";
-
   private static final ByteBuffer CLOSED =
       StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
   private static final int PAGE_BYTES = 32 << 10;
