@@ -23,10 +23,6 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
-    </dependency>
   </dependencies>
 
   <profiles>
