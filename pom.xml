@@ -80,11 +80,14 @@
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <akka.jdbc.version>5.2.1</akka.jdbc.version>
+    <akka.r2dbc.version>1.1.2</akka.r2dbc.version>
+    <akka.r2dbc.projection.version>1.4.0</akka.r2dbc.projection.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
     <!-- akka -->
     <akka.http.version>10.5.3</akka.http.version>
     <!-- /akka -->
+    <r2dbc.driver.version>1.0.1.RELEASE</r2dbc.driver.version>
     <h2.version>2.5.252</h2.version>
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->

@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReferenceJournalsTest {
   private static final long SEED = Long.getLong("tidemark.reference.seed", new Random().nextLong());
   private static final int CHANGES = Integer.getInteger("tidemark.reference.changes", 150);
-  private static final int JOURNALS = 31;
+  private static final int JOURNALS = 32;
   private static final AtomicInteger USED = new AtomicInteger();
 
   private static Postgres postgres;
@@ -88,9 +88,9 @@ class ReferenceJournalsTest {
 
   static List<String> references() {
     List<String> all = new ArrayList<>(List.of("jdbc"));
-    // <!-- akka -->
+    // <!-- r2dbc -->
     all.add("r2dbc");
-    // <!-- /akka -->
+    // <!-- /r2dbc -->
     return all;
   }
 
@@ -328,7 +328,7 @@ class ReferenceJournalsTest {
     assertSays(failureOf(own.states().upsertObject("b", 1, 2, "")), "not finished");
   }
 
-  // <!-- akka -->
+  // <!-- r2dbc -->
   @Test
   void a_missing_offset_counts_as_handled_only_if_the_projection_may_have_evicted_it() {
     AnyJournal old = emptied("r2dbc");
@@ -359,6 +359,28 @@ class ReferenceJournalsTest {
     }
   }
 
+  @Test
+  void the_tables_are_found_in_the_schema_that_the_r2dbc_plugin_uses() {
+    postgres.empty("r2dbc");
+    postgres.sql("r2dbc", "create schema tenant");
+    for (String table : List.of("event_journal", "snapshot", "durable_state")) {
+      postgres.sql("r2dbc", "create table tenant.%s (like %<s including all)".formatted(table));
+    }
+    Plugins plugins = new Plugins("tenant.journal", "tenant.query", "tenant.snapshot");
+    AnyJournal old = new AnyJournal(() -> kit.node(1), plugins, "tenant.state");
+    AnyJournal own = newJournal(true);
+    old.notebook("a").write(1).save(2).write(3);
+    result(old.states().upsertObject("Cart|a", 1, 4, ""));
+
+    result(old.migrationTo(own).finish());
+
+    assertEquals(List.of(2, 3), own.notebook("a").recovered());
+    assertEquals(Optional.of(4), own.calls().state("Cart|a").value());
+  }
+
+  // <!-- /r2dbc -->
+
+  // <!-- akka -->
   @Test
   void r2dbc_may_have_a_url_a_schema_columns_of_json_and_a_table_for_one_type() {
     postgres.sql("r2dbc", "create schema own");
