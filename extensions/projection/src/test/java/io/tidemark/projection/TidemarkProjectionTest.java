@@ -140,7 +140,7 @@ class TidemarkProjectionTest {
       Handler<EventEnvelope<String>> handler) {
     return TidemarkProjection.atLeastOnce(id, provider, () -> handler)
         .withSaveOffset(100, SOON)
-        .withRestartBackoff(SOON, SOON.multipliedBy(10), 0.2);
+        .withRestartBackoff(SOON, SOON.multipliedBy(10), 1.0);
   }
 
   /** The keys are the instances' indexes, so a key gets another range when their number changes. */
@@ -592,6 +592,29 @@ class TidemarkProjectionTest {
     result(management.updateOffset(id, TidemarkSourceProvider.offset(partition, 0, -1)));
 
     assertSeenOnceStopped(List.of("b", "b"));
+  }
+
+  @Test
+  void a_mergeable_offset_keeps_the_entries_of_other_partitions() {
+    ProjectionId id = ProjectionId.of("mergeable", "0");
+    TIDEMARK.createTopic("mergeable", 1);
+    var provider =
+        TidemarkSourceProvider.create(
+            ConsumerSettings.create(
+                TIDEMARK.client(), Deserializer.string(), Deserializer.string()),
+            new TopicPartition("mergeable", 0));
+    projections.start(TidemarkProjection.atLeastOnce(id, provider, () -> handler(record -> {})));
+    projections.awaitManageable(id);
+
+    for (int partition : List.of(1, 2)) {
+      var other = new TopicPartition("mergeable", partition);
+      result(management.updateOffset(id, TidemarkSourceProvider.offset(other, 10 * partition, -1)));
+    }
+
+    var stored = result(management.<MergeableOffset<String>>getOffset(id)).orElseThrow();
+    assertEquals(
+        Map.of("mergeable-1", "10", "mergeable-2", "20"),
+        CollectionConverters.asJava(stored.entries()));
   }
 
   /** An application's own provider, which does not say which slices it reads. */

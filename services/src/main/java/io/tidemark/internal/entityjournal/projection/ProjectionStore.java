@@ -120,8 +120,12 @@ public final class ProjectionStore {
         .thenApply(ids -> ids.stream().filter(id -> id.name().equals(name)).toList())
         .thenCompose(
             ids ->
-                Stages.all(ids, id -> states.delete(persistenceIdOf(id), 0, 0))
+                Stages.all(ids, this::delete)
                     .thenCompose(done -> changeDirectory(all -> ids.forEach(all::remove))));
+  }
+
+  private CompletionStage<Void> delete(ProjectionRecordId id) {
+    return retryConflicts(MAX_ATTEMPTS, () -> states.delete(persistenceIdOf(id), 0, 0));
   }
 
   /** Returns whether a write has failed because another writer has replaced the revision. */
