@@ -27,6 +27,10 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-machines</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

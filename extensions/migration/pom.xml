@@ -23,6 +23,10 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
+    </dependency>
   </dependencies>
 
   <profiles>
@@ -76,17 +80,17 @@
           <scope>test</scope>
         </dependency>
         <!-- The journals that tests compare with, and migrate from. -->
-        <!-- r2dbc -->
+        <!-- akka -->
         <dependency>
           <groupId>com.lightbend.akka</groupId>
           <artifactId>akka-persistence-r2dbc_${scala.binary}</artifactId>
-          <version>${akka.r2dbc.version}</version>
+          <version>1.1.2</version>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>com.lightbend.akka</groupId>
           <artifactId>akka-projection-r2dbc_${scala.binary}</artifactId>
-          <version>${akka.r2dbc.projection.version}</version>
+          <version>${akka.projection.version}</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -95,13 +99,7 @@
             </exclusion>
           </exclusions>
         </dependency>
-        <dependency>
-          <groupId>org.postgresql</groupId>
-          <artifactId>r2dbc-postgresql</artifactId>
-          <version>${r2dbc.driver.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <!-- /r2dbc -->
+        <!-- /akka -->
         <dependency>
           <groupId>com.lightbend.akka</groupId>
           <artifactId>akka-persistence-jdbc_${scala.binary}</artifactId>

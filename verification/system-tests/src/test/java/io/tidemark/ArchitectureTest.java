@@ -97,7 +97,6 @@ class ArchitectureTest {
           "management",
           "migration",
           "projection",
-          "projection.scaladsl",
           "recipes",
           "scaladsl",
           "serialization",

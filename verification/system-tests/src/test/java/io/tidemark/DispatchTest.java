@@ -119,10 +119,10 @@ class DispatchTest {
           new Exemption(
               "EventStore JournalRecord",
               "they have no events",
-              "EventsDeleted SnapshotPart SnapshotRange State"),
+              "SnapshotPart SnapshotRange State"),
           new Exemption(
-              "ProjectionBacklog JournalRecord",
-              "a query emits nothing for them",
+              "ProjectionAndOutboxOffsets JournalRecord",
+              "they have neither whole events nor offsets",
               "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
               "EventReplay JournalRecord",

@@ -17,8 +17,6 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
@@ -98,8 +96,6 @@ class FormatLevelsTest {
           JournalRecord.class,
           ScanRequest.class,
           ScanPage.class,
-          ProjectionRecordId.class,
-          ProjectionRecord.class,
           NodeReport.class);
 
   @Test

@@ -63,6 +63,10 @@ public final class JournalOffset extends Offset {
     return position.isAfter(partition, offset);
   }
 
+  long records() {
+    return position.records();
+  }
+
   byte[] toBytes() {
     return position.toBytes();
   }

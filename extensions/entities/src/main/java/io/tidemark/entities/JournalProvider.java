@@ -7,7 +7,6 @@ import akka.persistence.Persistence;
 import akka.persistence.query.ReadJournalProvider;
 import akka.persistence.state.DurableStateStoreProvider;
 import com.typesafe.config.Config;
-import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 
 /**
@@ -18,23 +17,23 @@ import io.tidemark.entities.internal.journal.JournalStores;
 final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
   private final ActorSystem<?> system;
   private final JournalStores stores;
-  private final JournalPluginSettings settings;
+  private final String pluginId;
 
   /** Called by Akka through reflection. */
-  public JournalProvider(ExtendedActorSystem system, Config config, String pluginId) {
+  public JournalProvider(ExtendedActorSystem system, Config settings, String pluginId) {
     this.system = Adapter.toTyped(system);
-    this.settings = JournalPluginSettings.of(system.settings().config(), config, pluginId);
-    this.stores = JournalStores.of(this.system, settings);
+    this.pluginId = pluginId;
+    this.stores = JournalStores.of(this.system, pluginId);
   }
 
   @Override
   public JournalQueries javadslReadJournal() {
-    return ReadJournalFactory.forJava(stores, settings);
+    return new JournalQueries(stores, pluginId);
   }
 
   @Override
   public akka.persistence.query.scaladsl.ReadJournal scaladslReadJournal() {
-    return ReadJournalFactory.forScala(javadslReadJournal(), Persistence.get(system));
+    return new ScalaJournalQueries(javadslReadJournal(), Persistence.get(system));
   }
 
   @Override

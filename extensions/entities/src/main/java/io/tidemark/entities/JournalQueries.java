@@ -23,7 +23,6 @@ import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
-import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.query.FromSnapshotsQuery;
 import io.tidemark.entities.internal.query.JournalSources;
@@ -60,12 +59,10 @@ import java.util.function.Predicate;
  *
  * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but
  * never the events of an entity that was erased with {@link ReplicatedJournal#purge}. They start
- * from {@code NoOffset}, from a {@link JournalOffset}, or at the time given by {@code
- * Offset.timestamp}. They throw an {@link IllegalArgumentException} for other kinds of offset, for
- * a {@code TimestampOffset} that another plugin has emitted, and for an offset that does not cover
- * all requested slices.
+ * from {@code NoOffset} or a {@link JournalOffset}. They throw an {@link IllegalArgumentException}
+ * for other kinds of offset, and for an offset that does not cover all requested slices.
  */
-public class JournalQueries
+public final class JournalQueries
     implements ReadJournal,
         CurrentEventsByPersistenceIdQuery,
         EventsByPersistenceIdQuery,
@@ -75,6 +72,14 @@ public class JournalQueries
         EventsBySliceQuery,
         CurrentPersistenceIdsQuery,
         PersistenceIdsQuery,
+        // <!-- akka -->
+        akka.persistence.query.typed.javadsl.CurrentEventsByPersistenceIdTypedQuery,
+        akka.persistence.query.typed.javadsl.EventsByPersistenceIdTypedQuery,
+        akka.persistence.query.typed.javadsl.CurrentEventsByPersistenceIdStartingFromSnapshotQuery,
+        akka.persistence.query.typed.javadsl.EventsByPersistenceIdStartingFromSnapshotQuery,
+        akka.persistence.query.typed.javadsl.CurrentEventsBySliceStartingFromSnapshotsQuery,
+        akka.persistence.query.typed.javadsl.EventsBySliceStartingFromSnapshotsQuery,
+        // <!-- /akka -->
         PagedPersistenceIdsQuery,
         EventTimestampQuery,
         LoadEventQuery {
@@ -94,12 +99,12 @@ public class JournalQueries
   private final EventEnvelopeFactory envelopes;
   private final boolean skipsMigrated;
 
-  JournalQueries(JournalStores stores, JournalPluginSettings settings) {
-    this.skipsMigrated = settings.skipsMigrated();
+  JournalQueries(JournalStores stores, String pluginId) {
+    this.skipsMigrated = JournalStores.isAfterMigration(pluginId);
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
-    this.envelopes = new EventEnvelopeFactory(system, settings);
+    this.envelopes = new EventEnvelopeFactory(stores);
   }
 
   /**
@@ -111,13 +116,13 @@ public class JournalQueries
   }
 
   /**
-   * Returns the queries of another query plugin, such as {@link #AFTER_MIGRATION} or the plugin of
-   * an additional journal.
+   * Returns the queries for an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
+   * String) additional journal}.
    *
-   * @throws IllegalArgumentException if the configuration has no plugin with this ID
+   * @throws IllegalArgumentException if the configuration has no such path
    */
-  public static JournalQueries get(ClassicActorSystemProvider system, String queryPluginId) {
-    return PersistenceQuery.get(system).getReadJournalFor(JournalQueries.class, queryPluginId);
+  public static JournalQueries get(ClassicActorSystemProvider system, String configPath) {
+    return new JournalQueries(ReplicatedJournal.get(system, configPath).stores(), configPath);
   }
 
   @Override
@@ -197,24 +202,21 @@ public class JournalQueries
   }
 
   // <!-- akka -->
-  /** Like {@link #currentEventsByPersistenceId}, but emits typed envelopes. */
+  @Override
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdTyped(String id, long from, long to) {
     return byId(id, from, to, false);
   }
 
-  /** Like {@link #eventsByPersistenceId}, but emits typed envelopes. */
+  @Override
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
           String id, long from, long to) {
     return byId(id, from, to, true);
   }
 
-  /**
-   * Emits the entity's latest snapshot in the range of sequence numbers, as the event that {@code
-   * transform} makes of it, and then the existing events after that snapshot.
-   */
+  @Override
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdStartingFromSnapshot(
@@ -222,9 +224,7 @@ public class JournalQueries
     return fromSnapshot(id, from, to, false, transform);
   }
 
-  /**
-   * Like {@link #currentEventsByPersistenceIdStartingFromSnapshot}, but keeps emitting new events.
-   */
+  @Override
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsByPersistenceIdStartingFromSnapshot(
@@ -232,10 +232,7 @@ public class JournalQueries
     return fromSnapshot(id, from, to, true, transform);
   }
 
-  /**
-   * Like {@link #currentEventsBySlices}, but emits each entity's latest snapshot, as the event that
-   * {@code transform} makes of it, in place of the events that the snapshot covers.
-   */
+  @Override
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlicesStartingFromSnapshots(
@@ -247,7 +244,7 @@ public class JournalQueries
             .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
 
-  /** Like {@link #currentEventsBySlicesStartingFromSnapshots}, but keeps emitting new events. */
+  @Override
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsBySlicesStartingFromSnapshots(

@@ -1,9 +1,8 @@
 /**
- * Connects Tidemark to Akka Projections, for building read models.
+ * Connects topics to Akka Projections, for building read models.
  *
- * <p>{@link TidemarkProjection} stores a projection's offsets in the replicated journal, so that it
- * needs no database. {@link TidemarkSourceProvider} feeds a topic to a projection with any offset
- * store.
+ * <p>Unlike a consumer group, a projection stores its own offsets, so it can update a database and
+ * its offset in one transaction. Start with {@link TidemarkSourceProvider}.
  */
 @NullMarked
 package io.tidemark.projection;

@@ -35,7 +35,6 @@ import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.settings.SettingNameValidator;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
-import io.tidemark.internal.supervision.LateShutdownTasks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +73,6 @@ public final class TidemarkClient {
   private final PartitionReaderFactory readers;
   private final ClientShutdown shutdown = new ClientShutdown();
   private final Cancellable shutdownTask;
-  private final Runnable cancelLateShutdownTask;
   private @Nullable CompletionStage<Done> stopped;
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
@@ -93,8 +91,7 @@ public final class TidemarkClient {
     this.readers = new PartitionReaderFactory(nodes, spawner, pool, apiTimeout);
     this.shutdownTask =
         CoordinatedShutdown.get(system)
-            .addCancellableTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::drain);
-    this.cancelLateShutdownTask = LateShutdownTasks.get(system).add(shutdown::closeProducers);
+            .addCancellableTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
   }
 
   /**
@@ -355,7 +352,6 @@ public final class TidemarkClient {
                   (done, failure) -> {
                     nodes.close();
                     shutdownTask.cancel();
-                    cancelLateShutdownTask.run();
                   });
     }
     return pool.deliver(stopped.toCompletableFuture().copy());

@@ -7,12 +7,11 @@ import org.junit.jupiter.api.Test;
 
 class CartExampleTest {
   @Test
-  void a_kill_loses_no_item_keeps_the_read_model_exact_and_repeats_no_order() throws Exception {
+  void no_cart_loses_an_item_in_a_kill_and_each_order_is_published_once() throws Exception {
     CartExample.Outcome outcome = CartExample.run();
 
     assertEquals(CartExample.CARTS, outcome.intactCarts());
-    assertEquals(2 * CartExample.CARTS, outcome.tea());
-    assertEquals(CartExample.CARTS, outcome.cocoa());
+    assertEquals(15, outcome.openCarts());
     assertEquals(
         IntStream.range(0, 15)
             .mapToObj(index -> "Cart|cart-" + index + " {cocoa=1, tea=2}")

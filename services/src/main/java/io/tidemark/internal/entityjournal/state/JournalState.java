@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
-import io.tidemark.internal.entityjournal.CompactionLimits;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
@@ -55,7 +54,7 @@ import java.util.function.Consumer;
 public final class JournalState implements ReplicatedState {
   /**
    * The key prefix of compaction limits. The limit is stored as the number in the record's link
-   * header. As a query, the prefix alone asks for the {@link CompactionLimits}.
+   * header.
    */
   public static final String HOLDS = "holds/";
 
@@ -207,7 +206,7 @@ public final class JournalState implements ReplicatedState {
     if (command instanceof Append append) {
       return append(append);
     } else if (command instanceof Purge purge) {
-      return purge(purge);
+      return purge(purge.persistenceId(), purge.stateTag());
     } else if (command instanceof JournalCommand.Recover recover) {
       return isClosed()
           ? closed()
@@ -336,16 +335,9 @@ public final class JournalState implements ReplicatedState {
         : Result.failure(ErrorCode.DISK_FULL, "nothing was written. " + full);
   }
 
-  private ByteBuffer purge(Purge purge) {
-    String persistenceId = purge.persistenceId();
+  private ByteBuffer purge(String persistenceId, String stateTag) {
     if (persistenceId.length() > EntityStream.MAX_ID_CHARS) {
       return Result.failure(ErrorCode.INVALID_REQUEST, "this ID is too long");
-    }
-    String events = StreamId.Kind.EVENTS.of(persistenceId).key();
-    String state = StreamId.Kind.STATE.of(persistenceId).key();
-    if (!matches(purge.eventsOffset(), headOf(events, keyOf(events)).offset())
-        || !matches(purge.stateOffset(), headOf(state, keyOf(state)).offset())) {
-      return new Result(false, StreamHead.NONE).encode();
     }
     for (StreamId.Kind kind : StreamId.Kind.values()) {
       String name = kind.of(persistenceId).key();
@@ -354,8 +346,7 @@ public final class JournalState implements ReplicatedState {
         purges.appended(name, log.nextOffset());
         List<Header> note =
             kind == StreamId.Kind.STATE
-                ? List.of(
-                    ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), purge.stateTag()))
+                ? List.of(ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), stateTag))
                 : List.of();
         write(name, keyOf(name), null, note, StreamHead.NONE);
       }
@@ -425,10 +416,6 @@ public final class JournalState implements ReplicatedState {
   public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
     if (ScanRequest.isScan(query)) {
       scans.query(query, answer);
-    } else if (query.equals(keyOf(HOLDS))) {
-      Map<String, Long> byReader = new TreeMap<>();
-      compactionLimits.forEach((key, limit) -> byReader.put(key.substring(HOLDS.length()), limit));
-      answer.accept(new CompactionLimits(byReader).encode());
     } else if (startsWith(query, EntityHeads.QUERY_PREFIX)) {
       String text = UTF_8.decode(query.duplicate()).toString();
       answer.accept(settledHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));

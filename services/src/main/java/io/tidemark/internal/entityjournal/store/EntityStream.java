@@ -120,9 +120,10 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             });
   }
 
-  CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
-    return withEntityInErrors(streams.run(partition(), purge))
-        .thenApply(JournalCommand.Result::accepted);
+  CompletionStage<Void> purge(String stateTag) {
+    return withEntityInErrors(
+            streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
+        .thenApply(result -> null);
   }
 
   CompletionStage<StreamPage> page(StreamWalk walk) {

@@ -21,11 +21,7 @@ public final class ClientShutdownRaces {
   }
 
   private void a_producer_that_is_created_while_the_client_stops_is_closed() {
-    var producer =
-        new ClientShutdown.OpenProducer(
-            () -> CompletableFuture.completedFuture(Done.done()), this::closeProducer);
-
-    race(shutdown::stop, () -> shutdown.addProducer(producer));
+    race(shutdown::stop, () -> shutdown.addProducer(this::closeProducer));
 
     require(isProducerClosed, "the producer is closed");
   }

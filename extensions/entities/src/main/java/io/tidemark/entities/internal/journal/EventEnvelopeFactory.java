@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.journal;
 
-import akka.actor.typed.ActorSystem;
 import akka.persistence.Persistence;
 import akka.persistence.journal.EventAdapters;
 import akka.persistence.journal.EventSeq;
@@ -35,9 +34,9 @@ public final class EventEnvelopeFactory {
   private final PayloadSerialization payloads;
   private final EventAdapters adapters;
 
-  public EventEnvelopeFactory(ActorSystem<?> system, JournalPluginSettings plugin) {
-    this.payloads = new PayloadSerialization(system);
-    this.adapters = Persistence.get(system).adaptersFor(plugin.writePluginId());
+  public EventEnvelopeFactory(JournalStores stores) {
+    this.payloads = new PayloadSerialization(stores.system());
+    this.adapters = Persistence.get(stores.system()).adaptersFor(stores.journalPluginId());
   }
 
   /** Returns a function for each event that the adapter yields. The caller supplies the offset. */

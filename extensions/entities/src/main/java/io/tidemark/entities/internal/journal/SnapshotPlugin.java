@@ -34,15 +34,13 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
   private final String pluginId;
-  private final JournalPluginSettings settings;
 
   /** Null as long as {@link #connectUnlessUnitTest} has seen only a unit test. */
   private JournalStores stores;
 
   private final PayloadSerialization payloads = new PayloadSerialization(system);
 
-  public SnapshotPlugin(Config config, String pluginId) {
-    this.settings = JournalPluginSettings.of(system.settings().config(), config, pluginId);
+  public SnapshotPlugin(Config settings, String pluginId) {
     this.pluginId = pluginId;
     connectUnlessUnitTest();
   }
@@ -60,7 +58,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
           && !isDurableJournalRunning()) {
         return false;
       }
-      stores = JournalStores.of(system, settings);
+      stores = JournalStores.of(system, pluginId);
     }
     return true;
   }

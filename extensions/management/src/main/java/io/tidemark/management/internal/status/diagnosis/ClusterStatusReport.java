@@ -13,7 +13,6 @@ import io.tidemark.management.internal.status.EntityFailoverEvent;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
-import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.Severity;
 import java.util.List;
 
@@ -45,8 +44,7 @@ public record ClusterStatusReport(
     List<ClusterHistoryEvent> events,
     LastBackup backup,
     List<EntityFailoverEvent> failovers,
-    List<MachineSummary> machines,
-    List<ProjectionSummary> projections) {
+    List<MachineSummary> machines) {
   /**
    * @param ageMs the age of the last complete backup or, if there is none, the time since backups
    *     were enabled
@@ -83,8 +81,7 @@ public record ClusterStatusReport(
       ClusterView view,
       List<GroupLag> stalled,
       ClusterHistory history,
-      List<EntityFailoverEvent> failovers,
-      List<ProjectionSummary> projections) {
+      List<EntityFailoverEvent> failovers) {
     ClusterHealth counts = ClusterHealth.of(view.image());
     List<Problem> problems = ClusterDiagnosis.problems(view, counts, stalled);
     long serious = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
@@ -106,8 +103,7 @@ public record ClusterStatusReport(
         history.events(view, failovers),
         lastBackupOf(view),
         failovers,
-        MachineSummary.of(view),
-        projections);
+        MachineSummary.of(view));
   }
 
   /**
@@ -127,8 +123,7 @@ public record ClusterStatusReport(
         events,
         backup,
         failovers,
-        machines,
-        projections.stream().map(ProjectionSummary::withoutData).toList());
+        machines);
   }
 
   private static LastBackup lastBackupOf(ClusterView view) {

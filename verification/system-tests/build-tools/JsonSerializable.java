@@ -1,4 +1,0 @@
-package shop;
-
-/** Marks the classes that Akka's Jackson serializer stores. */
-public interface JsonSerializable {}
