@@ -26,6 +26,10 @@ import java.util.function.Supplier;
  * Sends the messages of the controller quorum and the controller to other nodes over Akka remoting.
  * Raft messages and broker heartbeats use Artery's control stream, so that heavy data traffic does
  * not delay them and cause needless failovers.
+ *
+ * <p>It drops some messages on purpose, which Raft tolerates like any loss: most repetitions to a
+ * process that is gone, and the first pre-vote requests of a node that its peers cannot reach yet
+ * ({@link CandidacyDelay}).
  */
 final class QuorumTransport implements ControllerPort.Network {
   /** Path of a node's quorum member. */

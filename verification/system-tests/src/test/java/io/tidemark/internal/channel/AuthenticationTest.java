@@ -246,6 +246,7 @@ class AuthenticationTest {
           () -> {
             while (true) {
               output.write(0);
+              // The pause makes this peer slow. The loop ends when the connection is closed.
               Thread.sleep(100);
             }
           });
