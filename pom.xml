@@ -66,19 +66,28 @@
     <!-- Only the profile "strict" checks the format. -->
     <spotless.check.skip>${skipTests}</spotless.check.skip>
     <scala.binary>2.13</scala.binary>
+    <!-- The version that Akka was compiled with. Some libraries of the tests ask for an older one. -->
+    <akka.scala.version>2.13.11</akka.scala.version>
     <!-- docs/adr/0001 says why not later. -->
     <akka.version>2.8.5</akka.version>
+    <!-- The versions that the published POMs name; see the execution "oldest-versions". -->
+    <akka.oldest.version>2.6.21</akka.oldest.version>
+    <akka.projection.oldest.version>1.2.5</akka.projection.oldest.version>
+    <jackson.oldest.version>2.13.5</jackson.oldest.version>
     <!-- Test kits that were not published at 2.8.5. -->
     <akka.tck.version>2.6.21</akka.tck.version>
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <akka.jdbc.version>5.2.1</akka.jdbc.version>
+    <akka.r2dbc.version>1.1.2</akka.r2dbc.version>
+    <akka.r2dbc.projection.version>1.4.0</akka.r2dbc.projection.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
     <!-- akka -->
     <akka.http.version>10.5.3</akka.http.version>
     <!-- /akka -->
+    <r2dbc.driver.version>1.0.1.RELEASE</r2dbc.driver.version>
     <h2.version>2.5.252</h2.version>
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
@@ -246,6 +255,11 @@
         <version>${akka.http.version}</version>
       </dependency>
       <!-- /akka -->
+      <dependency>
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala-library</artifactId>
+        <version>${akka.scala.version}</version>
+      </dependency>
       <!-- Every Akka module, transitive ones too: mixed versions do not start. -->
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -555,6 +569,35 @@
               <updatePomFile>true</updatePomFile>
               <outputDirectory>${project.build.directory}</outputDirectory>
               <flattenedPomFilename>published.pom</flattenedPomFilename>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- sbt and Gradle select the highest version of each module. If our POMs named the versions that we build with,
+             they would raise only those modules of an application that we use too, and the mixture would not start.
+             So they name the oldest supported versions, and the BOM names the newest. See docs/adr/0096. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <id>oldest-versions</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="published" value="${project.build.directory}/published.pom"/>
+                <property name="up-to-version" value="[^&lt;]+&lt;/artifactId>\s*&lt;version>"/>
+                <replaceregexp file="${published}" encoding="UTF-8" flags="g" replace="\1${akka.oldest.version}"
+                    match="(>akka-(?!projection|management|http)${up-to-version})[^&lt;]+"/>
+                <replaceregexp file="${published}" encoding="UTF-8" flags="g" replace="\1${akka.projection.oldest.version}"
+                    match="(>akka-projection${up-to-version})[^&lt;]+"/>
+                <replaceregexp file="${published}" encoding="UTF-8" flags="g" replace="\1${jackson.oldest.version}"
+                    match="(>jackson-${up-to-version})[^&lt;]+"/>
+              </target>
             </configuration>
           </execution>
         </executions>

@@ -28,18 +28,6 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-client</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-cluster-typed_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-cluster-sharding-typed_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-slf4j_${scala.binary}</artifactId>
-    </dependency>
   </dependencies>
 
   <profiles>

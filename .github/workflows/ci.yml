@@ -53,6 +53,9 @@ jobs:
             25
             17
           cache: maven
+      # .ci/run installs sbt and Gradle with it.
+      - if: matrix.arguments == 'only share-build-tools' || matrix.arguments == 'only share-tested-versions'
+        uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ matrix.arguments }}
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -116,24 +116,11 @@
         <artifactId>lz4-java</artifactId>
         <version>1.15.0</version>
       </dependency>
-      <!-- akka -->
-      <!-- Akka Management asks for a version with a known weakness. -->
       <dependency>
-        <groupId>com.typesafe.akka</groupId>
-        <artifactId>akka-http_2.13</artifactId>
-        <version>10.5.3</version>
+        <groupId>com.lightbend.akka</groupId>
+        <artifactId>akka-projection-core_2.13</artifactId>
+        <version>1.4.0</version>
       </dependency>
-      <dependency>
-        <groupId>com.typesafe.akka</groupId>
-        <artifactId>akka-http-core_2.13</artifactId>
-        <version>10.5.3</version>
-      </dependency>
-      <dependency>
-        <groupId>com.typesafe.akka</groupId>
-        <artifactId>akka-http-spray-json_2.13</artifactId>
-        <version>10.5.3</version>
-      </dependency>
-      <!-- /akka -->
       <dependency>
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-bom_2.13</artifactId>

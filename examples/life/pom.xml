@@ -32,6 +32,15 @@
       <artifactId>tidemark-entities</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-projection</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.lightbend.akka</groupId>
+      <artifactId>akka-projection-eventsourced_2.13</artifactId>
+      <version>1.4.0</version>
+    </dependency>
+    <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-serialization-jackson_2.13</artifactId>
     </dependency>
@@ -44,6 +53,19 @@
       <artifactId>akka-management_2.13</artifactId>
       <version>1.4.0</version>
     </dependency>
+    <!-- akka -->
+    <!-- Akka Management asks for a version of Akka HTTP that has a known vulnerability. -->
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-http_2.13</artifactId>
+      <version>10.5.3</version>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-http-spray-json_2.13</artifactId>
+      <version>10.5.3</version>
+    </dependency>
+    <!-- /akka -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-testkit</artifactId>

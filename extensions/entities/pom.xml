@@ -27,10 +27,6 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-machines</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
-    </dependency>
   </dependencies>
 
   <build>

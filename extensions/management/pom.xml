@@ -26,15 +26,6 @@
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
     </dependency>
-    <!-- Akka Management asks for older ones. Maven takes the nearest, so an application needs these here. -->
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-actor_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-stream_${scala.binary}</artifactId>
-    </dependency>
     <!-- For /metrics, the dashboard, its log levels, and tracing. TidemarkMetrics needs none of them. -->
     <dependency>
       <groupId>io.micrometer</groupId>

@@ -23,10 +23,6 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
-    </dependency>
   </dependencies>
 
   <profiles>
@@ -80,17 +76,17 @@
           <scope>test</scope>
         </dependency>
         <!-- The journals that tests compare with, and migrate from. -->
-        <!-- akka -->
+        <!-- r2dbc -->
         <dependency>
           <groupId>com.lightbend.akka</groupId>
           <artifactId>akka-persistence-r2dbc_${scala.binary}</artifactId>
-          <version>1.1.2</version>
+          <version>${akka.r2dbc.version}</version>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>com.lightbend.akka</groupId>
           <artifactId>akka-projection-r2dbc_${scala.binary}</artifactId>
-          <version>${akka.projection.version}</version>
+          <version>${akka.r2dbc.projection.version}</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -99,7 +95,13 @@
             </exclusion>
           </exclusions>
         </dependency>
-        <!-- /akka -->
+        <dependency>
+          <groupId>org.postgresql</groupId>
+          <artifactId>r2dbc-postgresql</artifactId>
+          <version>${r2dbc.driver.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <!-- /r2dbc -->
         <dependency>
           <groupId>com.lightbend.akka</groupId>
           <artifactId>akka-persistence-jdbc_${scala.binary}</artifactId>

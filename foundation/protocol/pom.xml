@@ -39,6 +39,15 @@
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-cbor</artifactId>
     </dependency>
+    <!-- akka -->
+    <!-- Tidemark does not need this module. But it raises the other modules of the Jackson that the serializer of
+         Akka 2.6 brings, and the Scala module refuses to start beside another minor version. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.module</groupId>
+      <artifactId>jackson-module-scala_${scala.binary}</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- /akka -->
   </dependencies>
 
   <build>

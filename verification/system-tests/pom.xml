@@ -145,6 +145,13 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- For LinkageCheck. -->
+    <dependency>
+      <groupId>org.codehaus.mojo</groupId>
+      <artifactId>animal-sniffer</artifactId>
+      <version>1.29.1</version>
+      <scope>test</scope>
+    </dependency>
     <!-- ApiTest loads the tracing API, whose dependency is optional. -->
     <dependency>
       <groupId>io.opentelemetry</groupId>

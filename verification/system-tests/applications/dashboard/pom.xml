@@ -7,7 +7,19 @@
   <artifactId>dashboard</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>The dependencies of docs/how-to/dashboard.md, without a parent and without the BOM</description>
+  <description>The dependencies of docs/how-to/dashboard.md, without a parent</description>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-bom</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -20,6 +32,19 @@
       <artifactId>akka-management_2.13</artifactId>
       <version>1.4.0</version>
     </dependency>
+    <!-- akka -->
+    <!-- Akka Management asks for a version of Akka HTTP that has a known vulnerability. -->
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-http_2.13</artifactId>
+      <version>10.5.3</version>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-http-spray-json_2.13</artifactId>
+      <version>10.5.3</version>
+    </dependency>
+    <!-- /akka -->
   </dependencies>
 
   <build>

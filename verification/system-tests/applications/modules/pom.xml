@@ -7,7 +7,19 @@
   <artifactId>modules</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>The dependencies of the other pages of the documentation, without a parent and without the BOM</description>
+  <description>The dependencies of the other pages of the documentation, without a parent</description>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-bom</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>

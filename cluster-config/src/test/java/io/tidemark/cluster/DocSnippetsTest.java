@@ -34,6 +34,7 @@ class DocSnippetsTest {
   @ParameterizedTest
   @CsvSource({
     "how-to/consuming.md, ConsumingSnippets.java ProjectionsExampleTest.java",
+    "how-to/projections.md, PopularityProjection.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_page_stands_in_its_sources(String page, String sources)

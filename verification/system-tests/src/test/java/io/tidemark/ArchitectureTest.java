@@ -97,6 +97,7 @@ class ArchitectureTest {
           "management",
           "migration",
           "projection",
+          "projection.scaladsl",
           "recipes",
           "scaladsl",
           "serialization",

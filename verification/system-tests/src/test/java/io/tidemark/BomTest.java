@@ -35,10 +35,16 @@ class BomTest {
     assertEquals(modules, find(BOM, "<artifactId>tidemark-([a-z0-9-]+)(?:_2\\.13)?<"));
   }
 
+  /** Tidemark does not bring Akka HTTP, so a version here could only split the application's. */
+  @Test
+  void the_bom_leaves_all_modules_of_akka_http_to_the_application() {
+    assertEquals(Set.of(), find(BOM, "<artifactId>(akka-(?:http|parsing)[^<]*)"));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "akka.version, akka-(?:bom|serialization-jackson)_2.13",
-    "akka.http.version, akka-http[a-z-]*_2.13",
+    "akka.projection.version, akka-projection-[a-z-]*_2.13",
     "lz4.version, lz4-java",
     "jackson.version, jackson-bom"
   })

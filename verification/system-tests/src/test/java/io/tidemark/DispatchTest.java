@@ -119,10 +119,10 @@ class DispatchTest {
           new Exemption(
               "EventStore JournalRecord",
               "they have no events",
-              "SnapshotPart SnapshotRange State"),
+              "EventsDeleted SnapshotPart SnapshotRange State"),
           new Exemption(
-              "ProjectionAndOutboxOffsets JournalRecord",
-              "they have neither whole events nor offsets",
+              "ProjectionBacklog JournalRecord",
+              "a query emits nothing for them",
               "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
               "EventReplay JournalRecord",

@@ -16,7 +16,6 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.NodeFailure;
-import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.Outbox;
 import io.tidemark.machine.Machines;
 import io.tidemark.management.internal.LivenessCheck;
@@ -29,7 +28,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -155,14 +153,9 @@ class FailingActorsTest {
   }
 
   @Test
-  void without_its_streams_actor_a_projection_restarts_and_an_outbox_fails_the_node() {
+  void without_its_streams_actor_an_outbox_fails_the_node() {
     ActorSystem<Void> system = KIT.node(1);
     Tidemark node = Tidemark.get(system);
-    JournalProjection.start(system, "p", "A", CompletableFuture::completedFuture);
-    String stream = "singletonManager.*/flow-.*";
-    List<ActorRef> old = send(system, stream, Kill.getInstance());
-    until(() -> !old.containsAll(find(system, stream)));
-
     var producer = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());
     Outbox.start(system, "o", "A", producer, event -> List.of());
     send(system, "Materializers/.*/flow-.*", Kill.getInstance());

@@ -17,6 +17,8 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
@@ -96,6 +98,8 @@ class FormatLevelsTest {
           JournalRecord.class,
           ScanRequest.class,
           ScanPage.class,
+          ProjectionRecordId.class,
+          ProjectionRecord.class,
           NodeReport.class);
 
   @Test

@@ -193,6 +193,8 @@ class SourcesTest {
     assertEquals(
         Set.of(
             "internal.text.EscapingLogger",
+            // Only Akka Projections write to this logger, as they do with any offset store.
+            "projection.internal.ProjectionAttempt",
             // It escapes its own lines, and uses Akka's asynchronous logging.
             "entities.internal.failover.FailoverActor"),
         namesOf(

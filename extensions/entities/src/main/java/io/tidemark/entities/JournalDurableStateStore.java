@@ -26,6 +26,7 @@ import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -135,7 +136,7 @@ final class JournalDurableStateStore
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
     return new PersistenceIdSources(stores, StreamId.Kind.STATE)
-        .page(afterId, limit, id -> !id.entityType().equals(JournalProjection.ENTITY_TYPE));
+        .page(afterId, limit, id -> !id.entityType().equals(ProjectionStore.ENTITY_TYPE));
   }
 
   private List<Function<Offset, DurableStateChange<Object>>> changeOf(

@@ -63,10 +63,6 @@ public final class JournalOffset extends Offset {
     return position.isAfter(partition, offset);
   }
 
-  long records() {
-    return position.records();
-  }
-
   byte[] toBytes() {
     return position.toBytes();
   }

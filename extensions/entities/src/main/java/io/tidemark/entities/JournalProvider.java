@@ -7,6 +7,7 @@ import akka.persistence.Persistence;
 import akka.persistence.query.ReadJournalProvider;
 import akka.persistence.state.DurableStateStoreProvider;
 import com.typesafe.config.Config;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 
 /**
@@ -17,23 +18,23 @@ import io.tidemark.entities.internal.journal.JournalStores;
 final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
   private final ActorSystem<?> system;
   private final JournalStores stores;
-  private final String pluginId;
+  private final JournalPluginSettings settings;
 
   /** Called by Akka through reflection. */
-  public JournalProvider(ExtendedActorSystem system, Config settings, String pluginId) {
+  public JournalProvider(ExtendedActorSystem system, Config config, String pluginId) {
     this.system = Adapter.toTyped(system);
-    this.pluginId = pluginId;
-    this.stores = JournalStores.of(this.system, pluginId);
+    this.settings = JournalPluginSettings.of(system.settings().config(), config, pluginId);
+    this.stores = JournalStores.of(this.system, settings);
   }
 
   @Override
   public JournalQueries javadslReadJournal() {
-    return new JournalQueries(stores, pluginId);
+    return ReadJournalFactory.forJava(stores, settings);
   }
 
   @Override
   public akka.persistence.query.scaladsl.ReadJournal scaladslReadJournal() {
-    return new ScalaJournalQueries(javadslReadJournal(), Persistence.get(system));
+    return ReadJournalFactory.forScala(javadslReadJournal(), Persistence.get(system));
   }
 
   @Override

@@ -23,6 +23,7 @@ import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.query.FromSnapshotsQuery;
 import io.tidemark.entities.internal.query.JournalSources;
@@ -59,10 +60,12 @@ import java.util.function.Predicate;
  *
  * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but
  * never the events of an entity that was erased with {@link ReplicatedJournal#purge}. They start
- * from {@code NoOffset} or a {@link JournalOffset}. They throw an {@link IllegalArgumentException}
- * for other kinds of offset, and for an offset that does not cover all requested slices.
+ * from {@code NoOffset}, from a {@link JournalOffset}, or at the time given by {@code
+ * Offset.timestamp}. They throw an {@link IllegalArgumentException} for other kinds of offset, for
+ * a {@code TimestampOffset} that another plugin has emitted, and for an offset that does not cover
+ * all requested slices.
  */
-public final class JournalQueries
+public class JournalQueries
     implements ReadJournal,
         CurrentEventsByPersistenceIdQuery,
         EventsByPersistenceIdQuery,
@@ -72,14 +75,6 @@ public final class JournalQueries
         EventsBySliceQuery,
         CurrentPersistenceIdsQuery,
         PersistenceIdsQuery,
-        // <!-- akka -->
-        akka.persistence.query.typed.javadsl.CurrentEventsByPersistenceIdTypedQuery,
-        akka.persistence.query.typed.javadsl.EventsByPersistenceIdTypedQuery,
-        akka.persistence.query.typed.javadsl.CurrentEventsByPersistenceIdStartingFromSnapshotQuery,
-        akka.persistence.query.typed.javadsl.EventsByPersistenceIdStartingFromSnapshotQuery,
-        akka.persistence.query.typed.javadsl.CurrentEventsBySliceStartingFromSnapshotsQuery,
-        akka.persistence.query.typed.javadsl.EventsBySliceStartingFromSnapshotsQuery,
-        // <!-- /akka -->
         PagedPersistenceIdsQuery,
         EventTimestampQuery,
         LoadEventQuery {
@@ -99,12 +94,12 @@ public final class JournalQueries
   private final EventEnvelopeFactory envelopes;
   private final boolean skipsMigrated;
 
-  JournalQueries(JournalStores stores, String pluginId) {
-    this.skipsMigrated = JournalStores.isAfterMigration(pluginId);
+  JournalQueries(JournalStores stores, JournalPluginSettings settings) {
+    this.skipsMigrated = settings.skipsMigrated();
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
-    this.envelopes = new EventEnvelopeFactory(stores);
+    this.envelopes = new EventEnvelopeFactory(system, settings);
   }
 
   /**
@@ -116,13 +111,13 @@ public final class JournalQueries
   }
 
   /**
-   * Returns the queries for an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
-   * String) additional journal}.
+   * Returns the queries of another query plugin, such as {@link #AFTER_MIGRATION} or the plugin of
+   * an additional journal.
    *
-   * @throws IllegalArgumentException if the configuration has no such path
+   * @throws IllegalArgumentException if the configuration has no plugin with this ID
    */
-  public static JournalQueries get(ClassicActorSystemProvider system, String configPath) {
-    return new JournalQueries(ReplicatedJournal.get(system, configPath).stores(), configPath);
+  public static JournalQueries get(ClassicActorSystemProvider system, String queryPluginId) {
+    return PersistenceQuery.get(system).getReadJournalFor(JournalQueries.class, queryPluginId);
   }
 
   @Override
@@ -202,21 +197,24 @@ public final class JournalQueries
   }
 
   // <!-- akka -->
-  @Override
+  /** Like {@link #currentEventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdTyped(String id, long from, long to) {
     return byId(id, from, to, false);
   }
 
-  @Override
+  /** Like {@link #eventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
           String id, long from, long to) {
     return byId(id, from, to, true);
   }
 
-  @Override
+  /**
+   * Emits the entity's latest snapshot in the range of sequence numbers, as the event that {@code
+   * transform} makes of it, and then the existing events after that snapshot.
+   */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdStartingFromSnapshot(
@@ -224,7 +222,9 @@ public final class JournalQueries
     return fromSnapshot(id, from, to, false, transform);
   }
 
-  @Override
+  /**
+   * Like {@link #currentEventsByPersistenceIdStartingFromSnapshot}, but keeps emitting new events.
+   */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsByPersistenceIdStartingFromSnapshot(
@@ -232,7 +232,10 @@ public final class JournalQueries
     return fromSnapshot(id, from, to, true, transform);
   }
 
-  @Override
+  /**
+   * Like {@link #currentEventsBySlices}, but emits each entity's latest snapshot, as the event that
+   * {@code transform} makes of it, in place of the events that the snapshot covers.
+   */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlicesStartingFromSnapshots(
@@ -244,7 +247,7 @@ public final class JournalQueries
             .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
 
-  @Override
+  /** Like {@link #currentEventsBySlicesStartingFromSnapshots}, but keeps emitting new events. */
   public <S, E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsBySlicesStartingFromSnapshots(

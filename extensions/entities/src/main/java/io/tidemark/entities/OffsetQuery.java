@@ -2,14 +2,23 @@ package io.tidemark.entities;
 
 import akka.NotUsed;
 import akka.persistence.query.Offset;
+import akka.persistence.query.TimestampOffset;
+import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.ObservedElement;
+import io.tidemark.entities.internal.projection.QueryObserver;
+import io.tidemark.entities.internal.query.QueryStartTime;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -36,9 +45,86 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
    * @param elements creates a converter for each materialization
    */
   <T> Source<T, NotUsed> source(Supplier<Elements<T>> elements) {
+    Source<T, NotUsed> plain =
+        startTimeOf(from)
+            .map(time -> sourceAt(time, elements))
+            .orElseGet(() -> sourceFrom(startOf(from), elements));
+    if (mode != QueryMode.LIVE) {
+      return plain;
+    }
+    return Source.<T, NotUsed>fromMaterializer(
+            (materializer, attributes) ->
+                attributes
+                    .getAttribute(QueryObserver.class)
+                    .filter(QueryObserver::attach)
+                    .map(observer -> observedSource(observer, elements))
+                    .orElse(plain))
+        .mapMaterializedValue(started -> NotUsed.getInstance());
+  }
 
-    JournalOffset start =
-        JournalOffset.startOf(from, stores.journal(), filter.minSlice(), filter.maxSlice());
+  /** Returns the source for a projection whose offsets Tidemark stores. */
+  private <T> Source<T, NotUsed> observedSource(
+      QueryObserver observer, Supplier<Elements<T>> elements) {
+    var query =
+        new ProjectionSource.Query(
+            stores.journal(), filter.terms().get(0), filter.minSlice(), filter.maxSlice());
+    Supplier<Elements<ObservedElement<T>>> observed =
+        () -> {
+          Elements<T> converter = elements.get();
+          return found -> converter.of(found).thenApply(ObservedElement::of);
+        };
+    return Source.completionStage(observer.start(stores, query, from, this::resolve))
+        .flatMapConcat(start -> sourceFrom(startOf(start), observed))
+        .mapConcat(element -> element.reportTo(observer));
+  }
+
+  private CompletionStage<Offset> resolve(Offset offset) {
+    return startTimeOf(offset)
+        .map(this::offsetAt)
+        .orElseGet(() -> Source.single(startOf(offset)))
+        .<Offset>map(start -> start)
+        .runWith(ForeignStages.detachSink(Sink.head()), stores.system());
+  }
+
+  private Optional<QueryStartTime> startTimeOf(Offset start) {
+    // An offset that lists events as seen was stored by a projection of another journal. Its time
+    // does not say which events are still missing, so startOf rejects it.
+    if (start instanceof TimestampOffset offset && offset.seen().isEmpty()) {
+      return Optional.of(new QueryStartTime(SharedJournalReader.of(stores), offset.timestamp()));
+    }
+    return Optional.empty();
+  }
+
+  private JournalOffset startOf(Offset offset) {
+    return JournalOffset.startOf(offset, stores.journal(), filter.minSlice(), filter.maxSlice());
+  }
+
+  /**
+   * Finds the start in all partitions before it emits anything. Otherwise, a query that resumed
+   * from the first element's offset would emit the old events of the other partitions.
+   */
+  private <T> Source<T, NotUsed> sourceAt(QueryStartTime time, Supplier<Elements<T>> elements) {
+    return offsetAt(time)
+        .flatMapConcat(start -> sourceFrom(start, () -> onceStarted(time, elements.get())));
+  }
+
+  private Source<JournalOffset, NotUsed> offsetAt(QueryStartTime time) {
+    JournalOffset beginning = startOf(Offset.noOffset());
+    return time.recordsBefore(filter, beginning.starts().keySet())
+        .fold(beginning, (start, older) -> start.with(older.partition(), older.after(), 0));
+  }
+
+  private static <T> Elements<T> onceStarted(QueryStartTime time, Elements<T> elements) {
+    Function<ScanResult, CompletionStage<Boolean>> hasStarted = time.newStartDetector();
+    return found ->
+        hasStarted
+            .apply(found)
+            .thenCompose(
+                started ->
+                    started ? elements.of(found) : CompletableFuture.completedFuture(List.of()));
+  }
+
+  private <T> Source<T, NotUsed> sourceFrom(JournalOffset start, Supplier<Elements<T>> elements) {
     return SharedJournalReader.of(stores)
         .elements(
             filter,

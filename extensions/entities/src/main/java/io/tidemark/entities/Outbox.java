@@ -23,6 +23,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
 import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
+import io.tidemark.entities.internal.journal.JournalPlugin;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.outbox.CompactionLimitUpdater;
 import io.tidemark.entities.internal.outbox.JournalOutboxLog;
@@ -64,8 +65,8 @@ import java.util.function.Function;
  * <p>The events are themselves stored in a topic, whose partitions the nodes divide among
  * themselves through the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire.
  * For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction keeps all
- * unpublished events, even while the outbox is stopped, so {@code remove} an outbox that you no
- * longer need.
+ * unpublished events, even while the outbox is stopped, and {@link ReplicatedJournal#purge} waits
+ * for them. So {@code remove} an outbox that you no longer need.
  *
  * <p>If the function that turns an event into records throws, or a topic cannot accept a record,
  * the event is retried and reported in the cluster's status until it succeeds or you {@link #skip}
@@ -127,31 +128,31 @@ public final class Outbox {
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    return start(system, JournalStores.DEFAULT_BLOCK, name, entityType, producer, messages);
+    return start(system, JournalPlugin.ID, name, entityType, producer, messages);
   }
 
   /**
    * Like {@link #start(ClassicActorSystemProvider, String, String, ProducerSettings, Function)},
    * but for a specific journal.
    *
-   * @param configPath the path of an {@linkplain ReplicatedJournal#get(ClassicActorSystemProvider,
-   *     String) additional journal}. To publish migrated events as well, pass the ID of the
-   *     journal's query plugin, such as {@link JournalQueries#IDENTIFIER}
+   * @param pluginId the ID of a journal plugin or a query plugin, which names the journal and its
+   *     event adapters. To publish migrated events as well, pass the ID of a query plugin that
+   *     includes them, such as {@link JournalQueries#IDENTIFIER}
    */
   public static <E, K, V> Outbox start(
       ClassicActorSystemProvider system,
-      String configPath,
+      String pluginId,
       String name,
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    JournalOutboxLog log = logOf(system, configPath, name);
+    JournalOutboxLog log = logOf(system, pluginId, name);
     var runner =
         new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
             log.stores(),
             "outbox/" + name,
             entityType,
-            !configPath.endsWith(".query"),
+            ReplicatedJournal.get(system, pluginId).settings(),
             envelope ->
                 CompletableFuture.completedFuture(
                     checked(messages.apply(envelope), producer, log.system())));
@@ -202,7 +203,7 @@ public final class Outbox {
   }
 
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
-    RunningOutboxes.get(log.system()).add(log.name(), running);
+    RunningOutboxes.get(log.system()).add(log, running);
     ForeignStages.detach(
             ReaderRestarter.restartWithBackoff(
                     "Outbox " + log.name(), () -> run(producer.forBytes()))
@@ -228,7 +229,7 @@ public final class Outbox {
    */
   public CompletionStage<Done> stop() {
     running.shutdown();
-    RunningOutboxes.get(log.system()).remove(log.name(), running);
+    RunningOutboxes.get(log.system()).remove(log, running);
     return ApplicationDispatcher.pool(log.system())
         .deliver(
             invoker.stop().thenCompose(idle -> streamEnded).thenCompose(ended -> consumerEnded));
@@ -257,16 +258,16 @@ public final class Outbox {
    * @throws IllegalArgumentException if the name is invalid
    */
   public static CompletionStage<Done> remove(ClassicActorSystemProvider system, String name) {
-    return remove(system, JournalStores.DEFAULT_BLOCK, name);
+    return remove(system, JournalPlugin.ID, name);
   }
 
   /**
    * Like {@link #remove(ClassicActorSystemProvider, String)}, for an outbox that was started with
-   * the given configuration path.
+   * the given plugin ID.
    */
   public static CompletionStage<Done> remove(
-      ClassicActorSystemProvider system, String configPath, String name) {
-    JournalOutboxLog log = logOf(system, configPath, name);
+      ClassicActorSystemProvider system, String pluginId, String name) {
+    JournalOutboxLog log = logOf(system, pluginId, name);
     return log.stores()
         .pool()
         .deliver(remove(log).thenCompose(removed -> log.forgetType("outbox/" + name)));
@@ -316,8 +317,8 @@ public final class Outbox {
   }
 
   private static JournalOutboxLog logOf(
-      ClassicActorSystemProvider system, String configPath, String name) {
-    JournalStores stores = ReplicatedJournal.get(system, configPath).stores();
+      ClassicActorSystemProvider system, String pluginId, String name) {
+    JournalStores stores = ReplicatedJournal.get(system, pluginId).stores();
     return new JournalOutboxLog(stores, ReaderRestarter.uniqueName(stores, name));
   }
 

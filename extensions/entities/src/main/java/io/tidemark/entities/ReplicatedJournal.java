@@ -12,12 +12,12 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalPlugin;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.entities.internal.query.JournalSources;
-import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
@@ -51,14 +51,17 @@ public final class ReplicatedJournal {
    */
   public static final String STATE_STORE = "tidemark.entities.state-store";
 
+  private static final Duration PURGE_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(20);
 
   private final ActorSystem<?> system;
+  private final JournalPluginSettings settings;
   private final JournalStores stores;
 
-  private ReplicatedJournal(ActorSystem<?> system, String configPath) {
+  private ReplicatedJournal(ActorSystem<?> system, String pluginId) {
     this.system = system;
-    this.stores = JournalStores.of(system, configPath);
+    this.settings = JournalPluginSettings.of(system.settings().config(), pluginId);
+    this.stores = JournalStores.of(system, settings);
   }
 
   /**
@@ -66,23 +69,24 @@ public final class ReplicatedJournal {
    * for the node to become ready.
    */
   public static ReplicatedJournal get(ClassicActorSystemProvider system) {
-    return get(system, JournalStores.DEFAULT_BLOCK);
+    return get(system, JournalPlugin.ID);
   }
 
   /**
-   * Returns an additional journal, for applications that store groups of entities separately.
+   * Returns the journal that a plugin names in its setting {@code journal-name}, for applications
+   * that store groups of entities separately.
    *
-   * @param configPath the path of the journal's settings, which are a copy of {@code
-   *     tidemark.entities}
-   * @throws IllegalArgumentException if the configuration has no such path
+   * @param pluginId the ID of a journal plugin or a query plugin, which also determines the event
+   *     adapters for {@link #stateAt}
+   * @throws IllegalArgumentException if the configuration has no such plugin of the replicated
+   *     journal
    */
-  public static ReplicatedJournal get(ClassicActorSystemProvider system, String configPath) {
-    if (!system.classicSystem().settings().config().hasPath(configPath)) {
-      throw new IllegalArgumentException(
-          "The journal %s has no settings. Add %s = ${tidemark.entities}"
-              .formatted(configPath, configPath));
-    }
-    return new ReplicatedJournal(Adapter.toTyped(system.classicSystem()), configPath);
+  public static ReplicatedJournal get(ClassicActorSystemProvider system, String pluginId) {
+    return new ReplicatedJournal(Adapter.toTyped(system.classicSystem()), pluginId);
+  }
+
+  JournalPluginSettings settings() {
+    return settings;
   }
 
   JournalStores stores() {
@@ -92,28 +96,41 @@ public final class ReplicatedJournal {
   /**
    * Erases an entity's events, snapshots, durable state and sequence number. Stop the entity first.
    *
+   * <p>The purge first waits up to 30 seconds until all outboxes, and all projections whose offsets
+   * Tidemark stores, have processed the entity's events and durable state. That includes those that
+   * are stopped or paused. If they have not, nothing is erased, and the stage fails with {@link
+   * ErrorCode#REQUEST_TIMED_OUT} and a message that names them. A projection's handler must
+   * therefore not wait for the purge of the entity whose event it is handling.
+   *
    * <p>Once the stage has completed, a recovery finds nothing, and running queries on all nodes
    * emit no more of the entity's data. Compaction removes the bytes from disk later. A purge takes
    * about a second, so run purges in parallel if you have many. If the stage fails, call this
    * method again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
-    return stores
-        .pool()
-        .deliver(
-            stores.call(
-                started ->
-                    started
-                        .states()
-                        .get(persistenceId)
-                        .thenCompose(
-                            state ->
-                                started
-                                    .events()
-                                    .purge(
-                                        persistenceId,
-                                        state.map(JournalRecord.State::tag).orElse("")))
-                        .thenCompose(done -> SharedJournalReader.of(stores).outwaitLeases())));
+    return purge(persistenceId, PURGE_TIMEOUT);
+  }
+
+  /**
+   * Like {@link #purge(String)}, with another limit for the wait.
+   *
+   * @param timeout how long to wait for outboxes and projections. With zero, the purge fails unless
+   *     they have already processed everything. Requests to an unavailable cluster have their own
+   *     timeouts
+   */
+  public CompletionStage<Done> purge(String persistenceId, Duration timeout) {
+    EntityPurge purge = new EntityPurge(stores, persistenceId);
+    return stores.pool().deliver(stores.call(started -> purge.afterReaders(timeout)));
+  }
+
+  /**
+   * Like {@link #purge(String)}, but erases the entity at once. <b>Events that an outbox has not
+   * yet published, or a projection has not yet processed, never reach them.</b> Use it if those
+   * events must not be passed on, or if an outbox or a projection keeps failing at one of them.
+   */
+  public CompletionStage<Done> purgeWithoutWaiting(String persistenceId) {
+    EntityPurge purge = new EntityPurge(stores, persistenceId);
+    return stores.pool().deliver(stores.call(started -> purge.withoutWaiting()));
   }
 
   /**
@@ -159,18 +176,6 @@ public final class ReplicatedJournal {
       String persistenceId,
       Supplier<CompletionStage<Optional<Offset>>> storedOffset,
       Duration timeout) {
-    return awaitProjection(persistenceId, storedOffset, timeout, false);
-  }
-
-  /**
-   * @param passesDeletions whether the projection stores its offset after a deletion. Only then can
-   *     a caller wait for deleted events
-   */
-  CompletionStage<Done> awaitProjection(
-      String persistenceId,
-      Supplier<CompletionStage<Optional<Offset>>> storedOffset,
-      Duration timeout,
-      boolean passesDeletions) {
     int partition = stores.journal().partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
     String late =
         "Entity %s: the projection has not handled its events within %s; check that it runs"
@@ -179,7 +184,7 @@ public final class ReplicatedJournal {
         .pool()
         .deliver(
             stores
-                .call(started -> started.events().lastEventOffset(persistenceId, passesDeletions))
+                .call(started -> started.events().lastEventOffset(persistenceId))
                 .thenCompose(
                     last ->
                         Source.tick(Duration.ZERO, POLL, last)
@@ -206,7 +211,7 @@ public final class ReplicatedJournal {
   private final class PointInTimeFold<E, S> {
     private static final int EVENTS_PER_TASK = 16;
 
-    private final EventEnvelopeFactory envelopes = new EventEnvelopeFactory(stores);
+    private final EventEnvelopeFactory envelopes = new EventEnvelopeFactory(system, settings);
     private final StreamId id;
     private final Instant moment;
     private final BiFunction<S, E, S> handler;

@@ -29,7 +29,7 @@ import scala.jdk.javaapi.OptionConverters;
  * Adapts {@link JournalQueries}, the replicated journal's persistence queries such as {@code
  * eventsByTag}, to Akka's Scala interfaces.
  */
-record ScalaJournalQueries(JournalQueries queries, Persistence persistence)
+class ScalaJournalQueries
     implements CurrentEventsByPersistenceIdQuery,
         EventsByPersistenceIdQuery,
         CurrentEventsByTagQuery,
@@ -38,17 +38,17 @@ record ScalaJournalQueries(JournalQueries queries, Persistence persistence)
         EventsBySliceQuery,
         CurrentPersistenceIdsQuery,
         PersistenceIdsQuery,
-        // <!-- akka -->
-        akka.persistence.query.typed.scaladsl.CurrentEventsByPersistenceIdTypedQuery,
-        akka.persistence.query.typed.scaladsl.EventsByPersistenceIdTypedQuery,
-        akka.persistence.query.typed.scaladsl.CurrentEventsByPersistenceIdStartingFromSnapshotQuery,
-        akka.persistence.query.typed.scaladsl.EventsByPersistenceIdStartingFromSnapshotQuery,
-        akka.persistence.query.typed.scaladsl.CurrentEventsBySliceStartingFromSnapshotsQuery,
-        akka.persistence.query.typed.scaladsl.EventsBySliceStartingFromSnapshotsQuery,
-        // <!-- /akka -->
         PagedPersistenceIdsQuery,
         EventTimestampQuery,
         LoadEventQuery {
+  final JournalQueries queries;
+  private final Persistence persistence;
+
+  ScalaJournalQueries(JournalQueries queries, Persistence persistence) {
+    this.queries = queries;
+    this.persistence = persistence;
+  }
+
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
       String id, long from, long to) {
@@ -81,64 +81,6 @@ record ScalaJournalQueries(JournalQueries queries, Persistence persistence)
       String entityType, int min, int max, Offset offset) {
     return queries.<E>eventsBySlices(entityType, min, max, offset).asScala();
   }
-
-  // <!-- akka -->
-  @Override
-  public <E>
-      Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
-          currentEventsByPersistenceIdTyped(String id, long from, long to) {
-    return queries.<E>currentEventsByPersistenceIdTyped(id, from, to).asScala();
-  }
-
-  @Override
-  public <E>
-      Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
-          String id, long from, long to) {
-    return queries.<E>eventsByPersistenceIdTyped(id, from, to).asScala();
-  }
-
-  @Override
-  public <S, E>
-      Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
-          currentEventsByPersistenceIdStartingFromSnapshot(
-              String id, long from, long to, scala.Function1<S, E> transform) {
-    return queries
-        .<S, E>currentEventsByPersistenceIdStartingFromSnapshot(id, from, to, transform::apply)
-        .asScala();
-  }
-
-  @Override
-  public <S, E>
-      Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
-          eventsByPersistenceIdStartingFromSnapshot(
-              String id, long from, long to, scala.Function1<S, E> transform) {
-    return queries
-        .<S, E>eventsByPersistenceIdStartingFromSnapshot(id, from, to, transform::apply)
-        .asScala();
-  }
-
-  @Override
-  public <S, E>
-      Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
-          currentEventsBySlicesStartingFromSnapshots(
-              String entityType, int min, int max, Offset offset, scala.Function1<S, E> transform) {
-    return queries
-        .<S, E>currentEventsBySlicesStartingFromSnapshots(
-            entityType, min, max, offset, transform::apply)
-        .asScala();
-  }
-
-  @Override
-  public <S, E>
-      Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
-          eventsBySlicesStartingFromSnapshots(
-              String entityType, int min, int max, Offset offset, scala.Function1<S, E> transform) {
-    return queries
-        .<S, E>eventsBySlicesStartingFromSnapshots(entityType, min, max, offset, transform::apply)
-        .asScala();
-  }
-
-  // <!-- /akka -->
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {

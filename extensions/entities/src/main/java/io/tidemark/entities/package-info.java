@@ -6,9 +6,10 @@
  * configuration to store them in Tidemark, and {@code entity-failover.conf} to move them to another
  * node quickly after a crash.
  *
- * <p>To read their events, use {@link JournalQueries} for Akka's persistence queries, {@link
- * JournalProjection} to maintain a read model, or {@link Outbox} to publish to topics exactly once.
- * {@link ReplicatedJournal} erases entities and reads their past states.
+ * <p>To read their events, use {@link JournalQueries} for Akka's persistence queries, or {@link
+ * Outbox} to publish to topics exactly once. For read models, the module {@code
+ * tidemark-projection} stores the offsets of Akka Projections in the journal. {@link
+ * ReplicatedJournal} erases entities and reads their past states.
  */
 @NullMarked
 package io.tidemark.entities;

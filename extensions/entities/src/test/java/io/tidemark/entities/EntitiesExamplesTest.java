@@ -31,10 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -78,13 +75,6 @@ class EntitiesExamplesTest {
     }
   }
 
-  private final Map<Long, Integer> stored = new ConcurrentHashMap<>();
-
-  private CompletionStage<?> updateReadModel(EventEnvelope<Integer> envelope) {
-    stored.put(envelope.sequenceNr(), envelope.event());
-    return CompletableFuture.completedFuture(Done.getInstance());
-  }
-
   @Test
   void each_example_of_the_page_is_in_this_class() throws IOException {
     String source =
@@ -96,18 +86,16 @@ class EntitiesExamplesTest {
             .map(it -> it.group(1))
             .toList();
 
-    assertEquals(7, examples.size());
+    assertEquals(6, examples.size());
     for (String it : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(it.replaceAll("\\s", "")), it);
     }
   }
 
   @Test
-  void a_deposit_reaches_queries_a_projection_and_an_outbox_until_the_account_is_purged() {
+  void a_deposit_reaches_queries_and_an_outbox_until_the_account_is_purged() {
     TidemarkClient tidemark = Tidemark.get(system).client();
     SharedNode.kit.createTopic("deposits", 1);
-    JournalProjection totals =
-        JournalProjection.<Integer>start(system, "totals", "Account", this::updateReadModel);
     Outbox outbox =
         Outbox.<Integer, String, String>start(
             system,
@@ -129,10 +117,11 @@ class EntitiesExamplesTest {
     Source<EventEnvelope<Integer>, NotUsed> deposits =
         JournalQueries.get(system).currentEventsBySlices("Account", 0, 1023, Offset.noOffset());
     assertEquals(List.of(5), all(deposits.map(EventEnvelope::event)));
-    CompletionStage<Done> upToDate = totals.awaitEventsOf("Account|anna", Duration.ofSeconds(60));
-    result(upToDate);
-    assertEquals(Map.of(1L, 5), stored);
     assertEquals(List.of("5"), SharedNode.awaitMessages(SharedNode.kit, "deposits", 1));
+    Source<EventEnvelope<Integer>, NotUsed> newDeposits =
+        JournalQueries.get(system)
+            .eventsBySlices("Account", 0, 1023, Offset.timestamp(Instant.now()));
+    assertEquals(List.of(), all(newDeposits.takeWithin(Duration.ofMillis(200))));
     Instant moment = Instant.now();
     CompletionStage<Integer> balance =
         ReplicatedJournal.get(system).stateAt("Account|anna", moment, 0, Account::applyDeposit);

@@ -7,11 +7,11 @@ import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.supervision.BackgroundFailures;
@@ -19,7 +19,6 @@ import io.tidemark.serialization.Serializer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,7 +84,7 @@ class FailingEventsTest {
     assertSays(failureOf(outbox.skip(idIn("Poison", 0), 3)), "nothing was skipped");
     result(outbox.skip(idIn("Poison", 0), 2));
     IntStream.range(1, bad.size())
-        .mapToObj(it -> ReplicatedJournal.get(system).purge(idIn("Poison", it)))
+        .mapToObj(it -> ReplicatedJournal.get(system).purgeWithoutWaiting(idIn("Poison", it)))
         .toList()
         .forEach(SharedNode::result);
 
@@ -99,27 +98,19 @@ class FailingEventsTest {
   }
 
   @Test
-  void a_bad_event_holds_up_only_its_partition_of_a_projection_until_a_skip() {
-    List<Integer> seen = new CopyOnWriteArrayList<>();
+  void a_bad_event_holds_up_only_its_partition_of_a_handler_until_a_skip() {
     Notebook.of(idIn("Stuck", 0)).write("x", "2");
     Notebook.of(idIn("Stuck", 1)).write("1");
-    JournalProjection projection =
-        JournalProjection.<String>start(
-            system,
-            "stuck",
-            "Stuck",
-            it -> CompletableFuture.completedFuture(seen.add(Integer.valueOf(it.event()))));
+    EventHandlerRunner<String, Integer> runner =
+        SharedNode.runnerOf(
+            "Stuck", it -> CompletableFuture.completedFuture(Integer.valueOf(it.event())));
+    var stuck = SharedNode.firstResults(runner, 0);
 
-    result(projection.awaitEventsOf(idIn("Stuck", 1), LONG));
-    awaitFailure("projection/stuck", idIn("Stuck", 0), 1);
-    assertSays(
-        failureOf(projection.awaitEventsOf(idIn("Stuck", 0), Duration.ofMillis(50))),
-        idIn("Stuck", 0),
-        "within");
-    result(projection.skip(idIn("Stuck", 0), 1));
+    assertEquals(List.of(1), result(SharedNode.firstResults(runner, 1)));
+    awaitFailure("outbox/Stuck", idIn("Stuck", 0), 1);
+    result(runner.skip(idIn("Stuck", 0), 1));
 
-    result(projection.awaitEventsOf(idIn("Stuck", 0), LONG));
-    assertEquals(List.of(1, 2), seen);
+    assertEquals(List.of(2), result(stuck));
   }
 
   private static Outbox retyped(String type) {
@@ -128,7 +119,7 @@ class FailingEventsTest {
             Tidemark.get(system).client(), Serializer.string(), Serializer.string());
     return Outbox.<String, String, String>start(
         system,
-        "tenant",
+        "tenant.journal",
         "retyped",
         type,
         producer,
@@ -148,34 +139,11 @@ class FailingEventsTest {
     Outbox refused = retyped("Right");
     await().atMost(LONG).until(FailingEventsTest::failures, it -> it.contains("type 'Wrong'"));
     refused.stop();
-    result(Outbox.remove(system, "tenant", "retyped"));
+    result(Outbox.remove(system, "tenant.journal", "retyped"));
     Outbox right = retyped("Right");
 
     assertEquals(List.of("first", "passed"), SharedNode.awaitMessages(kit, "retyped", 2));
     right.stop();
-    result(Outbox.remove(system, "tenant", "retyped"));
-  }
-
-  @Test
-  void a_node_refuses_a_second_projection_with_one_name() {
-    JournalProjection.start(system, "tenant", "shared", "One", CompletableFuture::completedFuture);
-
-    assertThrows(
-        IllegalStateException.class,
-        () ->
-            JournalProjection.start(
-                system, "tenant", "shared", "Two", CompletableFuture::completedFuture));
-  }
-
-  @Test
-  void a_caller_also_waits_for_events_that_the_entity_has_deleted() {
-    CompletableFuture<Object> handled = new CompletableFuture<>();
-    Notebook.of(system, "Gone|1", "tenant.journal", "").write("a").delete(1);
-    JournalProjection projection =
-        JournalProjection.start(system, "tenant", "gone", "Gone", it -> handled);
-
-    assertSays(failureOf(projection.awaitEventsOf("Gone|1", Duration.ofMillis(500))), "within");
-    handled.complete("");
-    result(projection.awaitEventsOf("Gone|1", LONG));
+    result(Outbox.remove(system, "tenant.journal", "retyped"));
   }
 }

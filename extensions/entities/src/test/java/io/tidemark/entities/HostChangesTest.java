@@ -52,6 +52,23 @@ class HostChangesTest {
       persistence.RecoveryPermitter
       persistence.SnapshotProtocol
       persistence.journal.NoopWriteEventAdapter
+      projection.RunningProjection
+      projection.RunningProjectionManagement
+      projection.internal.ActorHandlerInit
+      projection.internal.AtLeastOnce
+      projection.internal.AtMostOnce
+      projection.internal.FlowHandlerStrategy
+      projection.internal.GroupedHandlerAdapter
+      projection.internal.GroupedHandlerStrategy
+      projection.internal.HandlerAdapter
+      projection.internal.HandlerStrategy
+      projection.internal.InternalProjectionState
+      projection.internal.ManagementState
+      projection.internal.NoopStatusObserver
+      projection.internal.OffsetSerialization
+      projection.internal.OffsetStrategy
+      projection.internal.ProjectionSettings
+      projection.internal.SingleHandlerStrategy
       remote.PriorityMessage
       remote.RemoteActorRefProvider
       remote.RemoteTransport

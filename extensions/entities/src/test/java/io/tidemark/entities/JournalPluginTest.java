@@ -6,6 +6,7 @@ import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,6 +20,8 @@ import akka.persistence.query.PersistenceQuery;
 import akka.persistence.state.DurableStateStoreRegistry;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.serialization.AsyncSerializerWithStringManifestCS;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import java.time.Duration;
@@ -115,7 +118,53 @@ class JournalPluginTest {
   }
 
   @Test
-  void each_plugin_id_has_its_own_data_and_adapters() {
+  void plugins_that_are_copied_to_other_ids_find_the_same_data() {
+    Notebook.of("copied").write("a").save("A").write("b");
+    result(states("tidemark.entities").upsertObject("copied", 1, "state", ""));
+
+    Notebook copy = Notebook.of(system, "copied", "copied-journal", "copied-snapshots");
+
+    assertEquals(List.of("A", "b"), copy.recovered());
+    assertEquals(1, result(states("copied").getObject("copied")).revision());
+    assertEquals(List.of("a", "b"), eventsOf(JournalQueries.get(system, "copied-query"), "copied"));
+    result(ReplicatedJournal.get(system).purge("copied"));
+    assertEquals(
+        List.of(), Notebook.of(system, "copied", "copied-journal", "copied-snapshots").recovered());
+  }
+
+  @Test
+  void a_query_applies_the_event_adapters_of_its_write_plugin() {
+    Notebook.of(system, "adapted-copy", "copied-journal", "").write(1);
+
+    assertEquals(
+        List.of("v2:1a", "v2:1b"),
+        eventsOf(JournalQueries.get(system, "copied-query"), "adapted-copy"));
+    assertEquals(List.of(1), eventsOf(JournalQueries.get(system), "adapted-copy"));
+  }
+
+  @Test
+  void a_plugin_reads_settings_that_are_supplied_at_run_time() {
+    tenant("supplied").write("a");
+    Config tenantQuery = system.settings().config().getConfig("tenant.query");
+    Config otherPartitions =
+        ConfigFactory.parseString("partitions = 2").withFallback(tenantQuery).atPath("conflicting");
+    PersistenceQuery plugins = PersistenceQuery.get(system);
+
+    JournalQueries supplied =
+        plugins.getReadJournalFor(JournalQueries.class, "supplied", tenantQuery.atPath("supplied"));
+
+    assertEquals(List.of("a"), eventsOf(supplied, "supplied"));
+    assertThatThrownBy(
+            () -> plugins.getReadJournalFor(JournalQueries.class, "conflicting", otherPartitions))
+        .hasStackTraceContaining("__journal.tenant disagree about its number of partitions");
+  }
+
+  private static List<Object> eventsOf(JournalQueries queries, String id) {
+    return all(queries.currentEventsByPersistenceId(id, 0, 9).map(it -> it.event()));
+  }
+
+  @Test
+  void each_journal_name_has_its_own_data_and_adapters() {
     Notebook.of("both").write("a").save("A").write(1L);
     result(states("tidemark.entities").upsertObject("both", 1, "state", ""));
     tenant("both").write(2L);
@@ -125,7 +174,7 @@ class JournalPluginTest {
         List.of(2L),
         all(tenantQueries().currentEventsByPersistenceId("both", 0, 9).map(it -> it.event())));
     assertEquals(0, result(states("tenant").getObject("both")).revision());
-    result(ReplicatedJournal.get(system, "tenant").purge("both"));
+    result(ReplicatedJournal.get(system, "tenant.journal").purge("both"));
     assertEquals(List.of(), tenant("both").recovered());
     assertEquals(List.of("A", "v2:1a", "v2:1b"), Notebook.of("both").recovered());
   }

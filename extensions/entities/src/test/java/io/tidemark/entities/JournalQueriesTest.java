@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
@@ -19,6 +20,7 @@ import akka.persistence.Persistence;
 import akka.persistence.journal.Tagged;
 import akka.persistence.query.EventEnvelope;
 import akka.persistence.query.Offset;
+import akka.persistence.query.PersistenceQuery;
 import akka.projection.ProjectionBehavior;
 import akka.projection.ProjectionId;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -33,7 +35,6 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.serialization.Serializer;
@@ -54,10 +55,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import scala.jdk.javaapi.FutureConverters;
 
 @ExtendWith(SharedNode.class)
@@ -247,40 +249,6 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_projection_with_its_offset_in_the_journal_gets_each_event_after_a_failure() {
-    Seen seen = new Seen();
-    JournalProjection projection =
-        JournalProjection.<String>start(
-            system, "own", "Own", it -> CompletableFuture.runAsync(() -> seen.add(it.event())));
-
-    Notebook.of("Own|1").write("a", "b", "c");
-    result(projection.awaitEventsOf("Own|1", LONG));
-
-    assertEquals(List.of("a", "b", "c"), seen.events.stream().distinct().toList());
-  }
-
-  @Test
-  @Tag("long")
-  void a_projection_stores_its_progress_while_nothing_matches() {
-    JournalProjection projection =
-        JournalProjection.start(system, "idle", "Never", CompletableFuture::completedFuture);
-    Notebook.of("Passed|1").write("a");
-    result(
-        JournalStores.of(system)
-            .call(
-                it ->
-                    it.events()
-                        .append(
-                            "Passed|1",
-                            1,
-                            LongStream.range(2, 2_002)
-                                .mapToObj(n -> it.events().migrated("", -1, n, List.of()))
-                                .toList())));
-
-    result(projection.awaitEventsOf("Passed|1", LONG));
-  }
-
-  @Test
   void an_offset_of_huge_and_restored_logs_fits_the_column_of_a_projection() {
     JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 0, 1023);
     for (int i = 0; i < 16; i++) {
@@ -339,7 +307,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_purge_ends_an_atomic_write_in_a_projection_and_in_a_query_by_id() {
+  void a_purge_ends_an_atomic_write_in_an_outbox_and_in_a_query_by_id() {
     Notebook.of("Cut|Aa").write("a", "b");
     Notebook.of("Cut|BB").write("kept");
     Notebook.of("CutById|1").write("a", "b");
@@ -347,18 +315,17 @@ class JournalQueriesTest {
 
     var byId =
         countWithPurgeAtFirst("CutById|1", queries.currentEventsByPersistenceId("CutById|1", 1, 2));
-    JournalProjection projection =
-        JournalProjection.<String>start(
-            system,
-            "cut",
+    var runner =
+        SharedNode.runnerOf(
             "Cut",
             it -> {
               seen.add(it.event());
               return seen.size() == 1
                   ? ReplicatedJournal.get(system).purge("Cut|Aa")
-                  : CompletableFuture.completedFuture(it);
+                  : CompletableFuture.completedFuture(Done.done());
             });
-    result(projection.awaitEventsOf("Cut|BB", LONG));
+    int partition = JournalTopic.DEFAULT.partitionOf(queries.sliceForPersistenceId("Cut|BB"));
+    result(SharedNode.firstResults(runner, partition));
 
     assertEquals(List.of("a", "kept"), seen);
     assertSays(failureOf(byId), "CutById|1", "purged");
@@ -388,6 +355,22 @@ class JournalQueriesTest {
   }
 
   // <!-- akka -->
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CurrentEventsByPersistenceIdTypedQuery", "EventsByPersistenceIdTypedQuery",
+        "CurrentEventsByPersistenceIdStartingFromSnapshotQuery",
+            "EventsByPersistenceIdStartingFromSnapshotQuery",
+        "CurrentEventsBySliceStartingFromSnapshotsQuery", "EventsBySliceStartingFromSnapshotsQuery"
+      })
+  void the_plugin_implements_the_newer_query_interfaces_where_akka_has_them(String name)
+      throws ClassNotFoundException {
+    Object inScala = PersistenceQuery.get(system).readJournalFor(JournalQueries.IDENTIFIER);
+
+    assertInstanceOf(Class.forName("akka.persistence.query.typed.javadsl." + name), queries);
+    assertInstanceOf(Class.forName("akka.persistence.query.typed.scaladsl." + name), inScala);
+  }
+
   @Test
   void a_query_by_id_learns_of_a_purge_between_the_snapshot_and_the_events() {
     Notebook.of("Between|1").write("a").save("a").write("b");

@@ -135,6 +135,33 @@ class MachineOutboxTest {
   }
 
   @Test
+  @Tag("long")
+  void a_type_is_removed_only_after_its_outbox_has_published_the_events_of_deleted_machines() {
+    var type = type("retired");
+    try (TidemarkTestKit node = TidemarkTestKit.singleNode().start()) {
+      node.createTopic("retired", 1);
+      result(publish(node.node(1), type).stop());
+      write(Machines.get(node.node(1)).init(type), "a", "closed", "");
+      restartWithoutTypes(node);
+
+      assertSays(
+          failureOf(node.client().admin().removeMachineType("retired")),
+          "the outbox 'notes' has not published");
+
+      publish(node.node(1), type);
+      assertEquals(List.of("a=closed", "a="), SharedNode.awaitMessages(node, "retired", 2));
+      restartWithoutTypes(node);
+      result(node.client().admin().removeMachineType("retired"));
+    }
+  }
+
+  private static void restartWithoutTypes(TidemarkTestKit node) {
+    node.stop(1);
+    node.restart(1);
+    node.awaitReady(1);
+  }
+
+  @Test
   void a_node_starts_an_outbox_again_only_after_a_stop() {
     var type = type("twice");
     Outbox first = publish(system, type);

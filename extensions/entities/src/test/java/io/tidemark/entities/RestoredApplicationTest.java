@@ -126,7 +126,7 @@ class RestoredApplicationTest {
 
       Awaitility.await()
           .atMost(PATIENCE)
-          .until(() -> worked.size() == 4 && await(alarm.ask(new HasRung())));
+          .until(() -> worked.size() == 3 && await(alarm.ask(new HasRung())));
     }
   }
 
@@ -145,11 +145,6 @@ class RestoredApplicationTest {
           worked.add("leader");
           return Behaviors.ignore();
         });
-    JournalProjection.start(
-        node,
-        "mail",
-        "Account",
-        event -> CompletableFuture.completedFuture(worked.add("projection")));
     Outbox.<Integer, String, String>start(
         node,
         "deposits",

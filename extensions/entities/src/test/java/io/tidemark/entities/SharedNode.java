@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
+import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.entities.internal.handler.EventHandlerRunner;
+import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -36,7 +40,6 @@ public final class SharedNode implements BeforeAllCallback {
       akka.projection.jdbc.dialect = h2-dialect
       akka.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 2
       akka.projection.restart-backoff { min-backoff = 10 ms, max-backoff = 100 ms }
-      old = ${tidemark.entities} { partitions = 1 }
       tidemark.entities.journal {
         event-adapters.twice = "io.tidemark.entities.Notebook$Twice"
         event-adapter-bindings."java.lang.Long" = twice
@@ -45,15 +48,19 @@ public final class SharedNode implements BeforeAllCallback {
       }
       akka.actor.serializers.waiting = "io.tidemark.entities.JournalPluginTest$Waiting"
       akka.actor.serialization-bindings."io.tidemark.entities.JournalPluginTest$Secret" = waiting
-      tenant.partitions = 1
       tenant.journal {
+        journal-name = tenant, partitions = 1
         class = "io.tidemark.entities.internal.journal.JournalPlugin"
         event-adapters.calling = "io.tidemark.entities.JournalPluginTest$Calling"
         event-adapter-bindings."java.util.function.Supplier" = calling
       }
-      tenant.snapshot-store.class = "io.tidemark.entities.internal.journal.SnapshotPlugin"
-      tenant.state-store.class = "io.tidemark.entities.JournalProvider"
-      tenant.query.class = "io.tidemark.entities.JournalProvider"
+      tenant.snapshot-store = ${tidemark.entities.snapshot-store} { journal-name = tenant, partitions = 1 }
+      tenant.state-store = ${tidemark.entities.state-store} { journal-name = tenant, partitions = 1 }
+      tenant.query = ${tidemark.entities.query} { journal-name = tenant, partitions = 1, write-plugin = tenant.journal }
+      copied-journal = ${tidemark.entities.journal} { event-adapter-bindings."java.lang.Integer" = twice }
+      copied-snapshots = ${tidemark.entities.snapshot-store}
+      copied.state-store = ${tidemark.entities.state-store}
+      copied-query = ${tidemark.entities.query} { write-plugin = copied-journal }
       """;
 
   static TidemarkTestKit kit;
@@ -101,6 +108,23 @@ public final class SharedNode implements BeforeAllCallback {
         .until(
             () -> nodes.read(topic, Deserializer.string(), IsolationLevel.READ_COMMITTED),
             it -> it.size() >= count);
+  }
+
+  /** Returns what an outbox uses to call its handler, without the outbox's group and producer. */
+  static <R> EventHandlerRunner<String, R> runnerOf(
+      String entityType, Function<EventEnvelope<String>, CompletionStage<R>> handler) {
+    ReplicatedJournal journal = ReplicatedJournal.get(system);
+    return new EventHandlerRunner<>(
+        journal.stores(), "outbox/" + entityType, entityType, journal.settings(), handler);
+  }
+
+  /** Returns the handler's results for the first record of a partition that has any. */
+  static <R> CompletionStage<List<R>> firstResults(EventHandlerRunner<?, R> runner, int partition) {
+    return runner
+        .partition(partition, LogPosition.START)
+        .map(EventHandlerRunner.Handled::results)
+        .filter(results -> !results.isEmpty())
+        .runWith(Sink.head(), system);
   }
 
   /** Runs a pass that may remove all deleted records. */

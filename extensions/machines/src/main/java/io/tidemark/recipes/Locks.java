@@ -16,6 +16,7 @@ import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.LateShutdownTasks;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.Machines;
@@ -74,14 +75,14 @@ public final class Locks implements Extension {
   final ActorSpawner spawner;
   final ElasticThreadPool pool;
   private final MachineSet<?, LockMachine.Queue> locks;
-  private final OpenLockClaims callers;
+  private final OpenLockClaims callers = new OpenLockClaims();
   private final LockWaiters waiters;
 
   /**
    * The claims of elections, jobs and leases. A shutdown releases them in a late phase, because the
    * work that they protect, such as a cluster singleton, must stop first.
    */
-  final OpenLockClaims owners;
+  final OpenLockClaims owners = new OpenLockClaims();
 
   /** The started jobs, by name. */
   final Map<String, Object> jobs = new ConcurrentHashMap<>();
@@ -101,8 +102,11 @@ public final class Locks implements Extension {
             "tidemark-locks-" + UUID.randomUUID(),
             DispatcherSelector.fromConfig("tidemark.control-dispatcher"));
     this.waiters = new LockWaiters(system);
-    this.callers = new OpenLockClaims(system, CoordinatedShutdown.PhaseServiceStop());
-    this.owners = new OpenLockClaims(system, CoordinatedShutdown.PhaseClusterExitingDone());
+    LateShutdownTasks.get(system).add(callers::close);
+    // A lease can also protect a shard coordinator, which outlives the entities and singletons.
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseClusterExitingDone(), "tidemark-release-locks", owners::close);
   }
 
   /**
@@ -128,8 +132,8 @@ public final class Locks implements Extension {
 
   /**
    * Joins the lock's queue and returns immediately. Wait for {@link FencedLock#granted}, and always
-   * call {@link FencedLock#release} afterwards. A graceful shutdown releases the claim in the
-   * {@code service-stop} phase of Coordinated Shutdown.
+   * call {@link FencedLock#release} afterwards. A graceful shutdown releases the claim after this
+   * node's sharded entities and singletons have stopped.
    *
    * @param timeToLive how long others must wait if the holder crashes, from 100 ms to one day. The
    *     holder loses the lock if no renewal succeeds for 90% of this time

@@ -1,8 +1,6 @@
 package io.tidemark.recipes;
 
 import akka.Done;
-import akka.actor.CoordinatedShutdown;
-import akka.actor.typed.ActorSystem;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,9 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Releases the distributed locks that this process holds or waits for during one phase of Akka's
- * coordinated shutdown, so that other nodes need not wait for them to expire. This class is
- * thread-safe.
+ * Releases the distributed locks that this process holds or waits for during Akka's coordinated
+ * shutdown, so that other nodes need not wait for them to expire. This class is thread-safe.
  */
 final class OpenLockClaims {
   /**
@@ -24,10 +21,6 @@ final class OpenLockClaims {
   private final Set<FencedLock> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
-  OpenLockClaims(ActorSystem<?> system, String phase) {
-    CoordinatedShutdown.get(system).addTask(phase, "tidemark-release-locks", this::close);
-  }
-
   void add(FencedLock lock) {
     open.add(lock);
     lock.released.whenComplete((done, failure) -> open.remove(lock));
@@ -36,7 +29,7 @@ final class OpenLockClaims {
     }
   }
 
-  private CompletionStage<Done> close() {
+  CompletionStage<Done> close() {
     isClosed = true;
     return CompletableFuture.allOf(
             open.stream()

@@ -19,6 +19,7 @@ import io.tidemark.management.internal.metrics.JournalMeters;
 import io.tidemark.management.internal.metrics.LagMeters;
 import io.tidemark.management.internal.metrics.MachineMeters;
 import io.tidemark.management.internal.metrics.ProblemMeters;
+import io.tidemark.management.internal.metrics.ProjectionMeters;
 import io.tidemark.management.internal.metrics.RequestMeters;
 import io.tidemark.management.internal.metrics.ResourceLimitMeters;
 import io.tidemark.management.internal.metrics.StorageMeters;
@@ -78,6 +79,7 @@ public final class TidemarkMetrics implements MeterBinder {
     bindFailovers(registry);
     updates.add(new ProblemMeters(registry)::update);
     updates.add(new LagMeters(registry)::update);
+    updates.add(new ProjectionMeters(registry)::update);
     updates.add(new CompactionMeters(registry)::update);
     updates.add(new JournalMeters(registry, node)::update);
     updates.add(new MachineMeters(registry)::update);

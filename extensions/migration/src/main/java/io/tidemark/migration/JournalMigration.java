@@ -8,6 +8,7 @@ import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import com.typesafe.config.Config;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.JournalQueries;
@@ -108,7 +109,7 @@ public final class JournalMigration {
     /**
      * Returns options that migrate all entities with all checks enabled.
      *
-     * @param projections the old names of the projections that will keep their read model. The
+     * @param projections the names of the projections that will keep their read model. The
      *     migration fails unless the source has their offsets, because it could not otherwise
      *     verify that they have handled all events.
      */
@@ -136,7 +137,8 @@ public final class JournalMigration {
 
     /**
      * Returns a copy that lets the migration finish although the named projections are behind, for
-     * example because you will rebuild them.
+     * example because you will rebuild them. Their offsets are carried over only if they are also
+     * among the projections that keep their read model.
      */
     public Options withIgnoredProjections(Set<String> names) {
       return new Options(ids, tags, projections, names, accepted);
@@ -238,7 +240,8 @@ public final class JournalMigration {
       Plugins to,
       Options options,
       Consumer<Progress> progress) {
-    if (from.journal().equals(to.journal())) {
+    Config config = system.classicSystem().settings().config();
+    if (from.side().storage(config).equals(to.side().storage(config))) {
       throw new IllegalArgumentException("source and target are the same journal: " + to.journal());
     }
     return new JournalMigration(

@@ -106,7 +106,7 @@ public final class MigrationCommand {
     }
     if (args.stream().noneMatch(it -> it.startsWith("--projections="))) {
       out.println(
-          "A projection that is behind would skip events. Add --projections=NAME,... with the old names of all that keep their read model, or --projections=none");
+          "A projection that is behind would skip events. Add --projections=NAME,... with the names of all that keep their read model, or --projections=none");
       return 2;
     }
     if (!adapted(config, to).containsAll(adapted(config, from))) {

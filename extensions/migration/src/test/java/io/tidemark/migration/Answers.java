@@ -38,8 +38,13 @@ import java.util.stream.Stream;
  * a row of the table in docs/how-to/journal-migration.md.
  */
 final class Answers {
+  /** Differs: Apache's R2DBC plugin removes the row of a deleted state, as the JDBC plugin does. */
+  static final boolean R2DBC_KEEPS_DELETED_STATES =
+      !Offset.class.getName().startsWith("org.apache.");
+
   private final AnyJournal journal;
   private final boolean isJdbc;
+  private final boolean keepsDeletedStates;
   private final boolean isCopy;
   private final Random random;
   private final Map<String, Object> all = new TreeMap<>();
@@ -48,6 +53,7 @@ final class Answers {
   private Answers(AnyJournal journal, boolean isJdbc, boolean isCopy, long seed) {
     this.journal = journal;
     this.isJdbc = isJdbc;
+    this.keepsDeletedStates = !isJdbc && R2DBC_KEEPS_DELETED_STATES;
     this.isCopy = isCopy;
     this.random = new Random(seed);
   }
@@ -161,9 +167,12 @@ final class Answers {
       all.put(
           "paged IDs of states",
           pages(
-              after ->
-                  ((DurableStateStorePagedPersistenceIdsQuery<?>) journal.states())
-                      .currentPersistenceIds(after, 5)));
+                  after ->
+                      ((DurableStateStorePagedPersistenceIdsQuery<?>) journal.states())
+                          .currentPersistenceIds(after, 5))
+              .stream()
+              .filter(id -> keepsDeletedStates || journal.calls().state(id).value().isPresent())
+              .toList());
     }
   }
 
@@ -229,7 +238,7 @@ final class Answers {
   /** Differs: JDBC emits no deletion. */
   private List<String> changes(Source<? extends DurableStateChange<?>, NotUsed> query) {
     return journal.all(query).stream()
-        .filter(it -> !isJdbc || it instanceof UpdatedDurableState)
+        .filter(it -> keepsDeletedStates || it instanceof UpdatedDurableState)
         .map(
             change ->
                 change.persistenceId()
@@ -243,7 +252,7 @@ final class Answers {
 
   /** Differs: after a deletion, JDBC begins again at revision 1. */
   private Object revision(long revision) {
-    return isJdbc ? copied(revision) : revision;
+    return keepsDeletedStates ? revision : copied(revision);
   }
 
   private Object describe(akka.persistence.query.EventEnvelope it) {

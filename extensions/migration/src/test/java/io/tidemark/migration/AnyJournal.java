@@ -81,4 +81,16 @@ record AnyJournal(Supplier<ActorSystem<?>> node, Plugins plugins, String stateSt
   JournalMigration migrationTo(AnyJournal target, Options options) {
     return JournalMigration.of(system(), plugins, target.plugins, options, it -> {});
   }
+
+  /** Returns the settings of an additional replicated journal, whose plugins are below its name. */
+  static String settingsOf(String name, int partitions) {
+    return """
+        NAME.journal = ${tidemark.entities.journal} { journal-name = NAME, partitions = COUNT }
+        NAME.snapshot-store = ${tidemark.entities.snapshot-store} { journal-name = NAME, partitions = COUNT }
+        NAME.state-store = ${tidemark.entities.state-store} { journal-name = NAME, partitions = COUNT }
+        NAME.query = ${tidemark.entities.query} { journal-name = NAME, partitions = COUNT, write-plugin = NAME.journal }
+        """
+        .replace("NAME", name)
+        .replace("COUNT", Integer.toString(partitions));
+  }
 }

@@ -3,6 +3,7 @@ package io.tidemark.migration;
 import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -17,7 +18,6 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.Outbox;
@@ -37,10 +37,11 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -53,22 +54,26 @@ class MigrationTest {
   private static final String SETTINGS =
       """
       include required(classpath("tidemark-journal.conf"))
-      old = ${tidemark.entities} { partitions = 1 }
-      brief = ${old}
-      left = ${old}
-      ahead = ${old}
-      behind = ${old}
-      retired = ${old}
-      adopted = ${old}
-      entered = ${old}
-      leaving = ${old}
-      first = ${old}
-      second = ${old}
-      third = ${old}
-      stray = ${old}
-      occupied = ${old}
+      copy-of-default = ${tidemark.entities.journal}
       inmem = ${akka.persistence.journal.inmem} { class = "io.tidemark.migration.MigrationTest$OldJournal" }
-      """;
+      """
+          + Stream.of(
+                  "old",
+                  "brief",
+                  "left",
+                  "ahead",
+                  "behind",
+                  "retired",
+                  "adopted",
+                  "entered",
+                  "leaving",
+                  "first",
+                  "second",
+                  "third",
+                  "stray",
+                  "occupied")
+              .map(name -> AnyJournal.settingsOf(name, 1))
+              .collect(Collectors.joining());
 
   @RegisterExtension
   static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode().withSettings(SETTINGS);
@@ -112,6 +117,17 @@ class MigrationTest {
             .getReadJournalFor(JournalQueries.class, plugin)
             .currentEventsBySlices(type, 0, 1023, Offset.noOffset())
             .map(it -> it.event()));
+  }
+
+  @Test
+  void a_migration_to_a_copy_of_the_source_plugin_is_rejected() {
+    JournalMigration.Plugins source = JournalMigration.Plugins.TIDEMARK;
+    var copy =
+        new JournalMigration.Plugins("copy-of-default", source.query(), source.snapshotStore());
+    JournalMigration.Options options = JournalMigration.Options.of(Set.of());
+
+    assertThatThrownBy(() -> JournalMigration.of(TIDEMARK.node(1), source, copy, options, it -> {}))
+        .hasMessageContaining("the same journal");
   }
 
   @Test
@@ -186,8 +202,10 @@ class MigrationTest {
     AnyJournal own = AnyJournal.tidemark(old.node(), "adopted");
     List.of("purged", "retained", "cleaned").forEach(it -> old.notebook(it).write(1, 2));
     result(old.migrationTo(own).finish());
-    result(JournalStores.of(own.system(), "adopted").call(it -> it.events().purge("purged")));
-    result(JournalStores.of(own.system(), "retired").call(it -> it.events().purge("cleaned")));
+    result(
+        JournalStores.of(own.system(), "adopted.journal").call(it -> it.events().purge("purged")));
+    result(
+        JournalStores.of(own.system(), "retired.journal").call(it -> it.events().purge("cleaned")));
     own.notebook("retained").save("all").delete(1);
     own.notebook("new").save("only");
 
@@ -292,11 +310,10 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void outboxes_projections_and_queries_continue_after_the_migrated_events() {
+  void outboxes_and_queries_continue_after_the_migrated_events() {
     old("Moved|a").write("old", "large".repeat(120_000));
     result(migrate("Moved|a", it -> {}));
     migrated("Moved|a").write("new");
-    List<String> handled = new CopyOnWriteArrayList<>();
     var producer =
         ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string());
     result(TIDEMARK.client().ensureTopic(NewTopic.of("moved", 1, 1)));
@@ -308,26 +325,17 @@ class MigrationTest {
             "Moved",
             producer,
             it -> List.of(new ProducerRecord<>("moved", "", it.event())));
-    var projection =
-        JournalProjection.<String>start(
-            TIDEMARK.node(1),
-            JournalQueries.AFTER_MIGRATION,
-            "moved",
-            "Moved",
-            it -> CompletableFuture.completedFuture(handled.add(it.event())));
 
     assertEquals(List.of("new"), SharedNode.awaitMessages(TIDEMARK, "moved", 1));
     outbox.stop();
     result(Outbox.remove(TIDEMARK.node(1), "moved"));
-    result(projection.awaitEventsOf("Moved|a", Duration.ofSeconds(60)));
-    assertEquals(List.of("new"), handled);
     assertEquals(List.of("new"), bySlices(JournalQueries.AFTER_MIGRATION, "Moved"));
     assertEquals(3, bySlices(JournalQueries.IDENTIFIER, "Moved").size());
   }
 
   @Test
   @Tag("long")
-  void the_way_back_waits_for_outboxes_and_projections() {
+  void the_way_back_waits_for_outboxes() {
     AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "left");
     var migration =
         own.migrationTo(
@@ -337,11 +345,10 @@ class MigrationTest {
     Function<EventEnvelope<String>, CompletionStage<?>> handler =
         it -> it.event().equals("late") ? released : CompletableFuture.completedFuture(true);
     Notebook cart = own.notebook("Cart|a").write("early");
-    var projection = JournalProjection.start(own.system(), "left", "totals", "Cart", handler);
     Outbox outbox =
         Outbox.<String, String, String>start(
             own.system(),
-            "left",
+            "left.journal",
             "mail",
             "Cart",
             ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()),
@@ -351,13 +358,11 @@ class MigrationTest {
               return List.of();
             });
     result(published);
-    result(projection.awaitEventsOf("Cart|a", Duration.ofSeconds(60)));
     cart.write("late").save("all").delete(1);
 
-    assertSays(failureOf(migration.finish()), "[outbox/mail@left, totals] have not handled");
+    assertSays(failureOf(migration.finish()), "[outbox/mail@left] have not handled");
 
     released.complete(true);
-    result(projection.awaitEventsOf("Cart|a", Duration.ofSeconds(60)));
     own.notebook("Other|a").write("of no interest");
     await()
         .atMost(Duration.ofSeconds(60))
@@ -365,8 +370,7 @@ class MigrationTest {
         .untilAsserted(
             () ->
                 assertEquals(
-                    List.of("outbox/mail@left", "totals"),
-                    result(migration.finish()).projections()));
+                    List.of("outbox/mail@left"), result(migration.finish()).projections()));
     outbox.stop();
   }
 }

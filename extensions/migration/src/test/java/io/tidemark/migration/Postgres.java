@@ -79,6 +79,13 @@ final class Postgres implements AutoCloseable {
           schema = own, state.custom-table.Cart = carts, state.payload-column-type = JSONB
           journal.payload-column-type = JSONB, snapshot.payload-column-type = JSONB
         }
+        # Newer versions of the plugin read the schema from each plugin's own block.
+        tenant = ${akka.persistence.r2dbc} {
+          # <!-- akka -->
+          schema = tenant
+          # <!-- /akka -->
+          journal.schema = tenant, query.schema = tenant, snapshot.schema = tenant, state.schema = tenant
+        }
         akka.persistence.journal-plugin-fallback.circuit-breaker.call-timeout = 60 s
         """
             .formatted(port);

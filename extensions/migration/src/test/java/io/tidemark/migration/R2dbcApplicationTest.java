@@ -1,4 +1,4 @@
-// <!-- akka -->
+// <!-- r2dbc -->
 package io.tidemark.migration;
 
 import static io.tidemark.entities.SharedNode.result;
@@ -256,4 +256,4 @@ class R2dbcApplicationTest {
     assertTrue(Files.readString(output).contains(text), Files.readString(output));
   }
 }
-// <!-- /akka -->
+// <!-- /r2dbc -->

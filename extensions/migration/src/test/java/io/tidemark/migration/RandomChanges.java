@@ -72,11 +72,13 @@ final class RandomChanges {
     }
   }
 
-  /** The editions of the JDBC plugin disagree on a deletion's revision, and neither keeps it. */
+  /** The plugins that do not keep the revision of a deletion disagree on which one to pass. */
   @SuppressWarnings("deprecation")
   private void deleteState(String id) {
+    boolean isJdbc = journal.plugins().equals(JournalMigration.Plugins.JDBC);
+    boolean isR2dbc = journal.plugins().equals(JournalMigration.Plugins.R2DBC);
     result(
-        journal.plugins().equals(JournalMigration.Plugins.JDBC)
+        isJdbc || (isR2dbc && !Answers.R2DBC_KEEPS_DELETED_STATES)
             ? journal.states().deleteObject(id)
             : journal.states().deleteObject(id, nextRevision(id)));
   }

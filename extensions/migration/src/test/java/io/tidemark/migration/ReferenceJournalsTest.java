@@ -6,10 +6,17 @@ import static io.tidemark.entities.SharedNode.result;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.persistence.journal.Tagged;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.ReplicatedJournal;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.SerializedOffset;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.migration.JournalMigration.Options;
 import io.tidemark.migration.JournalMigration.Plugins;
 import io.tidemark.migration.JournalMigration.Progress;
@@ -42,7 +49,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReferenceJournalsTest {
   private static final long SEED = Long.getLong("tidemark.reference.seed", new Random().nextLong());
   private static final int CHANGES = Integer.getInteger("tidemark.reference.changes", 150);
-  private static final int JOURNALS = 31;
+  private static final int JOURNALS = 32;
   private static final AtomicInteger USED = new AtomicInteger();
 
   private static Postgres postgres;
@@ -55,8 +62,9 @@ class ReferenceJournalsTest {
     String blocks =
         IntStream.range(0, JOURNALS)
             .mapToObj(
-                "ordered%s = ${tidemark.entities} { partitions = 1 }\nspread%<s = ${tidemark.entities} { partitions = 4 }\n"
-                    ::formatted)
+                it ->
+                    AnyJournal.settingsOf("ordered" + it, 1)
+                        + AnyJournal.settingsOf("spread" + it, 4))
             .collect(Collectors.joining());
     kit =
         TidemarkTestKit.singleNode()
@@ -80,9 +88,9 @@ class ReferenceJournalsTest {
 
   static List<String> references() {
     List<String> all = new ArrayList<>(List.of("jdbc"));
-    // <!-- akka -->
+    // <!-- r2dbc -->
     all.add("r2dbc");
-    // <!-- /akka -->
+    // <!-- /r2dbc -->
     return all;
   }
 
@@ -320,11 +328,12 @@ class ReferenceJournalsTest {
     assertSays(failureOf(own.states().upsertObject("b", 1, 2, "")), "not finished");
   }
 
-  // <!-- akka -->
+  // <!-- r2dbc -->
   @Test
   void a_missing_offset_counts_as_handled_only_if_the_projection_may_have_evicted_it() {
     AnyJournal old = emptied("r2dbc");
-    JournalMigration migration = old.migrationTo(newJournal(true));
+    AnyJournal own = newJournal(true);
+    JournalMigration migration = old.migrationTo(own);
     // These two have the same slice.
     old.notebook("Cart|Aa").write(1);
     old.notebook("Cart|BB").write(1);
@@ -336,15 +345,42 @@ class ReferenceJournalsTest {
       postgres.sql(
           "r2dbc",
           "update event_journal set db_timestamp = '2020-01-01' where persistence_id = 'Cart|Aa'");
+      postgres.sql(
+          "r2dbc", "insert into akka_projection_management values ('totals', 'a', true, 0)");
       assertEquals(List.of("totals"), result(migration.finish()).projections());
+      assertCarriedOver(own, "totals");
+      assertTrue(storedIn(own, new ProjectionRecordId.Instance("totals", "a")).isPaused());
       old.notebook("Cart|BB").write(2).delete(2);
       assertSays(
           failureOf(old.migrationTo(newJournal(true)).finish()), "[totals] have not handled");
     } finally {
-      postgres.sql("r2dbc", "truncate akka_projection_timestamp_offset_store");
+      postgres.sql(
+          "r2dbc", "truncate akka_projection_timestamp_offset_store, akka_projection_management");
     }
   }
 
+  @Test
+  void the_tables_are_found_in_the_schema_that_the_r2dbc_plugin_uses() {
+    postgres.empty("r2dbc");
+    postgres.sql("r2dbc", "create schema tenant");
+    for (String table : List.of("event_journal", "snapshot", "durable_state")) {
+      postgres.sql("r2dbc", "create table tenant.%s (like %<s including all)".formatted(table));
+    }
+    Plugins plugins = new Plugins("tenant.journal", "tenant.query", "tenant.snapshot");
+    AnyJournal old = new AnyJournal(() -> kit.node(1), plugins, "tenant.state");
+    AnyJournal own = newJournal(true);
+    old.notebook("a").write(1).save(2).write(3);
+    result(old.states().upsertObject("Cart|a", 1, 4, ""));
+
+    result(old.migrationTo(own).finish());
+
+    assertEquals(List.of(2, 3), own.notebook("a").recovered());
+    assertEquals(Optional.of(4), own.calls().state("Cart|a").value());
+  }
+
+  // <!-- /r2dbc -->
+
+  // <!-- akka -->
   @Test
   void r2dbc_may_have_a_url_a_schema_columns_of_json_and_a_table_for_one_type() {
     postgres.sql("r2dbc", "create schema own");
@@ -383,6 +419,18 @@ class ReferenceJournalsTest {
 
   // <!-- /akka -->
 
+  private static ProjectionRecord storedIn(AnyJournal own, ProjectionRecordId id) {
+    return result(ProjectionOffsets.get(own.system()).call(store -> store.read(id))).record();
+  }
+
+  private static void assertCarriedOver(AnyJournal own, String projection) {
+    var start =
+        (ProjectionSource.Query)
+            storedIn(own, new ProjectionRecordId.Migrated(projection)).source();
+    assertEquals(
+        JournalStores.of(own.system(), own.plugins().journal()).journal(), start.journal());
+  }
+
   @Test
   void a_tags_order_needs_a_choice_and_a_projection_must_be_at_its_end() {
     AnyJournal old = emptied("jdbc");
@@ -392,7 +440,7 @@ class ReferenceJournalsTest {
         "insert into akka_projection_offset_store select '%s', '%s', max(event_id), 'SEQ' from event_tag where tag = '%s'";
     postgres.sql(
         "jdbc",
-        "create table akka_projection_offset_store (projection_name text, projection_key text, current_offset text, manifest text)");
+        "create table akka_projection_offset_store (projection_name text, projection_key text, current_offset text, manifest text, mergeable boolean)");
     try {
       postgres.sql("jdbc", offset.formatted("dropped", "single", "carts-1"));
       old.notebook("a")
@@ -414,7 +462,18 @@ class ReferenceJournalsTest {
       assertSays(failureOf(old.migrationTo(own).catchUp()), "'carts-1'", "partitions = 1");
       assertSays(failureOf(ignoring.apply(Set.of())), "[dropped, totals] have not handled");
       postgres.sql("jdbc", offset.formatted("totals", "carts-2", "carts-2"));
+      postgres.sql(
+          "jdbc",
+          "insert into akka_projection_offset_store values ('feed', 'one', '7', 'LNG', false), ('topic', 'orders-0', '41@3', 'STR', true)");
       assertEquals(List.of("totals"), result(ignoring.apply(Set.of("dropped"))).projections());
+      assertCarriedOver(own, "totals");
+      assertEquals(ProjectionRecord.NEW, storedIn(own, new ProjectionRecordId.Migrated("dropped")));
+      assertEquals(
+          List.of(new SerializedOffset("", "LNG", "7")),
+          storedIn(own, new ProjectionRecordId.Instance("feed", "one")).offset());
+      assertEquals(
+          List.of(new SerializedOffset("orders-0", "STR", "41@3")),
+          storedIn(own, new ProjectionRecordId.Migrated("topic")).offset());
       postgres.sql(
           "jdbc", "insert into event_tag select min(event_id), 'forgotten' from event_tag");
       assertSays(failureOf(ignoring.apply(Set.of("dropped"))), "Entity a", "forgotten");

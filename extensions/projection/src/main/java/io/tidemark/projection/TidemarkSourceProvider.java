@@ -12,15 +12,18 @@ import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscription;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.projection.internal.AnySourceProvider;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import scala.Function0;
 import scala.Option;
+import scala.concurrent.Future;
 
 /**
  * Feeds one partition of a topic to an Akka Projection, starting after the projection's stored
- * offset, or at the earliest record if there is none.
+ * offset, or at the earliest record if there is none. It works with the Java API and the Scala API.
  *
  * <pre>{@code
  * TopicPartition partition = new TopicPartition("payments", 0);
@@ -46,7 +49,9 @@ import scala.Option;
  * ProjectionManagement.updateOffset}.
  */
 public final class TidemarkSourceProvider<K, V>
-    extends SourceProvider<MergeableOffset<String>, ConsumerRecord<K, V>> {
+    extends SourceProvider<MergeableOffset<String>, ConsumerRecord<K, V>>
+    implements akka.projection.scaladsl.SourceProvider<
+        MergeableOffset<String>, ConsumerRecord<K, V>> {
   private final ConsumerSettings<K, V> settings;
   private final TopicPartition partition;
 
@@ -91,6 +96,18 @@ public final class TidemarkSourceProvider<K, V>
                 Consumer.plainSource(
                         settings, new Subscription.Assignment(Map.of(partition, start(found))))
                     .mapMaterializedValue(control -> NotUsed.getInstance()));
+  }
+
+  /** The same source for the Scala API of Akka Projections. */
+  @Override
+  public Future<akka.stream.scaladsl.Source<ConsumerRecord<K, V>, NotUsed>> source(
+      Function0<Future<Option<MergeableOffset<String>>>> stored) {
+    return AnySourceProvider.scalaSourceOf(this, stored);
+  }
+
+  /** Returns the partition that this provider reads. */
+  public TopicPartition partition() {
+    return partition;
   }
 
   private StartPosition start(Optional<MergeableOffset<String>> stored) {

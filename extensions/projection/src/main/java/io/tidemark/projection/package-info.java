@@ -1,8 +1,9 @@
 /**
- * Connects topics to Akka Projections, for building read models.
+ * Connects Tidemark to Akka Projections, for building read models.
  *
- * <p>Unlike a consumer group, a projection stores its own offsets, so it can update a database and
- * its offset in one transaction. Start with {@link TidemarkSourceProvider}.
+ * <p>{@link TidemarkProjection} stores a projection's offsets in the replicated journal, so that it
+ * needs no database. {@link TidemarkSourceProvider} feeds a topic to a projection with any offset
+ * store.
  */
 @NullMarked
 package io.tidemark.projection;

@@ -6,6 +6,7 @@ import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ProducerMessage.Result;
+import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.serialization.SerializationException;
@@ -13,7 +14,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +41,8 @@ public final class Producer<K, V> {
 
   private final ProducerSettings<K, V> settings;
   private final RecordSender<K, V> sender;
-  private final Supplier<CompletionStage<Done>> closeAtShutdown = this::close;
+  private final ClientShutdown.OpenProducer atShutdown =
+      new ClientShutdown.OpenProducer(this::flush, this::close);
 
   /** Runs this producer's transactions, or is null if the producer has no transactional ID. */
   private final @Nullable TransactionRunner transactor;
@@ -55,12 +56,12 @@ public final class Producer<K, V> {
   /**
    * Creates a producer that can write to any topic. If a topic does not exist yet, its records wait
    * for it until the delivery timeout. Call {@link #close} after use. Otherwise, the producer is
-   * closed by {@link TidemarkClient#stop} or in the {@code service-stop} phase of coordinated
-   * shutdown.
+   * closed by {@link TidemarkClient#stop} or by the coordinated shutdown, after this node's sharded
+   * entities and singletons have stopped.
    */
   public static <K, V> Producer<K, V> create(ProducerSettings<K, V> settings) {
     Producer<K, V> producer = new Producer<>(settings);
-    settings.client().atShutdown().addProducer(producer.closeAtShutdown);
+    settings.client().atShutdown().addProducer(producer.atShutdown);
     return producer;
   }
 
@@ -218,7 +219,7 @@ public final class Producer<K, V> {
         .close()
         .thenApply(
             done -> {
-              settings.client().atShutdown().removeProducer(closeAtShutdown);
+              settings.client().atShutdown().removeProducer(atShutdown);
               return done;
             });
   }

@@ -145,9 +145,9 @@ public final class TidemarkAdmin {
    * deploy a release without the type, which lists it in {@code tidemark.retired-machine-types}.
    * The type that implements locks cannot be removed.
    *
-   * <p>Also fails while the type has parked messages, or undelivered messages or results for other
-   * types. To find them, this method reads the type's whole log, and fails with {@link
-   * ReadException} if a partition cannot be read.
+   * <p>Also fails while the type has parked messages, undelivered messages or results for other
+   * types, or events that an outbox has not published. To find them, this method reads the type's
+   * whole log, and fails with {@link ReadException} if a partition cannot be read.
    *
    * @param type the type's name, or {@code map.NAME} for a replicated map
    */
@@ -165,7 +165,7 @@ public final class TidemarkAdmin {
               var removal =
                   new ControllerRequest.RemoveMachineType(
                       type, topic.topicId(), ((RemovalAllowed) allowed).formerHosts());
-              return new MachineTypeRemovalCheck(readers, type, topic)
+              return new MachineTypeRemovalCheck(readers, groups::describe, type, topic)
                   .run()
                   .thenCompose(done -> change(topic.topic(), removal));
             });

@@ -35,6 +35,7 @@ import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.settings.SettingNameValidator;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.LateShutdownTasks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,7 @@ public final class TidemarkClient {
   private final PartitionReaderFactory readers;
   private final ClientShutdown shutdown = new ClientShutdown();
   private final Cancellable shutdownTask;
+  private final Runnable cancelLateShutdownTask;
   private @Nullable CompletionStage<Done> stopped;
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
@@ -91,7 +93,8 @@ public final class TidemarkClient {
     this.readers = new PartitionReaderFactory(nodes, spawner, pool, apiTimeout);
     this.shutdownTask =
         CoordinatedShutdown.get(system)
-            .addCancellableTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::run);
+            .addCancellableTask(CoordinatedShutdown.PhaseServiceStop(), CLIENTS, shutdown::drain);
+    this.cancelLateShutdownTask = LateShutdownTasks.get(system).add(shutdown::closeProducers);
   }
 
   /**
@@ -352,6 +355,7 @@ public final class TidemarkClient {
                   (done, failure) -> {
                     nodes.close();
                     shutdownTask.cancel();
+                    cancelLateShutdownTask.run();
                   });
     }
     return pool.deliver(stopped.toCompletableFuture().copy());

@@ -463,6 +463,25 @@ class ProducerTest {
   }
 
   @Test
+  void a_producer_works_until_entities_and_singletons_have_stopped() throws Exception {
+    Producer<String, String> producer =
+        Producer.create(settings.withLinger(Duration.ofSeconds(120)));
+    CompletableFuture<CompletionStage<RecordMetadata>> last = new CompletableFuture<>();
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(kit.system());
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterExiting(),
+        "singleton",
+        () -> {
+          last.complete(producer.send(record("last")));
+          return CompletableFuture.completedFuture(Done.done());
+        });
+
+    shutdown.run(CoordinatedShutdown.unknownReason(), Optional.of("service-stop"));
+
+    assertEquals(0, get(get(last)).offset());
+  }
+
+  @Test
   void an_abrupt_system_termination_reports_an_unknown_outcome() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     broker.hold();

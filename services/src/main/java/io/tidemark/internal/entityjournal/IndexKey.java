@@ -46,11 +46,11 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
         : 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
   }
 
-  static void write(FieldWriter out, IndexKey key) {
+  public static void write(FieldWriter out, IndexKey key) {
     out.text(key.kind.name()).text(key.by.name()).text(key.name);
   }
 
-  static IndexKey read(FieldReader in) {
+  public static IndexKey read(FieldReader in) {
     return new IndexKey(StreamId.Kind.valueOf(in.text()), Attribute.valueOf(in.text()), in.text());
   }
 }

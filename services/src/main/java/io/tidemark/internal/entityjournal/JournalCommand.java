@@ -75,8 +75,17 @@ public sealed interface JournalCommand {
    *
    * @param stateTag the tag of the entity's durable state, so that queries by this tag report the
    *     deletion
+   * @param eventsOffset the expected offset of the last record of the entity's events, or {@link
+   *     #ANY}. If it differs, nothing is erased, because an outbox may not have read the newer
+   *     events
+   * @param stateOffset the same for the entity's durable state
    */
-  record Purge(String persistenceId, String stateTag) implements JournalCommand {}
+  record Purge(String persistenceId, String stateTag, long eventsOffset, long stateOffset)
+      implements JournalCommand {
+    public Purge(String persistenceId, String stateTag) {
+      this(persistenceId, stateTag, ANY, ANY);
+    }
+  }
 
   /**
    * Reads a stream's head for a recovering entity. It is a command rather than a query so that it
@@ -195,6 +204,7 @@ public sealed interface JournalCommand {
               to.number(e.number()).number(e.keepFrom()).number(e.previous()).bytes(e.value()));
     } else if (this instanceof Purge purge) {
       out.number(2).text(purge.persistenceId()).text(purge.stateTag());
+      out.number(purge.eventsOffset()).number(purge.stateOffset());
     } else if (this instanceof Recover recover) {
       out.number(4).text(recover.key());
     } else if (this instanceof WithDeadline timed) {
@@ -229,7 +239,7 @@ public sealed interface JournalCommand {
               in.number(),
               in.number() != 0,
               in.list(it -> new Entry(it.number(), it.number(), it.number(), it.bytes())));
-      case 2 -> new Purge(in.text(), in.text());
+      case 2 -> new Purge(in.text(), in.text(), in.number(), in.number());
       case 3 -> new SetCompactionLimit(in.text(), in.number());
       case 4 -> new Recover(in.text());
       case 6 -> new RemoveCompactionLimit(in.text());

@@ -37,7 +37,6 @@ import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.entities.JournalProjection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -291,8 +290,7 @@ class EmbeddedNodeTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
   @Tag("long")
-  void replicas_and_projections_run_beside_an_older_member_without_tidemark(
-      String downingProvider) {
+  void replicas_run_beside_an_older_member_without_tidemark(String downingProvider) {
     List<Integer> ports = FreePorts.find(2);
     int older = ports.get(0);
     String own =
@@ -305,11 +303,8 @@ class EmbeddedNodeTest {
     start(member(older, older) + own);
 
     var system = start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own);
-    var projection =
-        JournalProjection.start(system, "index", "Diary", CompletableFuture::completedFuture);
 
     assertPersists(system);
-    result(projection.awaitEventsOf("Diary|anna", Duration.ofSeconds(90)));
   }
 
   /** The coordinator keeps the crashed node's shard region for as long as that node is a member. */

@@ -32,7 +32,7 @@ class SettingsValidationTest {
       tidemark.storage.directory = target/settings-validation
       """;
 
-  /** The settings for which any string is valid. */
+  /** The settings that accept any name or text. */
   private static final Set<String> FREE_TEXT =
       Set.of(
           "tidemark.backup.url",
@@ -40,6 +40,11 @@ class SettingsValidationTest {
           "tidemark.consumer.dead-letter-topic",
           "tidemark.consumer.group-id",
           "tidemark.consumer.rack",
+          "tidemark.entities.journal.journal-name",
+          "tidemark.entities.query.journal-name",
+          "tidemark.entities.query-after-migration.journal-name",
+          "tidemark.entities.snapshot-store.journal-name",
+          "tidemark.entities.state-store.journal-name",
           "tidemark.kafka.advertised-host",
           "tidemark.kafka.host",
           "tidemark.kafka.oauth.audience",
@@ -94,10 +99,23 @@ class SettingsValidationTest {
 
   @Test
   void an_additional_journal_is_validated() {
-    Config config = configWith("tenants.first = ${tidemark.entities} { partitions = 5 }");
+    Config config =
+        configWith(
+            "tenants.first = ${tidemark.entities.journal} { journal-name = first, partitions = 5 }");
 
     assertThatThrownBy(() -> Tidemark.checkSettings(config))
         .hasMessage("tenants.first.partitions is 5; allowed: one of 1, 2, 4, 8, 16");
+  }
+
+  @Test
+  void plugins_that_disagree_about_their_journal_are_rejected() {
+    Config partitions = configWith("copy = ${tidemark.entities.journal} { partitions = 1 }");
+    Config adapters = configWith("copy = ${tidemark.entities.query} { journal-name = other }");
+
+    assertThatThrownBy(() -> Tidemark.checkSettings(partitions))
+        .hasMessageContaining("__journal disagree about its number of partitions");
+    assertThatThrownBy(() -> Tidemark.checkSettings(adapters))
+        .hasMessageContainingAll("copy.write-plugin", "the same journal-name");
   }
 
   @Test

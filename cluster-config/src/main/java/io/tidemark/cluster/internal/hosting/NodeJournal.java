@@ -10,6 +10,7 @@ import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.entityjournal.CompactionLimits;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
@@ -219,6 +220,12 @@ public final class NodeJournal implements JournalPartitions {
     return countAsRecovery(
             partition, call(OperationKind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
         .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
+  }
+
+  /** Reads the compaction limits of a partition, including all that were set before this call. */
+  public CompletionStage<CompactionLimits> compactionLimits(int partition) {
+    return call(OperationKind.READ, partition, ByteBuffer.wrap(JournalState.HOLDS.getBytes(UTF_8)))
+        .thenApplyAsync(CompactionLimits::decode, system.executionContext());
   }
 
   @Override

@@ -11,6 +11,8 @@ import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -38,11 +40,12 @@ final class ControlledShutdown {
   private final ActorSystem<?> system;
   private final ActorRef<NodeActor.Command> node;
   private final int brokerId;
+  private final long since = System.nanoTime();
 
   /**
-   * How long to wait for the handover: one second less than the timeout of Akka's shutdown phase. A
-   * node that was downed or has failed waits only one second, because it usually gets no answer and
-   * should restart soon.
+   * How long to wait for the handover, counted from the beginning of the phase: one second less
+   * than the timeout of Akka's shutdown phase. A node that was downed or has failed waits only one
+   * second, because it usually gets no answer and should restart soon.
    */
   private final Duration timeout;
 
@@ -68,11 +71,13 @@ final class ControlledShutdown {
    *     over to
    */
   CompletionStage<Done> run(BooleanSupplier isLast) {
-    long since = System.nanoTime();
+    // Stopping the entities may already have used a part of the phase.
+    Duration remaining =
+        Collections.max(List.of(timeout.minusNanos(System.nanoTime() - since), POLL_INTERVAL));
     CompletableFuture<Outcome> end = new CompletableFuture<>();
     ForeignStages.detachInline(
             AskPattern.<NodeActor.Command, BrokerActor.Left>ask(
-                node, NodeActor.Leave::new, timeout, system.scheduler()))
+                node, NodeActor.Leave::new, remaining, system.scheduler()))
         .whenComplete(
             (left, failure) ->
                 end.complete(failure == null ? Outcome.HANDED_OVER : Outcome.UNANSWERED));

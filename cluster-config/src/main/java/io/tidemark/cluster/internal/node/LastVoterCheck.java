@@ -19,7 +19,7 @@ final class LastVoterCheck {
    *
    * @param self the address of the stopping node
    * @param controller the address of the active controller; null when it is not known
-   * @param dead the brokers whose processes have ended
+   * @param dead the brokers whose processes have ended, or that are leaving the Akka cluster
    */
   static boolean isLast(
       String self,

@@ -8,6 +8,7 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.Props;
+import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
@@ -68,8 +69,10 @@ import io.tidemark.internal.version.BuildVersion;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -261,14 +264,19 @@ public final class Node implements Extension {
                 ready.completeExceptionally(
                     new IllegalStateException(
                         "Node %s shut down before it was ready".formatted(settings.brokerId()))));
+    EntityShutdown entityShutdown = new EntityShutdown(system, this::voterAddresses);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),
             "tidemark-leave",
-            () ->
-                new ControlledShutdown(system, actor, settings.brokerId())
-                    .run(this::isLastOfVoters)
-                    .whenComplete((done, failure) -> replicas.stop()));
+            () -> {
+              ControlledShutdown handover =
+                  new ControlledShutdown(system, actor, settings.brokerId());
+              return entityShutdown
+                  .run()
+                  .thenCompose(stopped -> handover.run(this::isLastOfVoters))
+                  .whenComplete((done, failure) -> replicas.stop());
+            });
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
@@ -620,11 +628,22 @@ public final class Node implements Extension {
   }
 
   private boolean isLastOfVoters() {
+    // A stopping node leaves the Akka cluster after its handover. If it was the controller, this
+    // node's metadata may never say so.
+    Set<Integer> gone = new HashSet<>(crashDetector.dead());
+    for (Member member : Cluster.get(system).state().getMembers()) {
+      if (List.of(MemberStatus.leaving(), MemberStatus.exiting()).contains(member.status())) {
+        String leaving = BrokerShardAllocationStrategy.hostPort(member.address());
+        metadataCache.image().brokers().values().stream()
+            .filter(it -> it.address().equals(leaving))
+            .forEach(it -> gone.add(it.id()));
+      }
+    }
     return LastVoterCheck.isLast(
         address,
         voterAddresses(),
         metadataCache.controllerAddress(),
         metadataCache.image().brokers().values(),
-        crashDetector.dead());
+        gone);
   }
 }

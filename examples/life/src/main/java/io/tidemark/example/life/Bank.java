@@ -2,12 +2,19 @@ package io.tidemark.example.life;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
+import akka.cluster.typed.ClusterSingleton;
+import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.typed.EventEnvelope;
+import akka.projection.ProjectionBehavior;
+import akka.projection.ProjectionId;
+import akka.projection.eventsourced.javadsl.EventSourcedProvider;
+import akka.projection.javadsl.Handler;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tidemark.client.NewTopic;
@@ -16,12 +23,13 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.JournalProjection;
+import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Outbox;
 import io.tidemark.machine.MachineException;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.Machines;
 import io.tidemark.management.TidemarkManagement;
+import io.tidemark.projection.TidemarkProjection;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
 import io.tidemark.serialization.Serializer;
@@ -70,14 +78,30 @@ public final class Bank {
     var producerSettings =
         ProducerSettings.create(client, Serializer.string(), Serializer.string());
     Producer<String, String> producer = Producer.create(producerSettings);
-    JournalProjection.<Customer.Noted>start(
-        system, PROJECTED, "Customer", envelope -> producer.send(line(PROJECTED, envelope)));
+    startProjection(system, producer);
     Outbox.<Customer.Noted, String, String>start(
         system,
         PUBLISHED,
         "Customer",
         producerSettings,
         envelope -> List.of(line(PUBLISHED, envelope)));
+  }
+
+  private static void startProjection(ActorSystem<?> system, Producer<String, String> producer) {
+    Handler<EventEnvelope<Customer.Noted>> handler =
+        Handler.fromFunction(
+            envelope -> producer.send(line(PROJECTED, envelope)).thenApply(sent -> Done.done()));
+    var projection =
+        TidemarkProjection.atLeastOnce(
+                ProjectionId.of(PROJECTED, "all"),
+                EventSourcedProvider.<Customer.Noted>eventsBySlices(
+                    system, JournalQueries.IDENTIFIER, "Customer", 0, 1023),
+                () -> handler)
+            .withRestartBackoff(Duration.ofMillis(200), Duration.ofSeconds(5), 0.2);
+    ClusterSingleton.get(system)
+        .init(
+            SingletonActor.of(ProjectionBehavior.create(projection), PROJECTED)
+                .withStopMessage(ProjectionBehavior.stopMessage()));
   }
 
   private static ProducerRecord<String, String> line(

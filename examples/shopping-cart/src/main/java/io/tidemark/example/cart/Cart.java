@@ -29,7 +29,7 @@ public final class Cart extends EventSourcedBehavior<Cart.Command, Cart.Event, C
 
   public sealed interface Event extends Json {}
 
-  public record QuantitySet(String item, int quantity) implements Event {}
+  public record QuantitySet(String item, int quantity, int previousQuantity) implements Event {}
 
   public record CheckedOut(Map<String, Integer> items) implements Event {}
 
@@ -54,8 +54,9 @@ public final class Cart extends EventSourcedBehavior<Cart.Command, Cart.Event, C
   }
 
   private Effect<Event, Contents> setQuantity(Contents cart, SetQuantity command) {
+    int previous = cart.items().getOrDefault(command.item(), 0);
     return persistIfOpen(
-        cart, new QuantitySet(command.item(), command.quantity()), command.replyTo());
+        cart, new QuantitySet(command.item(), command.quantity(), previous), command.replyTo());
   }
 
   private Effect<Event, Contents> checkOut(Contents cart, CheckOut command) {

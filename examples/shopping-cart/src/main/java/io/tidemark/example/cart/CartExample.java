@@ -1,7 +1,5 @@
 package io.tidemark.example.cart;
 
-import io.tidemark.client.ConsumerSettings;
-import io.tidemark.client.Table;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -16,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Runs the shopping cart example. It fills event-sourced carts on three nodes, kills one node to
- * show that no cart loses its items, and then checks out half of the carts.
+ * show that no cart loses its items and that the read model stays exact, and then checks out half
+ * of the carts.
  */
 public final class CartExample {
   static final int CARTS = 30;
@@ -25,15 +24,18 @@ public final class CartExample {
    * The state of the shop at the end of a run.
    *
    * @param intactCarts how many carts still had all their items after the node was killed
+   * @param tea the quantity of tea in all carts, according to the read model
    */
-  record Outcome(long intactCarts, List<String> orders, int openCarts) {}
+  record Outcome(long intactCarts, long tea, long cocoa, List<String> orders) {}
 
   private CartExample() {}
 
   public static void main(String[] args) throws Exception {
     Outcome outcome = run();
     System.out.printf("%s of %s carts have kept their items%n", outcome.intactCarts(), CARTS);
-    System.out.printf("%s are still open, and the others became orders:%n", outcome.openCarts());
+    System.out.printf(
+        "The read model counts %s tea and %s cocoa%n", outcome.tea(), outcome.cocoa());
+    System.out.println("Half of the carts became orders:");
     outcome.orders().forEach(order -> System.out.println("  " + order));
   }
 
@@ -41,10 +43,11 @@ public final class CartExample {
     String settings = "include required(classpath(\"shop.conf\"))";
     try (TidemarkTestKit nodes = TidemarkTestKit.threeNodes().withSettings(settings).start()) {
       nodes.createTopic(Shop.ORDERS, 1);
-      nodes.createTopic(Shop.OPEN_CARTS, 1, Map.of("cleanup-policy", "compact"));
       Shop shop = Stream.of(1, 2, 3).map(id -> new Shop(nodes.node(id))).toList().get(0);
       askCarts(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
 
+      // The kill comes when the projection has counted the tea, but has not yet saved all offsets.
+      awaitTea(shop);
       nodes.kill(2);
       System.out.println("Killed node 2.");
 
@@ -54,7 +57,7 @@ public final class CartExample {
               .count();
       askCarts(CARTS / 2, shop::checkOut);
       askCarts(CARTS, shop::awaitProjection);
-      return new Outcome(intact, orders(nodes), openCarts(nodes));
+      return new Outcome(intact, quantityOf(shop, "tea"), quantityOf(shop, "cocoa"), orders(nodes));
     }
   }
 
@@ -70,12 +73,15 @@ public final class CartExample {
     }
   }
 
-  static int openCarts(TidemarkTestKit nodes) {
-    Table<String, String> open =
-        Table.of(
-            ConsumerSettings.create(nodes.client(), Deserializer.string(), Deserializer.string()),
-            Shop.OPEN_CARTS);
-    return open.caughtUp().thenApply(done -> open.snapshot().size()).toCompletableFuture().join();
+  private static void awaitTea(Shop shop) throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+    while (quantityOf(shop, "tea") < 2 * CARTS && System.nanoTime() - deadline < 0) {
+      TimeUnit.MILLISECONDS.sleep(20);
+    }
+  }
+
+  static long quantityOf(Shop shop, String item) {
+    return shop.quantityOf(item).toCompletableFuture().join();
   }
 
   /** Sends a request to the given number of carts concurrently, and waits for all replies. */

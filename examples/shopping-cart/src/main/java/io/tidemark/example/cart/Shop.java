@@ -7,11 +7,9 @@ import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.pattern.Patterns;
 import akka.persistence.query.typed.EventEnvelope;
-import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.JournalProjection;
 import io.tidemark.entities.Outbox;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
@@ -19,43 +17,31 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Starts the sharded carts, a projection that tracks the open carts in a compacted topic, and an
+ * Starts the sharded carts, a projection that sums the quantity of each item in all carts, and an
  * outbox that publishes an order for each checkout. Create one instance on every node.
  */
 public final class Shop {
   static final String ORDERS = "orders";
-  static final String OPEN_CARTS = "open-carts";
 
   private static final Duration ASK_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(60);
+  private static final int PROJECTION_RETRIES = 5;
 
   private final ActorSystem<?> system;
-  private final JournalProjection openCarts;
+  private final PopularityProjection popularity;
 
   Shop(ActorSystem<?> system) {
     this.system = system;
     ClusterSharding.get(system)
         .init(Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
+    popularity = new PopularityProjection(system);
+
+    // An order must not be repeated, so it goes through the outbox.
     ProducerSettings<String, String> producerSettings =
         ProducerSettings.create(
             Tidemark.get(system).client(), Serializer.string(), Serializer.string());
-
-    // At least once is enough here: a repeated record of a compacted topic changes nothing.
-    Producer<String, String> producer = Producer.create(producerSettings);
-    openCarts =
-        JournalProjection.<Cart.Event>start(
-            system, OPEN_CARTS, "Cart", envelope -> producer.send(toOpenCartRecord(envelope)));
-
-    // An order must not be repeated, so it goes through the outbox.
     Outbox.<Cart.Event, String, String>start(
         system, ORDERS, "Cart", producerSettings, Shop::toOrderRecords);
-  }
-
-  /** Returns a record with the item that changed, or a tombstone if the cart was checked out. */
-  private static ProducerRecord<String, String> toOpenCartRecord(
-      EventEnvelope<Cart.Event> envelope) {
-    String item = envelope.event() instanceof Cart.QuantitySet set ? set.item() : null;
-    return new ProducerRecord<>(OPEN_CARTS, envelope.persistenceId(), item);
   }
 
   private static List<ProducerRecord<String, String>> toOrderRecords(
@@ -75,9 +61,20 @@ public final class Shop {
     return ask(cartId, Cart.CheckOut::new);
   }
 
-  /** Completes when the topic of open carts reflects all changes of this cart so far. */
+  /** Returns the item's quantity in all carts, according to the read model. */
+  CompletionStage<Long> quantityOf(String item) {
+    return popularity.quantityOf(item);
+  }
+
+  /**
+   * Completes when the read model reflects all changes of this cart so far. It retries, because an
+   * instance of the projection does not answer while it is moving to another node.
+   */
   CompletionStage<Done> awaitProjection(String cartId) {
-    return openCarts.awaitEventsOf("Cart|" + cartId, TOTAL_TIMEOUT);
+    return Patterns.retry(
+        () -> popularity.awaitEventsOf("Cart|" + cartId, TOTAL_TIMEOUT),
+        PROJECTION_RETRIES,
+        system.executionContext());
   }
 
   /** Retries after a timeout, because Akka loses commands that are sent to a crashed node. */

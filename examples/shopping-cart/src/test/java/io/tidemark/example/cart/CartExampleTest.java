@@ -7,11 +7,12 @@ import org.junit.jupiter.api.Test;
 
 class CartExampleTest {
   @Test
-  void no_cart_loses_an_item_in_a_kill_and_each_order_is_published_once() throws Exception {
+  void a_kill_loses_no_item_keeps_the_read_model_exact_and_repeats_no_order() throws Exception {
     CartExample.Outcome outcome = CartExample.run();
 
     assertEquals(CartExample.CARTS, outcome.intactCarts());
-    assertEquals(15, outcome.openCarts());
+    assertEquals(2 * CartExample.CARTS, outcome.tea());
+    assertEquals(CartExample.CARTS, outcome.cocoa());
     assertEquals(
         IntStream.range(0, 15)
             .mapToObj(index -> "Cart|cart-" + index + " {cocoa=1, tea=2}")

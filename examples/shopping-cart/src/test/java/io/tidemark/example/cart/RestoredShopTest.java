@@ -63,7 +63,8 @@ class RestoredShopTest {
           .toCompletableFuture()
           .get(1, TimeUnit.MINUTES);
       askCarts(CARTS, shops.get(1)::awaitProjection);
-      assertEquals(CARTS / 2, CartExample.openCarts(nodes));
+      assertEquals(2 * CARTS, CartExample.quantityOf(shops.get(1), "tea"));
+      assertEquals(CARTS / 2, CartExample.quantityOf(shops.get(1), "cocoa"));
       assertEquals(
           IntStream.range(0, CARTS / 2)
               .mapToObj("Cart|cart-%s {tea=2}"::formatted)
@@ -73,11 +74,10 @@ class RestoredShopTest {
     }
   }
 
-  /** At the backup, the outbox may be at any point of its work on the first orders. */
+  /** At the backup, the projection and the outbox may be at any point of their work. */
   private static void runAndLoseShop(String settings) throws Exception {
     try (TidemarkTestKit nodes = TidemarkTestKit.threeNodes().withSettings(settings).start()) {
       nodes.createTopic(Shop.ORDERS, 1);
-      nodes.createTopic(Shop.OPEN_CARTS, 1, Map.of("cleanup-policy", "compact"));
       Shop shop = Stream.of(1, 2, 3).map(id -> new Shop(nodes.node(id))).toList().get(0);
       askCarts(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
       askCarts(CARTS / 3, shop::checkOut);

@@ -5,8 +5,10 @@ import akka.persistence.query.PersistenceQuery;
 import akka.persistence.query.javadsl.CurrentPersistenceIdsQuery;
 import com.typesafe.config.Config;
 import io.tidemark.entities.internal.journal.JournalPlugin;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.entities.internal.journal.SnapshotPlugin;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.migration.internal.journal.EventTagIndex;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
@@ -42,6 +44,18 @@ public record MigrationPlan(
     SourceRequirements expected) {
   /** The IDs of a journal's plugins. */
   public record Side(String journal, String query, String snapshotStore) {
+    /**
+     * Identifies where the events are stored: by the topic of a replicated journal, which several
+     * plugins can share, and otherwise by the plugin's ID.
+     */
+    public String storage(Config config) {
+      String type = journal + ".class";
+      if (config.hasPath(type) && config.getString(type).equals(JournalPlugin.class.getName())) {
+        return JournalPluginSettings.of(config, journal).journal().topic();
+      }
+      return journal;
+    }
+
     /** Opens the journal for direct access, or returns null if its storage format is unknown. */
     StoredJournal open(ActorSystem<?> system, String sourceName) {
       Config config = system.settings().config();
@@ -55,8 +69,9 @@ public record MigrationPlan(
           (path, name) -> config.hasPath(path) && config.getString(path).endsWith(name);
       String block = journal.replaceFirst("\\.journal$", "");
       if (is.test(journal + ".class", JournalPlugin.class.getName())
-          && snapshotStore.equals(block + ".snapshot-store")) {
-        return new TidemarkJournal(JournalStores.of(system, journal), sourceName);
+          && is.test(snapshotStore + ".class", SnapshotPlugin.class.getName())
+          && JournalStores.of(system, journal).equals(JournalStores.of(system, snapshotStore))) {
+        return new TidemarkJournal(system, journal, snapshotStore, sourceName);
       }
       if (is.test(journal + ".class", ".R2dbcJournal")
           && snapshotStore.equals(block + ".snapshot")) {
@@ -125,7 +140,7 @@ public record MigrationPlan(
           .ifPresent(
               tag -> {
                 throw MigrationErrors.ofSettings(
-                    "JDBC orders the events of a tag such as '%s' across entities. A journal with several partitions orders only the events of each entity. To keep the order, set %s.partitions = 1 on all nodes; this cannot change later. If no query needs it, add --unordered-tags",
+                    "JDBC orders the events of a tag such as '%s' across entities. A journal with several partitions orders only the events of each entity. To keep the order, set partitions = 1 for the journal %s on all nodes (for the default journal, tidemark.entities.partitions = 1); this cannot change later. If no query needs it, add --unordered-tags",
                     tag, known.name());
               });
     }

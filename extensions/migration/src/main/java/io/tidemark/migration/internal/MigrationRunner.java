@@ -6,11 +6,14 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.RecoveryVerifier.Proven;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
 import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.OutboxOffsets;
 import io.tidemark.migration.internal.journal.StoredJournal;
 import io.tidemark.migration.internal.journal.TidemarkJournal;
 import io.tidemark.migration.internal.sql.JdbcJournal;
@@ -18,6 +21,8 @@ import io.tidemark.migration.internal.sql.PluginTable;
 import io.tidemark.migration.internal.sql.SqlJournal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,8 +47,8 @@ import java.util.stream.Stream;
  * <p>To keep the downtime short, it works in rounds, each of which handles the entities that have
  * changed since they were last verified. {@link #catchUp} runs a round while the application is
  * still writing. {@link #finish} runs the last round after the application has stopped, checks that
- * projections have processed all events, and by default makes the source reject further writes.
- * Both methods block, and must not run concurrently.
+ * projections have processed all events, carries their offsets over, and by default makes the
+ * source reject further writes. Both methods block, and must not run concurrently.
  */
 public final class MigrationRunner {
   private static final int THREADS = 16;
@@ -199,6 +204,7 @@ public final class MigrationRunner {
         source.setClosed(true);
         requireUnchanged(before);
       }
+      carryOverProjections(projections);
       target.noteFinish(plan.ids().isEmpty());
       if (plan.ids().isEmpty()) {
         target.setClosed(false);
@@ -207,6 +213,27 @@ public final class MigrationRunner {
     } finally {
       disconnect();
     }
+  }
+
+  /**
+   * Lets the projections continue in a replicated journal. After a partial migration, or one that
+   * has finished before, the target's end may lie behind the application's own events.
+   */
+  private void carryOverProjections(List<String> atEnd) {
+    if (!(target instanceof TidemarkJournal own) || plan.ids().isPresent() || own.hasFinished()) {
+      return;
+    }
+    Set<String> names = new HashSet<>(atEnd);
+    names.removeAll(plan.ignoredProjections());
+    names.addAll(plan.expected().projections());
+    names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
+    Map<ProjectionRecordId, ProjectionRecord> portable = new HashMap<>();
+    if (source instanceof TidemarkJournal old) {
+      portable.putAll(old.projectionOffsets().portableRecords());
+    } else if (source instanceof SqlJournal tables) {
+      portable.putAll(tables.portableProjectionRecords());
+    }
+    own.projectionOffsets().carryOver(names, portable);
   }
 
   private void requireUnchanged(Map<String, EntityFingerprint> before) {

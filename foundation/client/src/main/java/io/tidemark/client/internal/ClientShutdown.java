@@ -7,13 +7,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Closes a client's producers, and its consumers that use a consumer group, when the client stops
- * or Akka's coordinated shutdown runs. The consumers first get up to 2.5 seconds to commit and
- * leave their groups, because the application may still need a producer to process the last
- * consumed records. The producers then flush their buffered records and close. This class is
- * thread-safe.
+ * Ends a client's producers, and its consumers that use a consumer group, when the client stops or
+ * Akka's coordinated shutdown runs. This class is thread-safe.
+ *
+ * <p>The consumers first get up to 2.5 seconds to commit and leave their groups, because the
+ * application may still need a producer to process the last consumed records. In a coordinated
+ * shutdown, the producers then only flush their records. They are closed much later, because
+ * sharded entities and singletons may send until they have stopped.
  */
 public final class ClientShutdown {
   /**
@@ -24,8 +27,13 @@ public final class ClientShutdown {
 
   private static final int LEAVE_MS = 500;
 
+  /** What a shutdown can ask of a producer. */
+  public record OpenProducer(
+      Supplier<CompletionStage<Done>> flush, Supplier<CompletionStage<Done>> close) {}
+
   private final Set<Supplier<CompletionStage<Done>>> consumers = ConcurrentHashMap.newKeySet();
-  private final Set<Supplier<CompletionStage<Done>>> producers = ConcurrentHashMap.newKeySet();
+  private final Set<OpenProducer> producers = ConcurrentHashMap.newKeySet();
+  private volatile CompletableFuture<Done> flushed = CompletableFuture.completedFuture(Done.done());
   private volatile boolean hasBegun;
   private volatile boolean isStopped;
 
@@ -43,39 +51,51 @@ public final class ClientShutdown {
     }
   }
 
-  public void addProducer(Supplier<CompletionStage<Done>> close) {
-    producers.add(close);
+  public void addProducer(OpenProducer producer) {
+    producers.add(producer);
     if (isStopped) {
-      closeAll(Set.of(close));
+      producer.close().get();
     }
   }
 
-  public void removeProducer(Supplier<CompletionStage<Done>> close) {
-    producers.remove(close);
+  public void removeProducer(OpenProducer producer) {
+    producers.remove(producer);
   }
 
-  /** Like {@link #run}, but also closes every producer that is created afterwards. */
+  /** Ends the consumers, and then closes all producers, including any that is created later. */
   public CompletionStage<Done> stop() {
-    return run()
+    return closeConsumers()
         .thenCompose(
-            done -> {
+            left -> {
               isStopped = true;
-              return closeAll(producers);
+              return runAll(producers.stream().map(OpenProducer::close));
             });
   }
 
-  public CompletionStage<Done> run() {
-    hasBegun = true;
-    return closeAll(consumers)
-        .completeOnTimeout(Done.getInstance(), DRAIN_MS + LEAVE_MS, TimeUnit.MILLISECONDS)
-        .thenCompose(left -> closeAll(producers));
+  /** Ends the consumers, and then flushes the producers, which stay open. */
+  public CompletionStage<Done> drain() {
+    flushed =
+        closeConsumers().thenCompose(left -> runAll(producers.stream().map(OpenProducer::flush)));
+    return flushed;
   }
 
-  private static CompletableFuture<Done> closeAll(Set<Supplier<CompletionStage<Done>>> open) {
+  /** Closes the producers at the end of a coordinated shutdown. */
+  public CompletionStage<Done> closeProducers() {
+    CompletionStage<Done> closed = runAll(producers.stream().map(OpenProducer::close));
+    // If even the earlier flush has not finished, the cluster is unavailable, and a second wait
+    // would only delay the shutdown.
+    return flushed.isDone() ? closed : CompletableFuture.completedFuture(Done.done());
+  }
+
+  private CompletableFuture<Done> closeConsumers() {
+    hasBegun = true;
+    return runAll(consumers.stream())
+        .completeOnTimeout(Done.getInstance(), DRAIN_MS + LEAVE_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private static CompletableFuture<Done> runAll(Stream<Supplier<CompletionStage<Done>>> tasks) {
     return CompletableFuture.allOf(
-            open.stream()
-                .map(close -> close.get().toCompletableFuture())
-                .toArray(CompletableFuture[]::new))
-        .thenApply(closed -> Done.getInstance());
+            tasks.map(task -> task.get().toCompletableFuture()).toArray(CompletableFuture[]::new))
+        .thenApply(finished -> Done.getInstance());
   }
 }

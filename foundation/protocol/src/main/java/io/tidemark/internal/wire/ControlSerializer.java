@@ -19,6 +19,7 @@ import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.codec.JacksonVersion;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
@@ -52,6 +53,8 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   private final ObjectMapper mapper;
 
   public ControlSerializer(ExtendedActorSystem system) {
+    // Akka creates this serializer while the actor system of each node or client starts.
+    JacksonVersion.requireSupported();
     this.identity = ActorSystemIdentity.get(Adapter.toTyped(system));
     this.names =
         ControlMessageRegistry.of(system.settings().config(), system.dynamicAccess().classLoader());

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
+import io.tidemark.internal.entityjournal.CompactionLimits;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
@@ -54,7 +55,7 @@ import java.util.function.Consumer;
 public final class JournalState implements ReplicatedState {
   /**
    * The key prefix of compaction limits. The limit is stored as the number in the record's link
-   * header.
+   * header. As a query, the prefix alone asks for the {@link CompactionLimits}.
    */
   public static final String HOLDS = "holds/";
 
@@ -206,7 +207,7 @@ public final class JournalState implements ReplicatedState {
     if (command instanceof Append append) {
       return append(append);
     } else if (command instanceof Purge purge) {
-      return purge(purge.persistenceId(), purge.stateTag());
+      return purge(purge);
     } else if (command instanceof JournalCommand.Recover recover) {
       return isClosed()
           ? closed()
@@ -335,9 +336,16 @@ public final class JournalState implements ReplicatedState {
         : Result.failure(ErrorCode.DISK_FULL, "nothing was written. " + full);
   }
 
-  private ByteBuffer purge(String persistenceId, String stateTag) {
+  private ByteBuffer purge(Purge purge) {
+    String persistenceId = purge.persistenceId();
     if (persistenceId.length() > EntityStream.MAX_ID_CHARS) {
       return Result.failure(ErrorCode.INVALID_REQUEST, "this ID is too long");
+    }
+    String events = StreamId.Kind.EVENTS.of(persistenceId).key();
+    String state = StreamId.Kind.STATE.of(persistenceId).key();
+    if (!matches(purge.eventsOffset(), headOf(events, keyOf(events)).offset())
+        || !matches(purge.stateOffset(), headOf(state, keyOf(state)).offset())) {
+      return new Result(false, StreamHead.NONE).encode();
     }
     for (StreamId.Kind kind : StreamId.Kind.values()) {
       String name = kind.of(persistenceId).key();
@@ -346,7 +354,8 @@ public final class JournalState implements ReplicatedState {
         purges.appended(name, log.nextOffset());
         List<Header> note =
             kind == StreamId.Kind.STATE
-                ? List.of(ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), stateTag))
+                ? List.of(
+                    ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), purge.stateTag()))
                 : List.of();
         write(name, keyOf(name), null, note, StreamHead.NONE);
       }
@@ -416,6 +425,10 @@ public final class JournalState implements ReplicatedState {
   public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
     if (ScanRequest.isScan(query)) {
       scans.query(query, answer);
+    } else if (query.equals(keyOf(HOLDS))) {
+      Map<String, Long> byReader = new TreeMap<>();
+      compactionLimits.forEach((key, limit) -> byReader.put(key.substring(HOLDS.length()), limit));
+      answer.accept(new CompactionLimits(byReader).encode());
     } else if (startsWith(query, EntityHeads.QUERY_PREFIX)) {
       String text = UTF_8.decode(query.duplicate()).toString();
       answer.accept(settledHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));

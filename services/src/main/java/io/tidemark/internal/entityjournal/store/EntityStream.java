@@ -120,10 +120,9 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             });
   }
 
-  CompletionStage<Void> purge(String stateTag) {
-    return withEntityInErrors(
-            streams.run(partition(), new JournalCommand.Purge(id.persistenceId(), stateTag)))
-        .thenApply(result -> null);
+  CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
+    return withEntityInErrors(streams.run(partition(), purge))
+        .thenApply(JournalCommand.Result::accepted);
   }
 
   CompletionStage<StreamPage> page(StreamWalk walk) {

@@ -77,12 +77,8 @@ public final class EventStore {
     return new EventReplay(stream(persistenceId), head, from, to);
   }
 
-  /**
-   * Finds the offset of the record with the entity's last event, or −1 if there is none.
-   *
-   * @param countsDeletions whether a deletion marker also counts as an event
-   */
-  public CompletionStage<Long> lastEventOffset(String persistenceId, boolean countsDeletions) {
+  /** Finds the offset of the record with the entity's last event, or −1 if there is none. */
+  public CompletionStage<Long> lastEventOffset(String persistenceId) {
     EntityStream stream = stream(persistenceId);
     return stream.fromHead(
         head -> {
@@ -93,7 +89,6 @@ public final class EventStore {
                   record -> {
                     JournalRecord value = JournalRecord.decode(record.value());
                     if (value instanceof JournalRecord.LargeValueCommit
-                        || (countsDeletions && value instanceof JournalRecord.EventsDeleted)
                         || (value instanceof JournalRecord.Events write
                             && !write.events().isEmpty())) {
                       found[0] = record.offset();
@@ -162,14 +157,12 @@ public final class EventStore {
    * 1.
    */
   public CompletionStage<Void> purge(String persistenceId) {
-    return purge(persistenceId, "");
+    return purge(new JournalCommand.Purge(persistenceId, "")).thenApply(erased -> null);
   }
 
-  /**
-   * Erases an entity, and reports the deletion of its durable state to queries by the given tag.
-   */
-  public CompletionStage<Void> purge(String persistenceId, String stateTag) {
-    return stream(persistenceId).purge(stateTag);
+  /** Runs a purge, and returns false if the entity has written more than the command expects. */
+  public CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
+    return stream(purge.persistenceId()).purge(purge);
   }
 
   private EntityStream stream(String persistenceId) {

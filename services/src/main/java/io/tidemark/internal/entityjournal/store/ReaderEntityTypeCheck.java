@@ -17,15 +17,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Prevents an outbox or a projection from being switched to another entity type under the same
- * name.
+ * Prevents an outbox from being switched to another entity type under the same name.
  *
  * <p>The stored offset of such a reader of the replicated journal also advances past the events of
  * other types, so after such a switch it would silently miss the new type's earlier events. This
  * class stores the type in the journal partition on first use, and fails if a later start names a
  * different one.
  *
- * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
+ * @param reader the kind and name of the outbox, such as {@code outbox/orders}
  */
 public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, int partition) {
   /** Stores the entity type on first use, and fails if a different type is already stored. */
@@ -49,6 +48,14 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                           }
                           return CompletableFuture.completedFuture(null);
                         }));
+  }
+
+  /** Returns false if the reader is known to read another entity type. */
+  public CompletionStage<Boolean> mayRead(String type) {
+    return streams
+        .head(partition, key())
+        .thenCompose(this::read)
+        .thenApply(noted -> noted.isEmpty() || noted.contains(type));
   }
 
   /** Removes the stored entity type, for a reader whose offset is being deleted. */

@@ -18,14 +18,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lets an operator skip an event that an outbox or a projection keeps failing to process.
+ * Lets an operator skip an event that an outbox keeps failing to process.
  *
- * <p>The event on which the outbox or projection last failed and the operator's decisions are
- * stored in the event's journal partition, so they survive a failover. In each partition, only the
- * event that failed most recently can be skipped. The records identify the event by hash and
- * offset, so that no persistence ID remains here after its entity is erased.
+ * <p>The event on which the outbox last failed and the operator's decisions are stored in the
+ * event's journal partition, so they survive a failover. In each partition, only the event that
+ * failed most recently can be skipped. The records identify the event by hash and offset, so that
+ * no persistence ID remains here after its entity is erased.
  *
- * @param reader the kind and name of the outbox or projection, such as {@code outbox/orders}
+ * @param reader the kind and name of the outbox, such as {@code outbox/orders}
  */
 public record SkippedEventStore(JournalPartitions streams, String reader) {
   /** Records the event on which the reader has failed, replacing the partition's previous one. */

@@ -21,7 +21,11 @@ public final class ClientShutdownRaces {
   }
 
   private void a_producer_that_is_created_while_the_client_stops_is_closed() {
-    race(shutdown::stop, () -> shutdown.addProducer(this::closeProducer));
+    var producer =
+        new ClientShutdown.OpenProducer(
+            () -> CompletableFuture.completedFuture(Done.done()), this::closeProducer);
+
+    race(shutdown::stop, () -> shutdown.addProducer(producer));
 
     require(isProducerClosed, "the producer is closed");
   }

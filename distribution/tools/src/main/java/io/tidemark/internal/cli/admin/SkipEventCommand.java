@@ -9,16 +9,16 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code tidemark skip-event}. Outboxes and projections process stored events in order,
- * so an event that always fails blocks those behind it. With this command, an operator tells one
- * outbox or projection to skip that event at its next retry.
+ * Implements {@code tidemark skip-event}. Outboxes process stored events in order, so an event that
+ * always fails blocks those behind it. With this command, an operator tells one outbox to skip that
+ * event at its next retry.
  */
 @Command(
     name = "skip-event",
     mixinStandardHelpOptions = true,
     versionProvider = VersionProvider.class,
     description = {
-      "Lets an outbox or a projection skip the event at which it fails. 'status' names the event.",
+      "Lets an outbox skip the event at which it fails. 'status' names the event.",
       "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class SkipEventCommand implements Callable<Integer> {
@@ -31,10 +31,7 @@ public final class SkipEventCommand implements Callable<Integer> {
           "The topic of the journal or of the state machines (default: ${DEFAULT-VALUE}).")
   private String topic = TopicName.JOURNAL;
 
-  @CommandLine.Parameters(
-      index = "0",
-      paramLabel = "READER",
-      description = "outbox/NAME or projection/NAME.")
+  @CommandLine.Parameters(index = "0", paramLabel = "READER", description = "outbox/NAME.")
   private String reader;
 
   @CommandLine.Parameters(

@@ -309,7 +309,10 @@ final class FailoverActor extends AbstractActorWithTimers {
   }
 
   private void report(FailoverEffect.Report report) {
-    if (report.warning()) {
+    // When all nodes stop at once, the last one loses its lease, which needs no attention.
+    boolean isShuttingDown =
+        CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent();
+    if (report.warning() && !isShuttingDown) {
       log.warning(UntrustedText.escape(report.message()));
     } else {
       log.info(UntrustedText.escape(report.message()));

@@ -7,6 +7,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.handler.EventRetrier.Outcome;
 import io.tidemark.entities.internal.handler.EventRetrier.Status;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
@@ -32,7 +33,7 @@ import java.util.function.Function;
 
 /**
  * Reads the events of one entity type from the replicated journal, and passes them in order to the
- * application's handler in a projection or an outbox.
+ * application's handler in an outbox.
  *
  * <p>Each journal partition has its own stream, which emits the handler's results together with the
  * position that the caller can store as its offset. If the handler fails, only that partition
@@ -45,11 +46,10 @@ public final class EventHandlerRunner<E, R> {
   public static final Duration MAX_CALL = Duration.ofSeconds(30);
 
   /**
-   * The handler's results for one record, and the position after that record.
-   *
-   * @param hasRecord false if this only reports progress past records that do not match
+   * The handler's results for one record, and the position after that record. Without results, it
+   * may only report progress past records that do not match.
    */
-  public record Handled<R>(int partition, LogPosition after, boolean hasRecord, List<R> results) {}
+  public record Handled<R>(int partition, LogPosition after, List<R> results) {}
 
   private final JournalStores stores;
   private final SharedJournalReader reader;
@@ -68,16 +68,16 @@ public final class EventHandlerRunner<E, R> {
       JournalStores stores,
       String name,
       String entityType,
-      boolean skipsMigrated,
+      JournalPluginSettings plugin,
       Function<EventEnvelope<E>, CompletionStage<R>> handler) {
     this.stores = stores;
     this.reader = SharedJournalReader.of(stores);
     this.name = name;
     this.entityType = entityType;
-    this.skipsMigrated = skipsMigrated;
+    this.skipsMigrated = plugin.skipsMigrated();
     this.filter = ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType));
     this.handler = handler;
-    this.envelopes = new EventEnvelopeFactory(stores);
+    this.envelopes = new EventEnvelopeFactory(stores.system(), plugin);
     this.invoker = new SerialHandlerInvoker(stores.pool(), MAX_CALL);
   }
 
@@ -136,8 +136,7 @@ public final class EventHandlerRunner<E, R> {
             : reader
                 .eventsOf(found.entry(), skipsMigrated)
                 .thenCompose(events -> handleWrite(retrier, found, events));
-    return results.thenApply(
-        values -> new Handled<>(found.partition(), found.after(), found.entry() != null, values));
+    return results.thenApply(values -> new Handled<>(found.partition(), found.after(), values));
   }
 
   /**

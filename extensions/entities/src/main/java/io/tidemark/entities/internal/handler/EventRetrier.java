@@ -14,11 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Passes the events of one partition to the handler of a projection or an outbox, and retries each
- * event until the handler succeeds, an operator skips the event, or its entity is purged
- * (completely erased).
+ * Passes the events of one partition to the handler of an outbox, and retries each event until the
+ * handler succeeds, an operator skips the event, or its entity is purged (completely erased).
  *
- * <p>Dropping a failing event would silently corrupt a read model, so the partition waits, and the
+ * <p>Dropping a failing event would silently lose a message, so the partition waits, and the
  * cluster's status shows the shell command with which an operator can skip the event. The interface
  * {@link Event} hides whether the event belongs to an entity or a state machine.
  *

@@ -1,9 +1,6 @@
 package io.tidemark.entities.internal.handler;
 
 import akka.NotUsed;
-import akka.actor.typed.Behavior;
-import akka.actor.typed.javadsl.Behaviors;
-import akka.stream.Materializer;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
@@ -11,6 +8,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -19,9 +17,9 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
- * Keeps the streams of projections and outboxes running by restarting them with exponential
- * backoff. No caller is waiting for these background streams, so each failure is also logged and
- * shown in the cluster's status. The class also validates the names of projections and outboxes.
+ * Keeps the streams of outboxes running by restarting them with exponential backoff. No caller is
+ * waiting for these background streams, so each failure is also logged and shown in the cluster's
+ * status. The class also validates the names of outboxes.
  */
 public final class ReaderRestarter {
   private static final Logger LOG = EscapingLogger.of(ReaderRestarter.class);
@@ -29,8 +27,6 @@ public final class ReaderRestarter {
       RestartSettings.create(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2)
           .withMaxRestarts(Integer.MAX_VALUE, Duration.ofSeconds(30))
           .withLogSettings(RestartSettings.createLogSettings(akka.event.Logging.DebugLevel()));
-
-  private record Ended(Materializer run, Throwable failure) {}
 
   private ReaderRestarter() {}
 
@@ -61,25 +57,6 @@ public final class ReaderRestarter {
         .mapMaterializedValue(it -> NotUsed.getInstance());
   }
 
-  /** Runs a stream until the actor gets a message. The actor fails if its stream is aborted. */
-  public static Behavior<Object> inActor(Source<?, ?> endless) {
-    return Behaviors.setup(
-        context -> {
-          Materializer run = Materializer.createMaterializer(context);
-          context.pipeToSelf(
-              ForeignStages.detachInline(endless.run(run)),
-              (done, failure) -> new Ended(run, failure));
-          return Behaviors.receiveMessage(
-              message -> {
-                if (message instanceof Ended it && it.run().equals(run)) {
-                  throw new IllegalStateException("its stream has ended", it.failure());
-                }
-                // Ignore the end of an older stream, which a restart of this actor has aborted.
-                return message instanceof Ended ? Behaviors.same() : Behaviors.stopped();
-              });
-        });
-  }
-
   private static <T> Source<T, ?> attempt(
       String what,
       Supplier<Source<T, ?>> source,
@@ -103,14 +80,16 @@ public final class ReaderRestarter {
         || (failure instanceof TidemarkException it && it.error() == ErrorCode.CLIENT_CLOSED);
   }
 
+  /** Appends the name of an additional journal, so that each journal has its own names. */
   public static String uniqueName(JournalStores stores, String name) {
-    return checkedName(name)
-        + (stores.block().equals(JournalStores.DEFAULT_BLOCK) ? "" : "@" + stores.block());
+    String topic = stores.journal().topic();
+    if (topic.equals(TopicName.JOURNAL)) {
+      return checkedName(name);
+    }
+    return checkedName(name) + "@" + topic.substring(TopicName.JOURNAL.length() + 1);
   }
 
-  /**
-   * Validates the name of a projection or an outbox, which is used in actor names and group IDs.
-   */
+  /** Validates the name of an outbox, which is used in a group ID. */
   public static String checkedName(String name) {
     if (!name.matches("[\\w.-]{1,100}")) {
       throw new IllegalArgumentException(

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * Invokes the event handler of a projection or an outbox for one event at a time, even though the
- * events come from several partitions that are read in parallel. This class is thread-safe.
+ * Invokes the event handler of an outbox for one event at a time, even though the events come from
+ * several partitions that are read in parallel. This class is thread-safe.
  *
  * <p>A handler that never completes must not block all partitions. After a time limit, the
  * invocation is therefore reported as {@link Overdue}, and the next one starts while it is still

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.journal;
 
+import akka.actor.typed.ActorSystem;
 import akka.persistence.Persistence;
 import akka.persistence.journal.EventAdapters;
 import akka.persistence.journal.EventSeq;
@@ -34,9 +35,9 @@ public final class EventEnvelopeFactory {
   private final PayloadSerialization payloads;
   private final EventAdapters adapters;
 
-  public EventEnvelopeFactory(JournalStores stores) {
-    this.payloads = new PayloadSerialization(stores.system());
-    this.adapters = Persistence.get(stores.system()).adaptersFor(stores.journalPluginId());
+  public EventEnvelopeFactory(ActorSystem<?> system, JournalPluginSettings plugin) {
+    this.payloads = new PayloadSerialization(system);
+    this.adapters = Persistence.get(system).adaptersFor(plugin.writePluginId());
   }
 
   /** Returns a function for each event that the adapter yields. The caller supplies the offset. */

@@ -40,7 +40,7 @@ import java.util.concurrent.CompletionStage;
  * block.
  */
 public final class JournalPlugin extends AbstractActor {
-  public static final String ID = "tidemark.entities.journal";
+  public static final String ID = JournalPluginSettings.DEFAULT_PLUGIN;
 
   /**
    * The name prefix of a journal migration's actors. They may replay from a journal that the
@@ -63,7 +63,9 @@ public final class JournalPlugin extends AbstractActor {
 
   /** Called by Akka through reflection. */
   public JournalPlugin(Config settings, String pluginId) {
-    stores = JournalStores.of(system, pluginId);
+    stores =
+        JournalStores.of(
+            system, JournalPluginSettings.of(system.settings().config(), settings, pluginId));
     converter =
         new PersistentEventConverter(
             new PayloadSerialization(system),

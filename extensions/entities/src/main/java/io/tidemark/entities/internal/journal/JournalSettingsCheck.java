@@ -1,34 +1,59 @@
 package io.tidemark.entities.internal.journal;
 
 import com.typesafe.config.Config;
+import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.settings.ActorSettingsCheck;
 import io.tidemark.internal.settings.SettingsCheck;
+import io.tidemark.internal.settings.SettingsReader;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
- * Validates the settings of each replicated journal. An application may copy {@code
- * tidemark.entities} to any path to get another journal, so this class finds the journals by the
- * class of their plugin.
+ * Validates the settings of the replicated journal's plugins, and that the plugins of one journal
+ * agree with each other. An application may copy a plugin to any path, so this class finds the
+ * plugins by their classes.
  */
 final class JournalSettingsCheck implements SettingsCheck {
   private static final String PLUGIN_PACKAGE = "io.tidemark.entities.";
 
   @Override
   public void validate(Config config, ClassLoader classes) {
+    Map<String, JournalPluginSettings> plugins = new TreeMap<>();
     String suffix = ".class";
     for (var setting : config.entrySet()) {
       String path = setting.getKey();
-      if (!path.endsWith(suffix)) {
-        continue;
+      String value = String.valueOf(setting.getValue().unwrapped());
+      if (path.endsWith(suffix) && value.startsWith(PLUGIN_PACKAGE)) {
+        String pluginId = path.substring(0, path.length() - suffix.length());
+        ActorSettingsCheck.validateBlock(config, pluginId, classes);
+        plugins.put(pluginId, JournalPluginSettings.of(config, pluginId));
       }
-      String plugin = path.substring(0, path.length() - suffix.length());
-      String className = String.valueOf(setting.getValue().unwrapped());
-      if (className.equals(JournalPlugin.class.getName())) {
-        JournalStores.journalOf(config, JournalStores.blockOf(plugin));
-      }
-      // The settings beside a copied plugin may be the application's own, with any meaning.
-      if (className.startsWith(PLUGIN_PACKAGE)) {
-        ActorSettingsCheck.validateBlock(config, plugin, classes);
-      }
+    }
+    Map<String, JournalTopic> journals = new HashMap<>();
+    plugins.forEach(
+        (pluginId, plugin) -> {
+          JournalTopic journal = plugin.journal();
+          requireSamePartitions(journals.computeIfAbsent(journal.topic(), it -> journal), journal);
+          // Otherwise, a query would silently apply the event adapters of another journal.
+          JournalPluginSettings writer = plugins.get(plugin.writePluginId());
+          if (writer == null || !writer.journal().topic().equals(journal.topic())) {
+            new SettingsReader(config)
+                .fail(
+                    pluginId + "." + JournalPluginSettings.WRITE_PLUGIN,
+                    plugin.writePluginId(),
+                    "the ID of a journal plugin with the same journal-name as " + pluginId);
+          }
+        });
+  }
+
+  static void requireSamePartitions(JournalTopic known, JournalTopic other) {
+    if (known.partitions() != other.partitions()) {
+      throw new IllegalArgumentException(
+          ("The plugins of the journal in the topic %s disagree about its number of partitions: %s"
+                  + " and %s. Give all plugins with the same journal-name the same value for"
+                  + " partitions, or choose another journal-name for a separate journal")
+              .formatted(known.topic(), known.partitions(), other.partitions()));
     }
   }
 }

@@ -5,7 +5,6 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
-import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.hosting.NodeJournal;
@@ -21,36 +20,24 @@ import io.tidemark.internal.entityjournal.store.EntityIncarnation;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
 import io.tidemark.internal.entityjournal.store.StateStore;
-import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.settings.SettingsReader;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 
 /**
  * Holds what the persistence plugins and queries of one replicated journal share within an actor
  * system: the stores for events, snapshots and durable state, and the threads for the application's
  * serializers.
  *
- * <p>A journal is identified by the configuration block that contains its plugins, by default
- * {@code tidemark.entities}, and has its own topic. Akka may create a plugin before the Tidemark
- * node runs. The first use therefore starts the node in the background, and operations passed to
- * {@code call} wait for it without blocking a thread.
+ * <p>Each journal has its own topic, and all plugins that name the journal share one instance,
+ * whatever their IDs are. Akka may create a plugin before the Tidemark node runs. The first use
+ * therefore starts the node in the background, and operations passed to {@code call} wait for it
+ * without blocking a thread.
  */
 public final class JournalStores {
-  /**
-   * Marks the durable state that holds a projection's offset. The prefix is followed by the
-   * projection's name in the persistence ID, and by its entity type in the tag.
-   */
-  public static final String PROJECTION_PREFIX = "tidemark-projection|";
-
-  public static final String DEFAULT_BLOCK = "tidemark.entities";
-
   /** The stores on a node that has started. */
   public record Started(
       TidemarkClient client,
@@ -59,32 +46,28 @@ public final class JournalStores {
       SnapshotStore snapshots,
       StateStore states) {}
 
-  private record All(Map<String, JournalStores> byBlock) implements Extension {}
+  private record All(Map<String, JournalStores> byTopic) implements Extension {}
 
   private static final class Id extends ExtensionId<All> {
     private static final Id INSTANCE = new Id();
 
     @Override
     public All createExtension(ActorSystem<?> system) {
-      SingleNodeEntityShutdown.atShutdown(system);
       return new All(new ConcurrentHashMap<>());
     }
   }
 
   private final ActorSystem<?> system;
-  private final String block;
   private final LocalWriteTracker writes = new LocalWriteTracker();
   private final JournalTopic journal;
   private final ElasticThreadPool pool;
   private final Executor serializers;
   private final Map<ActorRef, EntityIncarnation> incarnations = new ConcurrentHashMap<>();
-  private final Map<String, ProjectionSlot> projections = new ConcurrentHashMap<>();
   private final CompletableFuture<Started> started;
 
-  private JournalStores(ActorSystem<?> system, String block) {
+  private JournalStores(ActorSystem<?> system, JournalTopic journal) {
     this.system = system;
-    this.block = block;
-    this.journal = journalOf(system.settings().config(), block);
+    this.journal = journal;
     this.pool = ApplicationDispatcher.pool(system);
     this.serializers = pool.newParallelLane();
     this.started =
@@ -93,22 +76,6 @@ public final class JournalStores {
             system
                 .dispatchers()
                 .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
-  }
-
-  static JournalTopic journalOf(Config config, String block) {
-    String path = (config.hasPath(block + ".partitions") ? block : DEFAULT_BLOCK) + ".partitions";
-    List<String> allowed =
-        IntStream.rangeClosed(1, JournalTopic.MAX_PARTITIONS)
-            .filter(count -> JournalTopic.MAX_PARTITIONS % count == 0)
-            .mapToObj(Integer::toString)
-            .toList();
-    int partitions = Integer.parseInt(new SettingsReader(config).oneOf(path, allowed));
-    String topic = TopicName.JOURNAL + (block.equals(DEFAULT_BLOCK) ? "" : "." + block);
-    String problem = TopicName.problemOf(topic);
-    if (problem != null) {
-      throw new IllegalArgumentException("Rename the settings %s: %s".formatted(block, problem));
-    }
-    return new JournalTopic(topic, partitions);
   }
 
   private Started start() {
@@ -123,41 +90,39 @@ public final class JournalStores {
         new StateStore(streams));
   }
 
+  /** Returns the stores of the journal that the default plugins use. */
   public static JournalStores of(ActorSystem<?> system) {
-    return of(system, DEFAULT_BLOCK);
+    return of(system, JournalPluginSettings.DEFAULT_PLUGIN);
+  }
+
+  /** Returns the stores of the journal that a plugin in the actor system's configuration names. */
+  public static JournalStores of(ActorSystem<?> system, String pluginId) {
+    return of(system, JournalPluginSettings.of(system.settings().config(), pluginId));
   }
 
   /**
-   * @param path the journal's configuration block, or the ID of one of its plugins. A plugin ID
-   *     without one of the standard suffixes counts as a block of its own
+   * Returns the stores of the journal that a plugin's settings name.
+   *
+   * @throws IllegalArgumentException if another plugin has given the same journal a different
+   *     number of partitions
    */
-  public static JournalStores of(ActorSystem<?> system, String path) {
-    return Id.INSTANCE
-        .apply(system)
-        .byBlock()
-        .computeIfAbsent(blockOf(path), it -> new JournalStores(system, it));
-  }
-
-  static String blockOf(String pluginId) {
-    return pluginId.replaceFirst(
-        "\\.(journal|snapshot-store|state-store|query|query-after-migration)$", "");
+  public static JournalStores of(ActorSystem<?> system, JournalPluginSettings plugin) {
+    JournalTopic wanted = plugin.journal();
+    JournalStores stores =
+        Id.INSTANCE
+            .apply(system)
+            .byTopic()
+            .computeIfAbsent(wanted.topic(), topic -> new JournalStores(system, wanted));
+    JournalSettingsCheck.requireSamePartitions(stores.journal, wanted);
+    return stores;
   }
 
   public ActorSystem<?> system() {
     return system;
   }
 
-  public String block() {
-    return block;
-  }
-
   public JournalTopic journal() {
     return journal;
-  }
-
-  /** Returns the ID of the journal plugin, whose configuration defines the event adapters. */
-  public String journalPluginId() {
-    return block + ".journal";
   }
 
   /** For the application's serializers and event adapters, which may block. */
@@ -168,10 +133,6 @@ public final class JournalStores {
   /** Runs the application's handlers, and completes each stage that the application gets. */
   public ElasticThreadPool pool() {
     return pool;
-  }
-
-  public ProjectionSlot projectionSlot(String name) {
-    return projections.computeIfAbsent(name, absent -> new ProjectionSlot());
   }
 
   LocalWriteTracker writes() {
@@ -232,10 +193,5 @@ public final class JournalStores {
           }
         });
     return result;
-  }
-
-  /** Whether the plugin's queries leave out migrated events. */
-  public static boolean isAfterMigration(String pluginId) {
-    return pluginId.endsWith(".query-after-migration");
   }
 }

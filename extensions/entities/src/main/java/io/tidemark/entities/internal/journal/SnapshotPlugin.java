@@ -34,13 +34,15 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
 
   private final String pluginId;
+  private final JournalPluginSettings settings;
 
   /** Null as long as {@link #connectUnlessUnitTest} has seen only a unit test. */
   private JournalStores stores;
 
   private final PayloadSerialization payloads = new PayloadSerialization(system);
 
-  public SnapshotPlugin(Config settings, String pluginId) {
+  public SnapshotPlugin(Config config, String pluginId) {
+    this.settings = JournalPluginSettings.of(system.settings().config(), config, pluginId);
     this.pluginId = pluginId;
     connectUnlessUnitTest();
   }
@@ -58,7 +60,7 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
           && !isDurableJournalRunning()) {
         return false;
       }
-      stores = JournalStores.of(system, pluginId);
+      stores = JournalStores.of(system, settings);
     }
     return true;
   }

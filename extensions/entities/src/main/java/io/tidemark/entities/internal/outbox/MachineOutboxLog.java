@@ -19,6 +19,7 @@ import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.machine.internal.OutboxClient;
 import io.tidemark.machine.internal.StartedMachineType;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -28,7 +29,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,12 +44,6 @@ import java.util.function.Supplier;
  * partition waits, until a retry succeeds or an operator skips the event.
  */
 public final class MachineOutboxLog implements OutboxLog {
-  /**
-   * Longer topic names are hashed, because they become part of transactional IDs, which are limited
-   * to 249 characters.
-   */
-  private static final int MAX_TOPIC_CHARS = 110;
-
   private final StartedMachineType type;
   private final OutboxClient outbox;
   private final SerialHandlerInvoker invoker;
@@ -75,10 +69,7 @@ public final class MachineOutboxLog implements OutboxLog {
 
   @Override
   public String name() {
-    byte[] topic = topic().getBytes(StandardCharsets.UTF_8);
-    return outbox.name()
-        + "@"
-        + (topic.length > MAX_TOPIC_CHARS ? UUID.nameUUIDFromBytes(topic) : topic());
+    return GroupRequestRules.machineOutboxName(outbox.name(), topic());
   }
 
   @Override

@@ -5,6 +5,7 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import akka.actor.typed.ActorSystem;
 import akka.stream.SharedKillSwitch;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -22,22 +23,32 @@ public final class RunningOutboxes implements Extension {
         }
       };
 
-  private final Map<String, SharedKillSwitch> byName = new ConcurrentHashMap<>();
+  private record Running(String topic, SharedKillSwitch killSwitch) {}
+
+  private final Map<String, Running> byName = new ConcurrentHashMap<>();
 
   public static RunningOutboxes get(ActorSystem<?> system) {
     return ID.get(system);
   }
 
-  public void add(String name, SharedKillSwitch running) {
-    if (byName.putIfAbsent(name, running) != null) {
+  public void add(OutboxLog log, SharedKillSwitch running) {
+    if (byName.putIfAbsent(log.name(), new Running(log.topic(), running)) != null) {
       throw new IllegalStateException(
           "outbox '%s' already runs on this node; stop it first, or choose another name"
-              .formatted(name));
+              .formatted(log.name()));
     }
   }
 
   /** Unregisters an outbox, unless a newer one has taken its name in the meantime. */
-  public void remove(String name, SharedKillSwitch running) {
-    byName.remove(name, running);
+  public void remove(OutboxLog log, SharedKillSwitch running) {
+    byName.remove(log.name(), new Running(log.topic(), running));
+  }
+
+  /** Returns the names of the outboxes on this node that read from the given topic. */
+  List<String> namesFor(String topic) {
+    return byName.entrySet().stream()
+        .filter(outbox -> outbox.getValue().topic().equals(topic))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 }

@@ -16,9 +16,9 @@ import java.util.TreeMap;
  * The immutable contents of a {@code JournalOffset}, the Akka query offset of the replicated
  * journal: how far a query such as {@code eventsByTag} has read each partition.
  *
- * <p>Applications treat offsets as opaque, but the journal migration must decode stored offsets to
- * see whether a projection has handled all events. This class gives it that access without making
- * the format part of the API.
+ * <p>Applications treat offsets as opaque, but the offset store of projections keeps the position
+ * in each partition separately. This class gives it that access without making the format part of
+ * the API.
  */
 public final class QueryPosition {
   /**
@@ -114,11 +114,6 @@ public final class QueryPosition {
     }
     QueryStartPosition start = starts[partition - firstPartition];
     return start.position().offset() > offset + (start.emitted() > 0 ? 1 : 0);
-  }
-
-  /** Returns the number of records before this position, summed over all partitions. */
-  public long records() {
-    return Arrays.stream(starts).mapToLong(it -> it.position().offset()).sum();
   }
 
   /**

@@ -28,8 +28,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * The HTTP endpoints with which an operator inspects an Akka Persistence entity in the replicated
  * journal. One returns a page of the entity's events and its durable state, without deserializing
- * them or starting the entity. The other makes a projection or an outbox skip an event on which it
- * keeps failing, and also works for the outbox of a state machine type.
+ * them or starting the entity. The other makes an outbox skip an event on which it keeps failing,
+ * and also works for the outbox of a state machine type.
  */
 final class EntityHistory {
   private static final int MAX_EVENTS = 100;
@@ -55,7 +55,7 @@ final class EntityHistory {
 
   private EntityHistory() {}
 
-  /** Makes an outbox or a projection skip the event on which it is failing. */
+  /** Makes an outbox skip the event on which it is failing. */
   static CompletionStage<?> skip(ApiRequest request) {
     request.require(ReservedResources.OPERATOR);
     if (request.has("topic") && request.text("topic").startsWith(TopicName.MACHINES)) {
@@ -63,7 +63,7 @@ final class EntityHistory {
     }
     JournalPartitions streams = journalOf(request, Operation.WRITE);
     if (!request.has("reader")) {
-      throw request.wrong("reader", "outbox/NAME or projection/NAME");
+      throw request.wrong("reader", "outbox/NAME");
     }
     return new SkippedEventStore(streams, request.text("reader"))
         .skip(request.text("id"), request.number("number", Long.MAX_VALUE))

@@ -69,6 +69,7 @@ public final class ClusterMonitor implements Extension {
   private final ReplicaProbe replicas;
   private final Executor executor;
   private final UnreadRecordsProbe unread;
+  private final ProjectionLagProbe projections;
   private final SingleFlight<Snapshot> snapshot;
   private final GroupLagTracker lagTracker;
   private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
@@ -91,6 +92,7 @@ public final class ClusterMonitor implements Extension {
     this.replicas = new ReplicaProbe(system, node);
     this.executor = NodeReportServer.executorOf(system);
     this.unread = new UnreadRecordsProbe(node);
+    this.projections = new ProjectionLagProbe(node);
     this.lagTracker = new GroupLagTracker(stalledMs, unread::of);
     NodeReportCollector collector = new NodeReportCollector(system);
     node.observe(collector);
@@ -198,7 +200,11 @@ public final class ClusterMonitor implements Extension {
     unread.forgetOthers();
     List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
     Snapshot made =
-        new Snapshot(view, groups, ClusterStatusReport.of(view, stalled, history, failovers()));
+        new Snapshot(
+            view,
+            groups,
+            ClusterStatusReport.of(
+                view, stalled, history, failovers(), projections.summaries(view)));
     listeners.forEach(it -> it.accept(made));
     return made;
   }

@@ -22,7 +22,7 @@ function problemItem({severity, summary, text, advice, work}) {
       changeButton('Retry all', 'retryAll', subject), changeButton('Discard all…', 'discardAll', {...subject, text})]));
 }
 
-function showStatus({healthy, summary, problems, reportedBy, featureLevel, counts, nodes, events, failovers, machines}) {
+function showStatus({healthy, summary, problems, reportedBy, featureLevel, counts, nodes, events, failovers, machines, projections}) {
   const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
   showHeadline(healthy ? 'GOOD' : worst, summary,
     `${number(counts.offline)} offline · ${number(counts.underMinIsr)} under min ISR · ${number(counts.underReplicated)} under-replicated`);
@@ -36,9 +36,17 @@ function showStatus({healthy, summary, problems, reportedBy, featureLevel, count
     number(it.pending), it.parked > 0 ? pill('WARNING', number(it.parked)) : '0',
     pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
     pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`)])));
+  show('projection-lags', table(['Projection', 'Lag', 'Oldest unprocessed event', 'Progress'], projections.map(it => [
+    it.name, number(it.lag), it.lagMs > 0 ? `${duration(it.lagMs)} ago` : '–', projectionProgress(it)])));
   show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were unavailable for'], failovers.map(it => [
     time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process exited',
     it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.downtimeMs)} ms`])));
+}
+
+function projectionProgress({lag, paused, failing, failure}) {
+  if (failing > 0) return [pill('WARNING', `${number(failing)} failing`), ' ', failure ?? ''];
+  if (paused > 0) return pill('PLAIN', `${number(paused)} paused`);
+  return lag < 0 ? pill('PLAIN', 'unknown') : progress({lag, stalledMs: 0});
 }
 
 function showBackup(backup) {

@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
+import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.PartitionReader;
@@ -12,6 +13,7 @@ import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.internal.entityjournal.store.EventReplay;
 import io.tidemark.internal.entityjournal.store.EventStore;
@@ -50,12 +52,6 @@ import java.util.stream.IntStream;
  * #inOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
-  /**
-   * Marks the durable states that hold projections' offsets. They are not migrated, because the
-   * offsets mean nothing in another journal.
-   */
-  private static final String PROJECTION_OFFSET_PREFIX = JournalStores.PROJECTION_PREFIX;
-
   private static final ByteBuffer CLOSED =
       StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
   private static final int PAGE_BYTES = 32 << 10;
@@ -77,11 +73,12 @@ public final class TidemarkJournal implements StoredJournal {
   private final Map<String, Long> purgedAt = new ConcurrentHashMap<>();
   private final Set<String> writtenByOthers = ConcurrentHashMap.newKeySet();
   private final Map<Integer, Long> closedAt = new HashMap<>();
-  private ProjectionAndOutboxOffsets readers = new ProjectionAndOutboxOffsets();
+  private OutboxOffsets outboxes = new OutboxOffsets();
   private boolean hasCopies;
 
-  public TidemarkJournal(JournalStores stores, String sourceName) {
-    this.stores = stores;
+  public TidemarkJournal(
+      ActorSystem<?> system, String journalId, String snapshotStoreId, String sourceName) {
+    this.stores = JournalStores.of(system, journalId);
     JournalStores.Started plain =
         stores.call(CompletableFuture::completedFuture).toCompletableFuture().join();
     this.streams = new MigrationJournalPartitions(plain.streams());
@@ -92,12 +89,8 @@ public final class TidemarkJournal implements StoredJournal {
             new EventStore(streams),
             new SnapshotStore(streams),
             new StateStore(streams));
-    this.plugins =
-        new PersistencePluginClient(
-            stores.system(),
-            stores.journalPluginId(),
-            stores.block() + ".snapshot-store",
-            stores.block() + ".state-store");
+    // Durable states are read directly from the journal that the journal plugin names.
+    this.plugins = new PersistencePluginClient(system, journalId, snapshotStoreId, journalId);
     this.origin = sourceName.hashCode() | Integer.MIN_VALUE;
     this.completionMarkers = new MigrationCompletionMarkers(stores.system(), streams, origin);
     this.ends = new long[stores.journal().partitions()];
@@ -112,7 +105,7 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public String name() {
-    return stores.block();
+    return stores.journal().topic();
   }
 
   @Override
@@ -125,7 +118,7 @@ public final class TidemarkJournal implements StoredJournal {
   public Map<String, EntityFingerprint> versions() {
     Map<String, EntityFingerprint> all = new HashMap<>();
     writtenByOthers.clear();
-    readers = new ProjectionAndOutboxOffsets();
+    outboxes = new OutboxOffsets();
     for (int partition = 0; partition < ends.length; partition++) {
       PartitionReader reader = readerOf(partition);
       ends[partition] = await(it -> reader.latest());
@@ -139,19 +132,27 @@ public final class TidemarkJournal implements StoredJournal {
    * call of {@link #versions} found.
    */
   public Map<String, Boolean> projections(Predicate<String> isCopied) {
-    return readers.areAtEnd(
-        isCopied,
-        group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
+    Map<String, Boolean> all =
+        outboxes.areAtEnd(
+            isCopied,
+            group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
+    all.putAll(projectionOffsets().areAtEnd(isCopied));
+    return all;
+  }
+
+  public TidemarkProjections projectionOffsets() {
+    return new TidemarkProjections(stores.system(), streams);
   }
 
   private void note(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, EntityFingerprint> all) {
-    readers.note(record);
+    outboxes.note(record);
     if (CLOSED.equals(record.key())) {
       closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
     }
     StreamId stream = StreamId.parse(record.key());
-    if (stream == null || stream.persistenceId().startsWith(PROJECTION_OFFSET_PREFIX)) {
+    // The offsets of projections are no entities, and TidemarkProjections carries them over.
+    if (stream == null || stream.persistenceId().startsWith(ProjectionStore.PREFIX)) {
       return;
     }
     String id = stream.persistenceId();

@@ -4,6 +4,8 @@ import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -180,6 +182,11 @@ public final class JdbcJournal extends SqlJournal {
   @Override
   public Map<String, Boolean> projections() {
     return new JdbcProjectionOffsets(journal, tags, states).read(config);
+  }
+
+  @Override
+  public Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords() {
+    return new JdbcProjectionOffsets(journal, tags, states).portableRecords(config);
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.tidemark.migration.internal.sql;
 
 import com.typesafe.config.Config;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -26,8 +28,8 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
   /** Returns, by name, whether each projection has reached the last offset of all its tags. */
   Map<String, Boolean> read(Config config) {
     Map<String, List<Stored>> byName =
-        Stream.of("jdbc", "slick")
-            .map(it -> tableOf(config, "akka.projection." + it + ".offset-store"))
+        tables(config)
+            .map(ProjectionTables::offsetTable)
             .distinct()
             .flatMap(
                 table ->
@@ -48,11 +50,30 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
     return result;
   }
 
-  private static String tableOf(Config config, String store) {
-    return config.hasPath(store + ".table") && config.hasPath(store + ".schema")
+  /** Returns the pause flags, and the offsets that are not positions in the journal. */
+  Map<ProjectionRecordId, ProjectionRecord> portableRecords(Config config) {
+    Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>();
+    tables(config).forEach(tables -> records.putAll(tables.read()));
+    return records;
+  }
+
+  private Stream<ProjectionTables> tables(Config config) {
+    return Stream.of("jdbc", "slick")
+        .map(module -> "akka.projection." + module + ".offset-store")
+        .map(
+            store ->
+                new ProjectionTables(
+                    journal.database(),
+                    tableOf(config, store, "table", "akka_projection_offset_store"),
+                    tableOf(config, store, "management-table", "akka_projection_management")))
+        .distinct();
+  }
+
+  private static String tableOf(Config config, String store, String setting, String standard) {
+    return config.hasPath(store + "." + setting) && config.hasPath(store + ".schema")
         ? PluginTable.qualified(
-            config.getString(store + ".schema"), config.getString(store + ".table"))
-        : "akka_projection_offset_store";
+            config.getString(store + ".schema"), config.getString(store + "." + setting))
+        : standard;
   }
 
   /** The last offset of each tag. */

@@ -8,6 +8,8 @@ import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -18,6 +20,7 @@ import java.net.URLDecoder;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -54,7 +57,7 @@ public final class R2dbcJournal extends SqlJournal {
 
   private final Config root;
   private final Config config;
-  private final SqlDatabase database;
+  private final String block;
   private final PluginTable journal;
   private final PluginTable snapshots;
   private final PluginTable states;
@@ -67,11 +70,12 @@ public final class R2dbcJournal extends SqlJournal {
   public R2dbcJournal(ActorSystem<?> system, String block) {
     root = system.settings().config();
     config = root.getConfig(block);
-    database = databaseOf(block + ".connection-factory");
-    journal = table(config.getString("journal.table"));
-    snapshots = table(config.getString("snapshot.table"));
-    states = table(config.getString("state.table"));
-    byType("custom-table").forEach((type, name) -> statesByType.put(type, table("" + name)));
+    this.block = block;
+    journal = table("journal", config.getString("journal.table"));
+    snapshots = table("snapshot", config.getString("snapshot.table"));
+    states = table("state", config.getString("state.table"));
+    byType("custom-table")
+        .forEach((type, name) -> statesByType.put(type, table("state", "" + name)));
     plugins =
         new PersistencePluginClient(
             system,
@@ -124,9 +128,18 @@ public final class R2dbcJournal extends SqlJournal {
     return new SqlDatabase.Address("jdbc:postgresql://" + rest, properties);
   }
 
-  private PluginTable table(String name) {
-    return PluginTable.find(
-        database, PluginTable.qualified(config.getString("schema"), name), COLUMNS);
+  /**
+   * Finds a table where the plugin looks for it. Depending on its version, the plugin reads the
+   * connection and the schema from the shared block, or from its own block such as "journal".
+   */
+  private PluginTable table(String plugin, String name) {
+    String connection = setting(plugin + ".use-connection-factory", block + ".connection-factory");
+    String schema = setting(plugin + ".schema", config.getString("schema"));
+    return PluginTable.find(databaseOf(connection), PluginTable.qualified(schema, name), COLUMNS);
+  }
+
+  private String setting(String key, String fallback) {
+    return config.hasPath(key) ? config.getString(key) : fallback;
   }
 
   private Map<String, Object> byType(String key) {
@@ -135,8 +148,13 @@ public final class R2dbcJournal extends SqlJournal {
 
   @Override
   public Set<Characteristic> traits() {
-    return Set.of(
-        Characteristic.TIMESTAMPS, Characteristic.RISING_TIMESTAMPS, Characteristic.DELETED_STATES);
+    Set<Characteristic> traits =
+        EnumSet.of(Characteristic.TIMESTAMPS, Characteristic.RISING_TIMESTAMPS);
+    // <!-- akka -->
+    // Pekko's plugin removes the row of a deleted state, and would read an empty row as a state.
+    traits.add(Characteristic.DELETED_STATES);
+    // <!-- /akka -->
+    return traits;
   }
 
   @Override
@@ -166,12 +184,23 @@ public final class R2dbcJournal extends SqlJournal {
 
   @Override
   public Map<String, Boolean> projections() {
+    return projectionOffsets().read(journal, stateTables());
+  }
+
+  @Override
+  public Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords() {
+    return projectionOffsets().portableRecords();
+  }
+
+  private R2dbcProjectionOffsets projectionOffsets() {
     boolean isKnown = root.hasPath(OFFSETS + ".use-connection-factory");
     SqlDatabase offsets =
-        isKnown ? databaseOf(root.getString(OFFSETS + ".use-connection-factory")) : database;
+        isKnown
+            ? databaseOf(root.getString(OFFSETS + ".use-connection-factory"))
+            : journal.database();
     Config store =
         isKnown ? root.getConfig(OFFSETS + ".offset-store") : R2dbcProjectionOffsets.DEFAULTS;
-    return new R2dbcProjectionOffsets(offsets, store).read(journal, stateTables());
+    return new R2dbcProjectionOffsets(offsets, store);
   }
 
   @Override
@@ -214,7 +243,7 @@ public final class R2dbcJournal extends SqlJournal {
               event.metadata(),
               event.tags().isEmpty() ? null : event.tags().toArray(String[]::new)));
     }
-    database.update(new Update(journal.sql(sql), rows));
+    journal.database().update(new Update(journal.sql(sql), rows));
   }
 
   @Override
@@ -227,19 +256,21 @@ public final class R2dbcJournal extends SqlJournal {
 
   @Override
   public void save(String id, Snapshot snapshot) {
-    database.update(
-        snapshots.removal(id),
-        snapshots.update(
-            "insert into {table} (slice, entity_type, %s) values (?, ?, ?, ?, ?, ?, ?, %s, ?, ?, ?)"
-                .formatted(SNAPSHOT, bytesIn("snapshot")),
-            row(
-                sliceOf(id),
-                typeOf(id),
-                id,
-                snapshot.sequenceNr(),
-                snapshot.timestamp(),
-                snapshot.state(),
-                snapshot.metadata())));
+    snapshots
+        .database()
+        .update(
+            snapshots.removal(id),
+            snapshots.update(
+                "insert into {table} (slice, entity_type, %s) values (?, ?, ?, ?, ?, ?, ?, %s, ?, ?, ?)"
+                    .formatted(SNAPSHOT, bytesIn("snapshot")),
+                row(
+                    sliceOf(id),
+                    typeOf(id),
+                    id,
+                    snapshot.sequenceNr(),
+                    snapshot.timestamp(),
+                    snapshot.state(),
+                    snapshot.metadata())));
   }
 
   @Override
@@ -252,19 +283,25 @@ public final class R2dbcJournal extends SqlJournal {
       }
     }
     PluginTable table = statesOf(id);
-    database.update(
-        table.removal(id),
-        table.update(
-            "insert into {table} (slice, entity_type, %s) values (?, ?, ?, ?, ?, ?, ?, ?, %s)"
-                .formatted(STATE, bytesIn("state")),
-            row(
-                sliceOf(id),
-                typeOf(id),
-                id,
-                state.revision(),
-                time(state.timestamp()),
-                state.tag().isEmpty() ? null : new String[] {state.tag()},
-                state.value().orElseGet(() -> nothingIn("state")))));
+    if (state.value().isEmpty() && !traits().contains(Characteristic.DELETED_STATES)) {
+      table.remove(id);
+      return;
+    }
+    table
+        .database()
+        .update(
+            table.removal(id),
+            table.update(
+                "insert into {table} (slice, entity_type, %s) values (?, ?, ?, ?, ?, ?, ?, ?, %s)"
+                    .formatted(STATE, bytesIn("state")),
+                row(
+                    sliceOf(id),
+                    typeOf(id),
+                    id,
+                    state.revision(),
+                    time(state.timestamp()),
+                    state.tag().isEmpty() ? null : new String[] {state.tag()},
+                    state.value().orElseGet(() -> nothingIn("state")))));
   }
 
   private boolean hasJson(String plugin) {

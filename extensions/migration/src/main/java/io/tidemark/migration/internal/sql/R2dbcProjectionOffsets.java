@@ -3,6 +3,8 @@ package io.tidemark.migration.internal.sql;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import java.sql.Timestamp;
 import java.time.Duration;
@@ -30,6 +32,10 @@ final class R2dbcProjectionOffsets {
               "",
               "timestamp-offset-table",
               "akka_projection_timestamp_offset_store",
+              "offset-table",
+              "akka_projection_offset_store",
+              "management-table",
+              "akka_projection_management",
               "time-window",
               "5m"));
 
@@ -54,6 +60,7 @@ final class R2dbcProjectionOffsets {
 
   private final PluginTable offsets;
   private final Duration window;
+  private final Config store;
 
   R2dbcProjectionOffsets(SqlDatabase database, Config store) {
     offsets =
@@ -63,6 +70,21 @@ final class R2dbcProjectionOffsets {
                 store.getString("schema"), store.getString("timestamp-offset-table")),
             Map.of());
     window = store.getDuration("time-window");
+    this.store = store;
+  }
+
+  /** Returns the pause flags, and the offsets that are not positions in the journal. */
+  Map<ProjectionRecordId, ProjectionRecord> portableRecords() {
+    return new ProjectionTables(
+            offsets.database(), tableOf("offset-table"), tableOf("management-table"))
+        .read();
+  }
+
+  /** An application can disable a table with an empty name, and then has no rows in the default. */
+  private String tableOf(String setting) {
+    String name = store.getString(setting);
+    return PluginTable.qualified(
+        store.getString("schema"), name.isEmpty() ? DEFAULTS.getString(setting) : name);
   }
 
   /** Returns, by name, whether each projection has processed all changes of its entity types. */

@@ -3,6 +3,8 @@ package io.tidemark.migration.internal.sql;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
@@ -67,6 +69,9 @@ public abstract class SqlJournal implements StoredJournal {
 
   /** Whether each projection with offsets in this database has handled all its events, by name. */
   public abstract Map<String, Boolean> projections();
+
+  /** Returns the projections' pause flags, and the offsets that are not positions in a journal. */
+  public abstract Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords();
 
   SqlDatabase connect(String setting, SqlDatabase.Address address) {
     return databases.computeIfAbsent(address, it -> new SqlDatabase(setting, it));

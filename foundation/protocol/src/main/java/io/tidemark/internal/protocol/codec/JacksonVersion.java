@@ -20,4 +20,18 @@ public final class JacksonVersion {
   public static final boolean LIMITS_STRUCTURE = MINOR >= 16;
 
   private JacksonVersion() {}
+
+  /**
+   * Checks that Jackson is new enough. Maven selects an older version if one of the application's
+   * own dependencies brings it, and Tidemark's messages would then fail only when they are sent.
+   *
+   * @throws IllegalStateException if the version is older than 2.13
+   */
+  public static void requireSupported() {
+    if (MINOR < 13) {
+      throw new IllegalStateException(
+          "Tidemark needs Jackson 2.13 or later, but the class path has Jackson %s. Import tidemark-bom or jackson-bom in your build, so that all of Jackson's modules get a newer version"
+              .formatted(PackageVersion.VERSION));
+    }
+  }
 }

@@ -5,6 +5,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
 
 /**
  * Validates consumer group requests, and maps each group to the partition of {@code
@@ -13,6 +15,12 @@ import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
 public final class GroupRequestRules {
   /** The prefix of the group IDs of outboxes. The offsets of these groups never expire. */
   public static final String OUTBOX_PREFIX = "tidemark-outbox-";
+
+  /**
+   * Longer topic names are hashed in the name of an outbox, because they become part of
+   * transactional IDs, which are limited to 249 characters.
+   */
+  private static final int MAX_OUTBOX_TOPIC_CHARS = 110;
 
   /** The longest string in Kafka's protocol. */
   private static final int MAX_ID_BYTES = Short.MAX_VALUE;
@@ -119,5 +127,13 @@ public final class GroupRequestRules {
       }
     }
     return null;
+  }
+
+  /** Returns what follows {@link #OUTBOX_PREFIX} in the group ID of an outbox of state machines. */
+  public static String machineOutboxName(String outbox, String topic) {
+    byte[] bytes = topic.getBytes(StandardCharsets.UTF_8);
+    return outbox
+        + "@"
+        + (bytes.length > MAX_OUTBOX_TOPIC_CHARS ? UUID.nameUUIDFromBytes(bytes) : topic);
   }
 }

@@ -13,6 +13,7 @@ import io.tidemark.management.internal.status.EntityFailoverEvent;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
+import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.Severity;
 import java.util.List;
 
@@ -44,7 +45,8 @@ public record ClusterStatusReport(
     List<ClusterHistoryEvent> events,
     LastBackup backup,
     List<EntityFailoverEvent> failovers,
-    List<MachineSummary> machines) {
+    List<MachineSummary> machines,
+    List<ProjectionSummary> projections) {
   /**
    * @param ageMs the age of the last complete backup or, if there is none, the time since backups
    *     were enabled
@@ -81,7 +83,8 @@ public record ClusterStatusReport(
       ClusterView view,
       List<GroupLag> stalled,
       ClusterHistory history,
-      List<EntityFailoverEvent> failovers) {
+      List<EntityFailoverEvent> failovers,
+      List<ProjectionSummary> projections) {
     ClusterHealth counts = ClusterHealth.of(view.image());
     List<Problem> problems = ClusterDiagnosis.problems(view, counts, stalled);
     long serious = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
@@ -103,7 +106,8 @@ public record ClusterStatusReport(
         history.events(view, failovers),
         lastBackupOf(view),
         failovers,
-        MachineSummary.of(view));
+        MachineSummary.of(view),
+        projections);
   }
 
   /**
@@ -123,7 +127,8 @@ public record ClusterStatusReport(
         events,
         backup,
         failovers,
-        machines);
+        machines,
+        projections.stream().map(ProjectionSummary::withoutData).toList());
   }
 
   private static LastBackup lastBackupOf(ClusterView view) {

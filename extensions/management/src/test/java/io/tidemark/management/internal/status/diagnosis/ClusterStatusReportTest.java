@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.ClockSkew;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -45,6 +46,7 @@ import io.tidemark.management.internal.status.NodeObservation.Contact;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.NodeReport.Disk;
 import io.tidemark.management.internal.status.PartitionReport;
+import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.Severity;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
@@ -127,7 +129,7 @@ class ClusterStatusReportTest {
   }
 
   private ClusterStatusReport status() {
-    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of());
+    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), List.of());
   }
 
   @Test
@@ -262,6 +264,29 @@ class ClusterStatusReportTest {
     reports(3, SOUND, WHOLE);
 
     assertOnly(Kind.BACKGROUND_TASK_FAILED, "Outbox 'orders' fails on node 3. Cause: no topic");
+  }
+
+  @Test
+  void a_projection_shows_its_failing_event_only_to_users_who_may_read_data() {
+    String instance = new ProjectionRecordId.Instance("totals", "0-511").describe();
+    failures.add(new BackgroundFailures.Failure(instance, "event 7 of Cart|anna"));
+    reports(3, SOUND, WHOLE);
+    ProjectionSummary similarName = new ProjectionSummary("total", 0, 0, 0, 0, null);
+    List<ProjectionSummary> projections =
+        List.of(
+            similarName.withFailuresIn(view()),
+            new ProjectionSummary("totals", 5, 1_000, 0, 0, null).withFailuresIn(view()));
+
+    ClusterStatusReport status =
+        ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), projections);
+
+    assertEquals(
+        List.of(
+            similarName, new ProjectionSummary("totals", 5, 1_000, 0, 1, "event 7 of Cart|anna")),
+        status.projections());
+    assertEquals(
+        List.of(similarName, new ProjectionSummary("totals", 5, 1_000, 0, 1, null)),
+        status.withoutData().projections());
   }
 
   private void assign(Integer... nodes) {

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.GroupDescription;
-import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.state.JournalState;
@@ -20,21 +18,22 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Determines whether the projections and outboxes of a Tidemark journal have processed all their
- * events, before the application migrates to another journal.
+ * Determines whether the outboxes of a Tidemark journal have published all their events, before the
+ * application migrates to another journal.
  *
- * <p>Their offsets mean nothing in the new journal, so any unprocessed event would be skipped.
- * While the migration scans the journal's topic, this class collects the projections, the outboxes
- * and the position of each entity's last event. It then compares those positions with the stored
- * offsets.
+ * <p>Their offsets mean nothing in the new journal, so any unpublished event would be skipped.
+ * While the migration scans the journal's topic, this class collects the outboxes and the position
+ * of each entity's last event. It then compares those positions with the committed offsets.
  */
-public final class ProjectionAndOutboxOffsets {
+public final class OutboxOffsets {
+  /** Distinguishes the names of outboxes from those of projections. */
+  public static final String NAME_PREFIX = "outbox/";
+
   private static final String OUTBOX = JournalState.HOLDS + GroupRequestRules.OUTBOX_PREFIX;
 
   private record PartitionOffset(int partition, long offset) {}
 
   private final Map<StreamId, PartitionOffset> lastEvents = new HashMap<>();
-  private final Map<String, JournalRecord.State> projections = new HashMap<>();
   private final Set<String> outboxes = new HashSet<>();
 
   void note(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
@@ -47,16 +46,6 @@ public final class ProjectionAndOutboxOffsets {
       } else if (key.startsWith(OUTBOX)) {
         outboxes.add(key);
       }
-    } else if (stream.kind() == StreamId.Kind.STATE
-        && stream.persistenceId().startsWith(JournalStores.PROJECTION_PREFIX)) {
-      projections.compute(
-          stream.persistenceId().substring(JournalStores.PROJECTION_PREFIX.length()),
-          (name, old) ->
-              !isRemoved
-                      && JournalRecord.decode(record.value()) instanceof JournalRecord.State it
-                      && it.value().isPresent()
-                  ? it
-                  : null);
     } else if (isRemoved) {
       lastEvents.remove(stream);
     } else if (stream.kind() == StreamId.Kind.EVENTS) {
@@ -68,29 +57,11 @@ public final class ProjectionAndOutboxOffsets {
     }
   }
 
-  /** Returns, by name, whether each projection and outbox has processed all its events. */
+  /** Returns, by name, whether each outbox has published all its events. */
   Map<String, Boolean> areAtEnd(
       Predicate<String> isCopied, Function<String, GroupDescription> groups) {
     lastEvents.keySet().removeIf(it -> !isCopied.test(it.persistenceId()));
     Map<String, Boolean> all = new TreeMap<>();
-    projections.forEach(
-        (name, state) -> {
-          QueryPosition position = QueryPosition.fromBytes(state.value().orElseThrow().bytes());
-          all.put(
-              name,
-              lastEvents.entrySet().stream()
-                  .filter(
-                      lastEvent ->
-                          state
-                              .tag()
-                              .equals(
-                                  JournalStores.PROJECTION_PREFIX
-                                      + lastEvent.getKey().entityType()))
-                  .allMatch(
-                      lastEvent ->
-                          position.isAfter(
-                              lastEvent.getValue().partition(), lastEvent.getValue().offset())));
-        });
     for (String key : outboxes) {
       // An outbox's offset also advances past other entity types, so no filter by type is needed.
       Map<Integer, Long> next = new HashMap<>();
@@ -99,7 +70,7 @@ public final class ProjectionAndOutboxOffsets {
           .partitions()
           .forEach((partition, it) -> next.put(partition.partition(), it.committed()));
       all.put(
-          "outbox/" + key.substring(OUTBOX.length()),
+          NAME_PREFIX + key.substring(OUTBOX.length()),
           lastEvents.values().stream()
               .allMatch(it -> it.offset() < next.getOrDefault(it.partition(), 0L)));
     }

@@ -1,0 +1,210 @@
+package io.tidemark.cluster.internal.node;
+
+import akka.Done;
+import akka.actor.Address;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent;
+import akka.cluster.Member;
+import akka.cluster.MemberStatus;
+import akka.pattern.Patterns;
+import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.supervision.LateShutdownTasks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Stops the application's entities before this node's replicas, if the cluster will be unavailable
+ * without this node.
+ *
+ * <p>Entities and singletons may use producers, state machines, locks and the journal while they
+ * stop. Normally Akka stops them after this node has handed over its partitions, and the other
+ * nodes serve those requests. That is impossible for a single node, and when most voters have
+ * stopped or are stopping at the same time. The node then stops its entities first, and also keeps
+ * its replicas running until the other stopping nodes have stopped theirs.
+ *
+ * <p>Nodes learn about each other's shutdown from two marker actors, which only exist and handle no
+ * requests. A node that does not answer in time counts as running, which leaves Akka's usual order
+ * in place.
+ *
+ * <p>Invariant: a node removes its marker of running entities before it waits for the other nodes'
+ * markers, so nodes never wait for each other in a cycle.
+ */
+final class EntityShutdown {
+  /** Exists from the beginning of the shutdown. */
+  private static final String STOPPING = "tidemark-stopping";
+
+  /** Exists from the beginning of the shutdown until the entities have stopped. */
+  private static final String STOPPING_ENTITIES = "tidemark-stopping-entities";
+
+  /** The part of the phase's timeout that is left for the handover of the partitions. */
+  private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
+
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+  private static final Set<MemberStatus> NOT_LEAVING =
+      Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
+
+  private final ActorSystem<?> system;
+  private final Cluster cluster;
+  private final Supplier<List<String>> voters;
+  private final LocalEntities entities;
+  private final CompletableFuture<Done> entitiesStopped = new CompletableFuture<>();
+  private final CompletableFuture<Done> finished = new CompletableFuture<>();
+
+  /**
+   * @param voters returns the {@code host:port} of each voter of the controller quorum
+   */
+  EntityShutdown(ActorSystem<?> system, Supplier<List<String>> voters) {
+    this.system = system;
+    this.cluster = Cluster.get(system);
+    this.voters = voters;
+    this.entities = new LocalEntities(system);
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseBeforeServiceUnbind(), "tidemark-announce", this::announce);
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterLeave(),
+        "tidemark-entities-stopped",
+        () -> {
+          entitiesStopped.complete(Done.done());
+          return entitiesStopped;
+        });
+  }
+
+  /** A node that was downed or has failed cannot help its entities, and should restart soon. */
+  private boolean isGraceful() {
+    boolean isDowned =
+        CoordinatedShutdown.get(system)
+            .getShutdownReason()
+            .filter(CoordinatedShutdown.clusterDowningReason()::equals)
+            .isPresent();
+    return !isDowned
+        && !FatalFailureMonitor.get(system).hasFailed()
+        && !cluster.isTerminated()
+        && cluster.selfMember().status().equals(MemberStatus.up());
+  }
+
+  private CompletionStage<Done> announce() {
+    if (isGraceful()) {
+      startMarker(STOPPING);
+      entitiesStopped.thenAccept(startMarker(STOPPING_ENTITIES)::tell);
+    }
+    return CompletableFuture.completedFuture(Done.done());
+  }
+
+  private ActorRef<Done> startMarker(String name) {
+    return system.systemActorOf(
+        ActorFailurePolicy.OWNER_DECIDES.supervise(
+            Behaviors.<Done>receiveMessage(stop -> Behaviors.stopped())),
+        name,
+        Props.empty());
+  }
+
+  /**
+   * Runs before the handover of the partitions, in the phase {@code before-cluster-shutdown}. The
+   * stage never fails, and completes early enough for the handover.
+   */
+  CompletionStage<Done> run() {
+    if (!isGraceful()) {
+      return CompletableFuture.completedFuture(Done.done());
+    }
+    long phaseMillis =
+        CoordinatedShutdown.get(system)
+            .timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown())
+            .toMillis();
+    finished.completeOnTimeout(
+        Done.done(), phaseMillis - HANDOVER_TIME.toMillis(), TimeUnit.MILLISECONDS);
+    List<Address> others = otherMembers();
+    withMarker(STOPPING, others)
+        .thenCompose(stopping -> stopEntitiesIfNeeded(others, stopping))
+        .whenComplete((done, failure) -> finished.complete(Done.done()));
+    return finished;
+  }
+
+  private List<Address> otherMembers() {
+    ClusterEvent.CurrentClusterState state = cluster.state();
+    List<Address> others = new ArrayList<>();
+    for (Member member : state.getMembers()) {
+      if (NOT_LEAVING.contains(member.status())
+          && !state.getUnreachable().contains(member)
+          && !member.address().equals(cluster.selfAddress())) {
+        others.add(member.address());
+      }
+    }
+    return others;
+  }
+
+  private CompletionStage<Done> stopEntitiesIfNeeded(List<Address> others, List<Address> stopping) {
+    List<Address> staying = others.stream().filter(it -> !stopping.contains(it)).toList();
+    List<String> allVoters = voters.get();
+    long stayingVoters =
+        staying.stream()
+            .map(BrokerShardAllocationStrategy::hostPort)
+            .filter(allVoters::contains)
+            .count();
+    if (2 * stayingVoters > allVoters.size()) {
+      return CompletableFuture.completedFuture(Done.done());
+    }
+    return entities
+        .stopRegions()
+        .thenCompose(stopped -> stopSingletonsAndClose(!staying.isEmpty()))
+        .thenCompose(
+            closed -> {
+              entitiesStopped.complete(Done.done());
+              return awaitEntitiesOf(stopping);
+            });
+  }
+
+  private CompletionStage<Done> stopSingletonsAndClose(boolean hasSuccessor) {
+    if (hasSuccessor && entities.hasSingletons()) {
+      // Akka must hand the singletons over later, so their producers and locks stay open.
+      return CompletableFuture.completedFuture(Done.done());
+    }
+    return entities.stopSingletons().thenCompose(stopped -> LateShutdownTasks.get(system).run());
+  }
+
+  private CompletionStage<Done> awaitEntitiesOf(List<Address> nodes) {
+    return withMarker(STOPPING_ENTITIES, nodes)
+        .thenCompose(
+            busy -> {
+              if (busy.isEmpty() || finished.isDone()) {
+                return CompletableFuture.completedFuture(Done.done());
+              }
+              return ForeignStages.detach(
+                  Patterns.after(POLL_INTERVAL, system, () -> awaitEntitiesOf(busy)));
+            });
+  }
+
+  /** Returns the nodes on which the marker actor with this name exists. */
+  private CompletionStage<List<Address>> withMarker(String name, List<Address> nodes) {
+    Set<Address> found = ConcurrentHashMap.newKeySet();
+    List<CompletableFuture<?>> answers = new ArrayList<>();
+    for (Address node : nodes) {
+      answers.add(
+          ForeignStages.detach(
+                  system
+                      .classicSystem()
+                      .actorSelection(node + "/system/" + name)
+                      .resolveOne(ANSWER_TIMEOUT))
+              .thenRun(() -> found.add(node))
+              .toCompletableFuture());
+    }
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .handle((all, notFound) -> List.copyOf(found));
+  }
+}

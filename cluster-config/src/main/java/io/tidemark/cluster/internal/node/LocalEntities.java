@@ -1,0 +1,90 @@
+package io.tidemark.cluster.internal.node;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorRefWithCell;
+import akka.actor.typed.ActorSystem;
+import akka.cluster.Cluster;
+import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingGuardian;
+import akka.cluster.sharding.ShardRegion;
+import akka.cluster.singleton.ClusterSingletonManager;
+import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.internal.dispatch.ForeignStages;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Stops the application's sharded entities and singletons on this node earlier than Akka would, for
+ * {@link EntityShutdown}. They receive their usual stop messages.
+ */
+record LocalEntities(ActorSystem<?> system) {
+  /** Stops all shard regions except that of Tidemark's replicas. */
+  CompletableFuture<Void> stopRegions() {
+    ClusterSharding sharding = ClusterSharding.get(system);
+    List<ActorRef> regions =
+        sharding.getShardTypeNames().stream()
+            .filter(type -> !type.equals(ReplicaSharding.KEY.name()))
+            .map(sharding::shardRegion)
+            .toList();
+    regions.forEach(it -> it.tell(ShardRegion.gracefulShutdownInstance(), ActorRef.noSender()));
+    return whenTerminated(regions);
+  }
+
+  boolean hasSingletons() {
+    return !singletons().isEmpty();
+  }
+
+  /**
+   * Stops the singletons through their managers, which know their stop messages. A manager then no
+   * longer answers its successor, so call this only if all nodes are stopping.
+   */
+  CompletableFuture<Void> stopSingletons() {
+    List<ActorRef> singletons = singletons();
+    for (ActorRef singleton : singletons) {
+      system
+          .classicSystem()
+          .actorSelection(singleton.path().parent())
+          .tell(
+              akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
+              ActorRef.noSender());
+    }
+    return whenTerminated(singletons);
+  }
+
+  private List<ActorRef> singletons() {
+    return singletonsBelow(Cluster.get(system).system().provider().rootGuardian()).toList();
+  }
+
+  /** Leaves out the shard coordinators, because they must keep running. */
+  private static Stream<ActorRef> singletonsBelow(ActorRef top) {
+    if (!(top instanceof ActorRefWithCell parent) || is(parent, ClusterShardingGuardian.class)) {
+      return Stream.empty();
+    }
+    Stream<ActorRef> children = CollectionConverters.asJavaCollection(parent.children()).stream();
+    if (is(parent, ClusterSingletonManager.class)) {
+      // A manager's other children are anonymous helper actors.
+      return children.filter(child -> !child.path().name().startsWith("$"));
+    }
+    return children.flatMap(LocalEntities::singletonsBelow);
+  }
+
+  private static boolean is(ActorRefWithCell actor, Class<?> type) {
+    return type.isAssignableFrom(actor.underlying().props().actorClass());
+  }
+
+  private CompletableFuture<Void> whenTerminated(List<ActorRef> actors) {
+    List<CompletableFuture<?>> all = new ArrayList<>();
+    for (ActorRef actor : actors) {
+      // The stream fails when the watched actor has terminated.
+      all.add(
+          ForeignStages.detach(Source.never().watch(actor).run(system))
+              .handle((never, terminated) -> actor)
+              .toCompletableFuture());
+    }
+    return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
+  }
+}

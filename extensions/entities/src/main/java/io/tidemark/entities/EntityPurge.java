@@ -1,0 +1,166 @@
+package io.tidemark.entities;
+
+import akka.Done;
+import akka.pattern.Patterns;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.outbox.OutboxBacklog;
+import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
+import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.stream.StreamHead;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One purge of an entity, which normally waits until outboxes and projections have processed the
+ * entity's events.
+ *
+ * <p>A purge hides the events from all readers at once, so an event that an outbox had not yet
+ * published would never be published. This class therefore reads the offsets of the entity's last
+ * records, checks that all readers have passed them, and then erases the entity on the condition
+ * that these are still its last records.
+ *
+ * <p>Invariant: a purge that waits erases nothing that an outbox, or a projection whose offset
+ * Tidemark stores, has yet to process, even if the entity is still writing.
+ */
+final class EntityPurge {
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+
+  /** The offsets of the last records of the entity's events and durable state, or −1 for none. */
+  private record LastRecords(long events, long state) {
+    static final LastRecords ANY = new LastRecords(JournalCommand.ANY, JournalCommand.ANY);
+  }
+
+  private final JournalStores stores;
+  private final String persistenceId;
+  private final OutboxBacklog outboxes;
+  private final ProjectionOffsets projections;
+  private final long startedAt = System.nanoTime();
+
+  EntityPurge(JournalStores stores, String persistenceId) {
+    this.stores = stores;
+    this.persistenceId = persistenceId;
+    this.outboxes = new OutboxBacklog(stores, StreamId.Kind.EVENTS.of(persistenceId));
+    this.projections = ProjectionOffsets.get(stores.system());
+  }
+
+  CompletionStage<Done> withoutWaiting() {
+    return erase(LastRecords.ANY).thenCompose(erased -> awaitRunningQueries());
+  }
+
+  CompletionStage<Done> afterReaders(Duration timeout) {
+    return attempt(timeout, FIRST_PAUSE);
+  }
+
+  private CompletionStage<Done> attempt(Duration timeout, Duration pause) {
+    return lastOffsetOf(StreamId.Kind.EVENTS)
+        .thenCombine(lastOffsetOf(StreamId.Kind.STATE), LastRecords::new)
+        .thenCompose(
+            last ->
+                readersBehind(last)
+                    .thenCompose(
+                        behind -> {
+                          if (behind.isEmpty()) {
+                            return eraseOrRetry(last, timeout, pause);
+                          }
+                          return retry(timeout, pause, unprocessedBy(behind));
+                        }));
+  }
+
+  private CompletionStage<Long> lastOffsetOf(StreamId.Kind kind) {
+    StreamId stream = kind.of(persistenceId);
+    return stores
+        .call(started -> started.streams().head(stores.journal().partitionOf(stream), stream.key()))
+        .thenApply(StreamHead::offset);
+  }
+
+  private CompletionStage<List<String>> readersBehind(LastRecords last) {
+    return outboxes
+        .outboxesBehind(last.events())
+        .thenCombine(
+            projections.projectionsBehind(stores, persistenceId),
+            (outboxNames, projectionNames) -> {
+              List<String> readers = new ArrayList<>();
+              outboxNames.forEach(name -> readers.add("the outbox '" + name + "'"));
+              projectionNames.forEach(name -> readers.add("the projection '" + name + "'"));
+              return readers;
+            });
+  }
+
+  private static String unprocessedBy(List<String> readers) {
+    return ("its events have not been processed by %s. Make sure that these run and do not fail"
+            + " (see bin/tidemark status), or remove them if they are no longer needed")
+        .formatted(String.join(", ", readers));
+  }
+
+  private CompletionStage<Done> eraseOrRetry(LastRecords last, Duration timeout, Duration pause) {
+    return erase(last)
+        .thenCompose(
+            erased -> erased ? awaitRunningQueries() : continueAfterNewWrite(timeout, pause));
+  }
+
+  /** An entity that never stops writing can still be purged if nothing reads its events. */
+  private CompletionStage<Done> continueAfterNewWrite(Duration timeout, Duration pause) {
+    return outboxes
+        .outboxesBehind(Long.MAX_VALUE)
+        .thenCombine(
+            projections.list(),
+            (allOutboxes, allProjections) -> allOutboxes.isEmpty() && allProjections.isEmpty())
+        .thenCompose(
+            hasNoReaders -> {
+              if (hasNoReaders) {
+                return withoutWaiting();
+              }
+              return retry(
+                  timeout,
+                  pause,
+                  "it keeps writing events that outboxes or projections may need. Stop the entity");
+            });
+  }
+
+  private CompletionStage<Done> retry(Duration timeout, Duration pause, String obstacle) {
+    Duration remaining = timeout.minusNanos(System.nanoTime() - startedAt);
+    if (remaining.isNegative()) {
+      throw new JournalException(
+          ErrorCode.REQUEST_TIMED_OUT,
+          ("Entity %s was not purged within %s ms, because %s. Then purge it again. To erase it"
+                  + " although those events are lost, call purgeWithoutWaiting")
+              .formatted(persistenceId, timeout.toMillis(), obstacle));
+    }
+    Duration nextPause = Collections.min(List.of(pause.multipliedBy(2), LONGEST_PAUSE));
+    CompletionStage<Done> paused =
+        Patterns.after(
+            Collections.min(List.of(pause, remaining)),
+            stores.system(),
+            () -> CompletableFuture.completedFuture(Done.done()));
+    return ForeignStages.detach(paused).thenCompose(done -> attempt(timeout, nextPause));
+  }
+
+  /** Returns false, without erasing anything, if the entity has newer records than expected. */
+  private CompletionStage<Boolean> erase(LastRecords expected) {
+    return stores
+        .call(started -> started.states().get(persistenceId))
+        .thenApply(
+            state ->
+                new JournalCommand.Purge(
+                    persistenceId,
+                    state.map(JournalRecord.State::tag).orElse(""),
+                    expected.events(),
+                    expected.state()))
+        .thenCompose(purge -> stores.call(started -> started.events().purge(purge)));
+  }
+
+  private CompletionStage<Done> awaitRunningQueries() {
+    return SharedJournalReader.of(stores).outwaitLeases();
+  }
+}

@@ -1,0 +1,94 @@
+package io.tidemark.entities.internal.journal;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.entityjournal.JournalTopic;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.settings.SettingsReader;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The settings of one of the replicated journal's plugins: the journal, snapshot store, durable
+ * state or query plugin.
+ *
+ * <p>Applications copy a plugin's configuration to another ID, for example to give some entities
+ * their own event adapters. As with a database plugin, the copy must find the same data.
+ *
+ * <p>Invariant: the setting {@code journal-name} alone decides where a plugin's data is stored.
+ * Nothing is derived from the plugin's ID or from the settings beside it.
+ *
+ * @param journal the topic of the journal that the plugin names
+ * @param writePluginId the ID of the journal plugin whose event adapters apply to events that are
+ *     read through this plugin
+ * @param skipsMigrated whether readers omit the events that a journal migration has copied. Only a
+ *     query plugin can include them
+ */
+public record JournalPluginSettings(
+    JournalTopic journal, String writePluginId, boolean skipsMigrated) {
+  static final String DEFAULT_PLUGIN = "tidemark.entities.journal";
+  static final String JOURNAL_NAME = "journal-name";
+  static final String WRITE_PLUGIN = "write-plugin";
+
+  private static final String DEFAULT_JOURNAL = "default";
+  private static final String SKIP_MIGRATED = "skip-migrated-events";
+  private static final List<String> PARTITION_COUNTS =
+      IntStream.rangeClosed(1, JournalTopic.MAX_PARTITIONS)
+          .filter(count -> JournalTopic.MAX_PARTITIONS % count == 0)
+          .mapToObj(Integer::toString)
+          .toList();
+
+  /**
+   * Reads the settings that Akka has passed to a plugin. An entity or a query can supply these at
+   * run time, so they need not be part of the actor system's configuration.
+   */
+  public static JournalPluginSettings of(Config systemConfig, Config plugin, String pluginId) {
+    return of(plugin.atPath(pluginId).withFallback(systemConfig), pluginId);
+  }
+
+  /**
+   * Reads the settings of a plugin from a whole configuration.
+   *
+   * @throws IllegalArgumentException if there is no such plugin, or a setting is invalid
+   */
+  public static JournalPluginSettings of(Config config, String pluginId) {
+    if (!config.hasPath(pluginId + "." + JOURNAL_NAME)) {
+      throw new IllegalArgumentException(
+          ("%s is not a plugin of the replicated journal, because it has no setting %s. Use the ID"
+                  + " of a plugin such as %s, or of a copy of its settings")
+              .formatted(pluginId, JOURNAL_NAME, DEFAULT_PLUGIN));
+    }
+    SettingsReader read = new SettingsReader(config);
+    String partitions = pluginId + ".partitions";
+    if (!config.hasPath(partitions)) {
+      partitions = "tidemark.entities.partitions";
+    }
+    JournalTopic journal =
+        new JournalTopic(
+            topicOf(read, pluginId + "." + JOURNAL_NAME),
+            Integer.parseInt(read.oneOf(partitions, PARTITION_COUNTS)));
+    String skipMigrated = pluginId + "." + SKIP_MIGRATED;
+    return new JournalPluginSettings(
+        journal,
+        writePluginOf(config, pluginId),
+        !config.hasPath(skipMigrated) || read.isOn(skipMigrated));
+  }
+
+  private static String topicOf(SettingsReader read, String path) {
+    String name = read.text(path);
+    if (name.equals(DEFAULT_JOURNAL)) {
+      return TopicName.JOURNAL;
+    }
+    if (!name.matches("[\\w.-]{1,100}")) {
+      return read.fail(path, name, "1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'");
+    }
+    return TopicName.JOURNAL + "." + name;
+  }
+
+  private static String writePluginOf(Config config, String pluginId) {
+    String path = pluginId + "." + WRITE_PLUGIN;
+    if (config.hasPath(path)) {
+      return new SettingsReader(config).text(path);
+    }
+    return pluginId;
+  }
+}

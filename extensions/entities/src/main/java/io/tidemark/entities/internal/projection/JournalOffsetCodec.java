@@ -1,0 +1,62 @@
+package io.tidemark.entities.internal.projection;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.query.Offset;
+import akka.serialization.SerializerWithStringManifest;
+import io.tidemark.entities.internal.query.QueryPosition;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import java.io.NotSerializableException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import scala.collection.immutable.List$;
+import scala.reflect.ClassTag;
+
+/**
+ * Converts between a {@code JournalOffset} and the positions in its partitions. The offset's
+ * contents are not part of the API, so the conversion goes through its serializer.
+ */
+public final class JournalOffsetCodec {
+  private final SerializerWithStringManifest serializer;
+
+  public JournalOffsetCodec(ActorSystem<?> system) {
+    this.serializer =
+        system
+            .dynamicAccess()
+            .<SerializerWithStringManifest>createInstanceFor(
+                "io.tidemark.entities.JournalOffsetSerializer",
+                List$.MODULE$.empty(),
+                ClassTag.apply(SerializerWithStringManifest.class))
+            .get();
+  }
+
+  /**
+   * Returns an offset's position in each partition of a query.
+   *
+   * @throws IllegalArgumentException if the offset does not cover all slices of the query
+   */
+  public List<Position> positionsOf(Object journalOffset, Query query) {
+    return QueryPosition.fromBytes(ByteBuffer.wrap(serializer.toBinary(journalOffset)))
+        .narrowedTo(query.journal(), query.minSlice(), query.maxSlice())
+        .starts()
+        .entrySet()
+        .stream()
+        .map(it -> new Position(it.getKey(), it.getValue().position(), it.getValue().emitted()))
+        .toList();
+  }
+
+  /** Returns a query's offset, which is at the beginning of each partition without a position. */
+  public Offset offsetOf(List<Position> positions, Query query) {
+    QueryPosition all =
+        QueryPosition.beginning(query.journal(), query.minSlice(), query.maxSlice());
+    for (Position position : positions) {
+      all = all.with(position.partition(), position.next(), position.emitted());
+    }
+    try {
+      return (Offset) serializer.fromBinary(all.toBytes(), serializer.manifest(all));
+    } catch (NotSerializableException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.entities.internal.projection;
+
+import akka.persistence.query.Offset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * An element of a query that a {@link QueryObserver} follows, or a placeholder that carries the
+ * offset after a record for which the query emits nothing more.
+ *
+ * @param element null in a placeholder
+ */
+public record ObservedElement<T>(Offset offset, T element) {
+  /**
+   * Wraps the elements of one record, of which those that are null are not emitted. The last entry
+   * of the result is never null, so the observer learns of the record's end.
+   */
+  public static <T> List<Function<Offset, ObservedElement<T>>> of(
+      List<Function<Offset, T>> elements) {
+    List<Function<Offset, ObservedElement<T>>> all = new ArrayList<>();
+    for (Function<Offset, T> element : elements) {
+      all.add(element == null ? null : at -> new ObservedElement<>(at, element.apply(at)));
+    }
+    Function<Offset, ObservedElement<T>> placeholder = at -> new ObservedElement<>(at, null);
+    if (all.isEmpty()) {
+      all.add(placeholder);
+    } else if (all.get(all.size() - 1) == null) {
+      all.set(all.size() - 1, placeholder);
+    }
+    return all;
+  }
+
+  /** Tells the observer about the offset, and returns what the query emits. */
+  public List<T> reportTo(QueryObserver observer) {
+    if (element == null) {
+      observer.passed(offset);
+      return List.of();
+    }
+    observer.emitted(offset);
+    return List.of(element);
+  }
+}

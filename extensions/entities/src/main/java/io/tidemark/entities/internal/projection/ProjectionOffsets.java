@@ -1,0 +1,86 @@
+package io.tidemark.entities.internal.projection;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
+import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Gives an actor system access to the stored offsets of all projections, which are in the default
+ * journal whichever journal a projection reads. This class is thread-safe.
+ */
+public final class ProjectionOffsets implements Extension {
+  private static final class Id extends ExtensionId<ProjectionOffsets> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public ProjectionOffsets createExtension(ActorSystem<?> system) {
+      return new ProjectionOffsets(JournalStores.of(system));
+    }
+  }
+
+  private final JournalStores home;
+  private final CompletionStage<ProjectionStore> store;
+
+  private ProjectionOffsets(JournalStores home) {
+    this.home = home;
+    this.store =
+        home.call(
+            started -> CompletableFuture.completedFuture(new ProjectionStore(started.streams())));
+  }
+
+  public static ProjectionOffsets get(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  /** Runs an operation as soon as the node has started. */
+  public <T> CompletionStage<T> call(Function<ProjectionStore, CompletionStage<T>> operation) {
+    return home.call(started -> store.thenCompose(operation));
+  }
+
+  /**
+   * Returns the sorted names of the projections that have yet to process an event or the durable
+   * state of an entity, whether or not they are running. The result covers all writes that were
+   * acknowledged before the call.
+   *
+   * @param journal the entity's journal
+   */
+  public CompletionStage<List<String>> projectionsBehind(
+      JournalStores journal, String persistenceId) {
+    StreamId entity = StreamId.Kind.EVENTS.of(persistenceId);
+    return journal.call(
+        started ->
+            started
+                .streams()
+                // This read waits until the node has the cluster's metadata, which list() needs.
+                .head(journal.journal().partitionOf(entity), entity.key())
+                .thenCompose(head -> list())
+                .thenCompose(
+                    projections ->
+                        new ProjectionBacklog(started.streams())
+                            .projectionsBehind(persistenceId, projections)));
+  }
+
+  /**
+   * Reads the records of all projections, without creating the default journal for an application
+   * that does not use it. The node must already have the cluster's metadata.
+   */
+  public CompletionStage<List<StoredProjection>> list() {
+    return call(
+        offsets -> {
+          if (Node.of(home.system()).journals().find(home.journal().topic()).isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+          }
+          return offsets.list();
+        });
+  }
+}

@@ -1,0 +1,42 @@
+package io.tidemark.entities.internal.projection;
+
+import akka.persistence.query.Offset;
+import akka.stream.Attributes;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Lets a projection's offset store take part in the live query that feeds the projection.
+ *
+ * <p>Akka's source providers hide their query, but the offset store must know it, in order to keep
+ * an offset for each partition and to measure the lag. The store therefore adds this stream
+ * attribute to the provider's source, where a query by tag or by slices finds it when it is
+ * materialized. All offsets that the query passes to this interface are {@code JournalOffset}s.
+ */
+public interface QueryObserver extends Attributes.Attribute {
+  /** Returns whether the observer follows this query. If not, no other method is called. */
+  boolean attach();
+
+  /**
+   * Returns the {@code JournalOffset} at which the query begins.
+   *
+   * @param requested the offset that the source provider has passed to the query
+   * @param resolve translates any offset that the query accepts into a {@code JournalOffset}
+   */
+  CompletionStage<Offset> start(
+      JournalStores journal,
+      Query query,
+      Offset requested,
+      Function<Offset, CompletionStage<Offset>> resolve);
+
+  /** Reports that the query is emitting an element with this offset. */
+  void emitted(Offset offset);
+
+  /**
+   * Reports that the query has advanced to this offset without emitting another element, for
+   * example because an event adapter has dropped an event.
+   */
+  void passed(Offset offset);
+}

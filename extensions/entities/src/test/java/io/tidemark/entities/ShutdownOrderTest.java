@@ -1,0 +1,244 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.result;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
+import akka.cluster.typed.ClusterSingleton;
+import akka.cluster.typed.SingletonActor;
+import akka.persistence.query.Offset;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.machine.Machines;
+import io.tidemark.recipes.FencedLock;
+import io.tidemark.recipes.Locks;
+import io.tidemark.recipes.ReplicatedMap;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Entities and singletons use a producer, a map, locks and a query when they receive their stop
+ * message. The nodes do not include {@code tidemark-journal.conf}, because the order of the
+ * shutdown must not depend on it.
+ */
+@Tag("long")
+@Tag("share-fast-failover")
+class ShutdownOrderTest {
+  /** On a busy host, the last work of the entities can take longer than Akka's usual timeouts. */
+  private static final String SETTINGS =
+      """
+      akka.coordinated-shutdown.phases {
+        service-unbind.timeout = 60 s
+        before-cluster-shutdown.timeout = 60 s
+        cluster-sharding-shutdown-region.timeout = 60 s
+        cluster-exiting.timeout = 30 s
+      }
+      """;
+
+  private static final EntityTypeKey<String> KEY = EntityTypeKey.create(String.class, "Worker");
+  private static final Duration TIME_TO_LIVE = Duration.ofMinutes(10);
+
+  /** The outcome of the last work of each running entity and singleton, by node and name. */
+  private final Map<String, CompletableFuture<Done>> lastWork = new ConcurrentHashMap<>();
+
+  private final Map<Integer, Application> applications = new ConcurrentHashMap<>();
+  private volatile boolean singletonsStopAtOnce;
+  private TidemarkTestKit kit;
+
+  private final class Application {
+    private final int nodeId;
+    private final ActorSystem<Void> node;
+    private final Producer<String, String> producer;
+    private final ReplicatedMap<String> map;
+    private final Locks locks;
+    private FencedLock held;
+
+    /** The last work begins only when this stage has completed. */
+    private volatile CompletionStage<?> mayWork = CompletableFuture.completedFuture(Done.done());
+
+    Application(int nodeId) {
+      this.nodeId = nodeId;
+      this.node = kit.node(nodeId);
+      this.producer =
+          Producer.create(
+              ProducerSettings.create(
+                  Tidemark.get(node).client(), Serializer.string(), Serializer.string()));
+      this.map = ReplicatedMap.of(Machines.get(node), "farewells", String.class);
+      this.locks = Locks.get(node);
+      ReplicatedJournal.get(node);
+    }
+
+    void start() {
+      held = locks.acquire("held-by-" + nodeId, TIME_TO_LIVE);
+      result(held.granted());
+      result(useEverything("first-" + nodeId));
+      ClusterSharding.get(node)
+          .init(Entity.of(KEY, entity -> worker(entity.getEntityId())).withStopMessage("stop"));
+      ClusterSingleton.get(node)
+          .init(SingletonActor.of(worker("singleton"), "worker").withStopMessage("stop"));
+    }
+
+    private Behavior<String> worker(String name) {
+      return Behaviors.setup(
+          context -> {
+            CompletableFuture<Done> outcome = new CompletableFuture<>();
+            lastWork.putIfAbsent(nodeId + "/" + name, outcome);
+            return Behaviors.receive(String.class)
+                .onMessageEquals(
+                    "stop",
+                    () -> {
+                      if (singletonsStopAtOnce && name.equals("singleton")) {
+                        return Behaviors.stopped();
+                      }
+                      context.pipeToSelf(
+                          mayWork
+                              .thenCompose(ready -> useEverything(name))
+                              .thenApply(outcome::complete)
+                              .exceptionally(outcome::completeExceptionally),
+                          (done, failure) -> "finished");
+                      return Behaviors.same();
+                    })
+                .onMessageEquals("finished", Behaviors::stopped)
+                .onMessageEquals("start", Behaviors::same)
+                .build();
+          });
+    }
+
+    private CompletionStage<Done> useEverything(String name) {
+      FencedLock lock = locks.acquire(name, TIME_TO_LIVE);
+      return producer
+          .send(new ProducerRecord<>("farewells", name, "goodbye"))
+          .thenCompose(sent -> map.put(name, "goodbye"))
+          .thenCompose(stored -> lock.granted())
+          .thenCompose(token -> lock.release())
+          .thenCompose(
+              released ->
+                  JournalQueries.get(node).currentEventsByTag("any", Offset.noOffset()).run(node))
+          .thenApply(
+              read -> {
+                assertThat(held.isHeld()).as("the lock of node " + nodeId).isTrue();
+                return read;
+              });
+    }
+  }
+
+  private void start(TidemarkTestKit nodes, int count) {
+    kit = nodes.withSettings(SETTINGS).start();
+    kit.createTopic("farewells", 3);
+    IntStream.rangeClosed(1, count).forEach(id -> applications.put(id, new Application(id)));
+    applications.values().forEach(Application::start);
+    AtomicInteger entities = new AtomicInteger();
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              String id = "entity-" + entities.getAndIncrement();
+              ClusterSharding.get(kit.node(1)).entityRefFor(KEY, id).tell("start");
+              return isRunning("./singleton")
+                  && applications.keySet().stream().allMatch(it -> isRunning(it + "/entity-.*"));
+            });
+  }
+
+  private boolean isRunning(String pattern) {
+    return lastWork.keySet().stream().anyMatch(name -> name.matches(pattern));
+  }
+
+  @AfterEach
+  void close() {
+    kit.close();
+  }
+
+  private CompletableFuture<Void> lastWorkOf(String pattern) {
+    return CompletableFuture.allOf(
+        lastWork.keySet().stream()
+            .filter(name -> name.matches(pattern))
+            .map(lastWork::get)
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private int nodeOfSingleton() {
+    String name =
+        lastWork.keySet().stream().filter(it -> it.endsWith("/singleton")).findAny().orElseThrow();
+    return Integer.parseInt(name.substring(0, 1));
+  }
+
+  @Test
+  void a_single_node_works_until_its_entities_have_stopped_and_then_releases_its_locks() {
+    start(TidemarkTestKit.singleNode(), 1);
+
+    kit.stop(1);
+
+    assertThat(lastWorkOf(".*")).isCompleted();
+    kit.restart(1);
+    assertThat(result(Locks.get(kit.node(1)).holder("held-by-1"))).isEmpty();
+  }
+
+  @Test
+  void entities_keep_working_on_the_first_and_the_second_of_three_nodes_that_stop() {
+    start(TidemarkTestKit.threeNodes(), 3);
+    int first = nodeOfSingleton();
+    int second = first % 3 + 1;
+
+    kit.stop(first);
+
+    assertThat(lastWorkOf(first + "/.*")).isCompleted();
+    assertThat(result(Locks.get(kit.node(second)).holder("held-by-" + first))).isEmpty();
+
+    // The next singleton cannot work once the majority has gone, so let it stop at once.
+    singletonsStopAtOnce = true;
+    kit.stop(second);
+
+    assertThat(lastWorkOf(second + "/entity-.*")).isCompleted();
+  }
+
+  @Test
+  void nodes_that_stop_at_once_wait_for_the_entities_of_the_slowest_node() {
+    start(TidemarkTestKit.threeNodes(), 3);
+    int slowest = nodeOfSingleton();
+    applications.get(slowest).mayWork = lastWorkOf("[^" + slowest + "]/.*");
+    CountDownLatch notYetStopping = new CountDownLatch(3);
+    CompletableFuture<Done> allAreStopping = new CompletableFuture<>();
+    for (Application application : applications.values()) {
+      CoordinatedShutdown.get(application.node)
+          .addTask(
+              CoordinatedShutdown.PhaseServiceUnbind(),
+              "stop-together",
+              () -> {
+                notYetStopping.countDown();
+                if (notYetStopping.getCount() == 0) {
+                  allAreStopping.complete(Done.done());
+                }
+                return allAreStopping;
+              });
+    }
+
+    List.of(1, 2, 3).stream()
+        .map(id -> CompletableFuture.runAsync(() -> kit.stop(id), work -> new Thread(work).start()))
+        .toList()
+        .forEach(CompletableFuture::join);
+
+    assertThat(lastWorkOf(".*")).isCompleted();
+  }
+}

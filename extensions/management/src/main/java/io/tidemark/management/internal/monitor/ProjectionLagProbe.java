@@ -1,0 +1,130 @@
+package io.tidemark.management.internal.monitor;
+
+import static io.tidemark.management.internal.status.ProjectionSummary.UNKNOWN;
+
+import io.tidemark.cluster.internal.hosting.NodeJournal;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
+import io.tidemark.internal.entityjournal.projection.ProjectionBacklog.Lag;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
+import io.tidemark.internal.entityjournal.projection.Stages;
+import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.ProjectionSummary;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/**
+ * Measures the lag of the projections whose offsets Tidemark stores. This class is thread-safe.
+ *
+ * <p>It compares the stored offsets with the journals and topics, instead of asking the
+ * projections, so that it also finds a projection that runs nowhere. These reads wait for
+ * unavailable partitions, whereas the cluster's status must not. The status therefore shows the
+ * last finished measurement, and starts the next one in the background.
+ */
+final class ProjectionLagProbe {
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(2);
+
+  private final Node node;
+  private final SingleFlight<Void> measurement = new SingleFlight<>(MIN_INTERVAL, this::measure);
+  private volatile ClusterView view;
+  private volatile List<ProjectionSummary> last = List.of();
+
+  ProjectionLagProbe(Node node) {
+    this.node = node;
+  }
+
+  /** Returns the projections in the order of their names. */
+  List<ProjectionSummary> summaries(ClusterView current) {
+    view = current;
+    measurement.get();
+    return last.stream().map(it -> it.withFailuresIn(current)).toList();
+  }
+
+  private CompletionStage<Void> measure() {
+    ClusterView seen = view;
+    // This node may lack the application's settings, which say which journal holds the offsets.
+    List<NodeJournal> journals =
+        seen.image().topicsByName().keySet().stream()
+            .flatMap(topic -> node.journals().find(topic).stream())
+            .toList();
+    return Stages.all(journals, journal -> new ProjectionStore(journal).list())
+        .thenCompose(
+            lists -> {
+              Map<String, List<StoredProjection>> byName =
+                  lists.stream()
+                      .flatMap(List::stream)
+                      .collect(
+                          Collectors.groupingBy(
+                              it -> it.id().name(), TreeMap::new, Collectors.toList()));
+              return Stages.all(List.copyOf(byName.values()), it -> summaryOf(it, seen));
+            })
+        .exceptionally(unavailable -> last.stream().map(ProjectionSummary::withUnknownLag).toList())
+        .thenAccept(summaries -> last = summaries);
+  }
+
+  private CompletionStage<ProjectionSummary> summaryOf(
+      List<StoredProjection> records, ClusterView seen) {
+    String name = records.get(0).id().name();
+    int paused = (int) records.stream().filter(it -> it.record().isPaused()).count();
+    var unknown = new ProjectionSummary(name, UNKNOWN, UNKNOWN, paused, 0, null);
+    return Stages.all(records, record -> lagOf(record, seen))
+        .thenApply(
+            lags ->
+                lags.stream()
+                    .flatMap(Optional::stream)
+                    .reduce(Lag::plus)
+                    .map(
+                        lag ->
+                            new ProjectionSummary(name, lag.events(), ageOf(lag), paused, 0, null))
+                    .orElse(unknown))
+        .exceptionally(unavailable -> unknown);
+  }
+
+  private static long ageOf(Lag lag) {
+    if (lag.events() == 0) {
+      return 0;
+    }
+    if (lag.oldestTimestamp() == Long.MAX_VALUE) {
+      return UNKNOWN;
+    }
+    return Math.max(0, System.currentTimeMillis() - lag.oldestTimestamp());
+  }
+
+  /** The result is empty if the record tracks nothing in this cluster. */
+  private CompletionStage<Optional<Lag>> lagOf(StoredProjection stored, ClusterView seen) {
+    if (stored.record().source() instanceof ProjectionSource.Topic source) {
+      return CompletableFuture.completedFuture(lagInTopic(source, stored.record(), seen));
+    }
+    return stored
+        .trackedQuery()
+        .flatMap(query -> node.journals().find(query.journal().topic()))
+        .map(journal -> new ProjectionBacklog(journal).lagOf(stored).thenApply(Optional::of))
+        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
+  }
+
+  private static Optional<Lag> lagInTopic(
+      ProjectionSource.Topic source, ProjectionRecord record, ClusterView seen) {
+    TopicImage topic = seen.image().topicsByName().get(source.topic());
+    if (topic == null || source.partition() >= topic.partitions()) {
+      return Optional.empty();
+    }
+    ReplicaStatus log = seen.furthest(new PartitionId(topic.id(), source.partition()));
+    if (log.highWatermark() < 0) {
+      return Optional.empty();
+    }
+    long next = Math.max(log.startOffset(), record.nextOffsetIn(source));
+    return Optional.of(new Lag(Math.max(0, log.highWatermark() - next), Long.MAX_VALUE));
+  }
+}

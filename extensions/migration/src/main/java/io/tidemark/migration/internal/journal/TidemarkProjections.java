@@ -1,0 +1,117 @@
+package io.tidemark.migration.internal.journal;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
+import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import io.tidemark.internal.protocol.OperationKind;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+
+/**
+ * Reads and writes the offsets of {@code TidemarkProjection} for a migration from or to a
+ * replicated journal. All methods block.
+ *
+ * <p>An offset in one journal cannot be translated into a position in the middle of another,
+ * because the copy orders the entities differently. A migration therefore finishes only when the
+ * projections have processed all events of the source. It then carries each projection over by
+ * storing that its instances begin after the last copied event, whatever their keys are.
+ */
+public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journal) {
+  /**
+   * Returns, by name, whether each projection of this journal has processed all copied entities.
+   */
+  Map<String, Boolean> areAtEnd(Predicate<String> isCopied) {
+    ProjectionBacklog backlog = new ProjectionBacklog(journal);
+    List<StoredProjection> projections = new ArrayList<>(storedElsewhere());
+    projections.addAll(await(ProjectionOffsets.get(system).list()));
+    Map<String, Boolean> result = new TreeMap<>();
+    for (StoredProjection projection : projections) {
+      if (backlog.isSourceOf(projection)) {
+        boolean isBehind = await(backlog.isBehind(projection, isCopied));
+        result.merge(projection.id().name(), !isBehind, Boolean::logicalAnd);
+      }
+    }
+    return result;
+  }
+
+  /** Returns the pause flags and the offsets of other sources that this journal alone holds. */
+  public Map<ProjectionRecordId, ProjectionRecord> portableRecords() {
+    Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>();
+    for (StoredProjection stored : storedElsewhere()) {
+      ProjectionRecord record = stored.record();
+      if (!(record.source() instanceof Query query) || !query.journal().equals(journal.journal())) {
+        records.put(stored.id(), record);
+      } else if (record.isPaused()) {
+        records.put(stored.id(), ProjectionRecord.NEW.withPaused(true));
+      }
+    }
+    return records;
+  }
+
+  /** Returns the records in this journal, if it was the default journal only of an old release. */
+  private List<StoredProjection> storedElsewhere() {
+    boolean isDefault = JournalStores.of(system).journal().equals(journal.journal());
+    return isDefault ? List.of() : await(new ProjectionStore(journal).list());
+  }
+
+  /**
+   * Lets projections continue in this journal, which must hold nothing but the finished copy.
+   *
+   * @param names the projections that begin after the copied events
+   * @param portable records that do not depend on the journal. They do not replace an offset that a
+   *     projection has already stored in Tidemark
+   */
+  public void carryOver(Set<String> names, Map<ProjectionRecordId, ProjectionRecord> portable) {
+    Query everything =
+        new Query(journal.journal(), IndexKey.all(StreamId.Kind.EVENTS), 0, StreamId.SLICES - 1);
+    List<Position> ends = everything.partitions().stream().map(this::endOf).toList();
+    Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>(portable);
+    for (String name : names) {
+      records.put(
+          new ProjectionRecordId.Migrated(name),
+          new ProjectionRecord(everything, Phase.SAVED, false, ends, List.of()));
+    }
+    if (records.isEmpty()) {
+      return;
+    }
+    ProjectionOffsets offsets = ProjectionOffsets.get(system);
+    await(offsets.call(store -> store.register(records.keySet())));
+    records.forEach(
+        (id, record) -> await(offsets.call(it -> it.takeOver(id, old -> choose(id, old, record)))));
+  }
+
+  private static ProjectionRecord choose(
+      ProjectionRecordId id, ProjectionRecord stored, ProjectionRecord carried) {
+    boolean isInUse = !(id instanceof ProjectionRecordId.Migrated) && stored.phase() != Phase.NEW;
+    return isInUse ? stored : carried;
+  }
+
+  private Position endOf(int partition) {
+    ScanRequest noRecords = ScanRequest.check(LogPosition.START);
+    return new Position(
+        partition, await(journal.scan(OperationKind.READ, partition, noRecords)).end(), 0);
+  }
+
+  private <T> T await(CompletionStage<T> stage) {
+    return BlockingAwait.await(system, stage);
+  }
+}

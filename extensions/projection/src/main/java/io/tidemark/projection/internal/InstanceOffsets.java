@@ -1,0 +1,165 @@
+package io.tidemark.projection.internal;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.query.Offset;
+import akka.persistence.query.TimestampOffset;
+import akka.projection.BySlicesSourceProvider;
+import akka.projection.ProjectionId;
+import io.tidemark.entities.JournalOffset;
+import io.tidemark.entities.internal.projection.JournalOffsetCodec;
+import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import io.tidemark.internal.entityjournal.projection.Stages;
+import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/**
+ * Reads and replaces the stored offset and the pause flag of one {@code ProjectionId}. This class
+ * is thread-safe.
+ *
+ * <p>The offset is in the instance's own record, unless the instance reads the journal by slices.
+ * In that case, it is put together from one record for each partition, which instances with other
+ * keys and other ranges may have written. Every change through this class deposes the {@link
+ * OffsetWriter} that has written the record before.
+ */
+final class InstanceOffsets {
+  final ProjectionRecordId.Instance id;
+  final ProjectionOffsets store;
+  final JournalOffsetCodec codec;
+  final OffsetSerializer serializer;
+  private final AnySourceProvider<?, ?> provider;
+
+  InstanceOffsets(
+      ActorSystem<?> system, ProjectionId projectionId, AnySourceProvider<?, ?> provider) {
+    this.id = new ProjectionRecordId.Instance(projectionId.name(), projectionId.key());
+    this.store = ProjectionOffsets.get(system);
+    this.codec = new JournalOffsetCodec(system);
+    this.serializer = new OffsetSerializer(system);
+    this.provider = provider;
+  }
+
+  /**
+   * Returns the source as far as the provider reveals it. A query reveals itself when it starts.
+   */
+  ProjectionSource providersSource() {
+    return provider
+        .partition()
+        .<ProjectionSource>map(it -> new ProjectionSource.Topic(it.topic(), it.partition()))
+        .orElse(ProjectionSource.UNKNOWN);
+  }
+
+  /** Returns whether the provider says which slices it reads. */
+  boolean knowsSlices() {
+    return provider.original() instanceof BySlicesSourceProvider;
+  }
+
+  CompletionStage<ProjectionRecord> read(ProjectionRecordId recordId) {
+    return store.call(it -> it.read(recordId)).thenApply(StoredProjection::record);
+  }
+
+  /** Changes the instance's own record, which is added to the directory first. */
+  CompletionStage<StoredProjection> takeOver(UnaryOperator<ProjectionRecord> change) {
+    return store.call(it -> it.register(List.of(id)).thenCompose(done -> it.takeOver(id, change)));
+  }
+
+  ProjectionRecordId.Slices idOfPartition(Query query, int partition) {
+    return new ProjectionRecordId.Slices(id.name(), query.inPartition(partition));
+  }
+
+  /** Returns the query that the instance had when it last started, with its present slices. */
+  Optional<Query> queryOf(ProjectionRecord instance) {
+    if (!(instance.source() instanceof Query query)) {
+      return Optional.empty();
+    }
+    if (query.isBySlices() && provider.original() instanceof BySlicesSourceProvider slices) {
+      return Optional.of(query.inSlices(slices.minSlice(), slices.maxSlice()));
+    }
+    return Optional.of(query);
+  }
+
+  /** Returns the offset that belongs to the instance's own record. */
+  CompletionStage<Optional<Object>> offsetOf(ProjectionRecord instance) {
+    Optional<Query> query = queryOf(instance);
+    if (query.isEmpty() || !query.get().isBySlices()) {
+      return CompletableFuture.completedFuture(offsetIn(List.of(instance), query));
+    }
+    return Stages.all(query.get().partitions(), it -> read(idOfPartition(query.get(), it)))
+        .thenApply(partitions -> offsetIn(partitions, query));
+  }
+
+  private Optional<Object> offsetIn(List<ProjectionRecord> records, Optional<Query> query) {
+    for (ProjectionRecord record : records) {
+      if (!record.offset().isEmpty()) {
+        return serializer.deserialize(record.offset());
+      }
+    }
+    if (query.isEmpty() || records.stream().noneMatch(it -> it.phase() == Phase.SAVED)) {
+      return Optional.empty();
+    }
+    List<Position> positions = records.stream().flatMap(it -> it.positions().stream()).toList();
+    return Optional.of(codec.offsetOf(positions, query.get()));
+  }
+
+  /** Replaces the offset, or clears it if the argument is empty. */
+  CompletionStage<?> replace(Optional<Object> requested) {
+    Optional<Object> offset = requested.filter(it -> !it.equals(Offset.noOffset()));
+    return read(id)
+        .thenCompose(
+            instance ->
+                queryOf(instance)
+                    .map(query -> replaceInQuery(query, offset))
+                    .orElseGet(() -> takeOver(old -> withOffset(old, offset)).thenApply(List::of)));
+  }
+
+  private CompletionStage<List<StoredProjection>> replaceInQuery(
+      Query query, Optional<Object> offset) {
+    offset.ifPresent(this::requireOffsetOfJournal);
+    if (!query.isBySlices()) {
+      return takeOver(changeTo(offset, query)).thenApply(List::of);
+    }
+    // Check the whole range first, so that an offset of too few slices changes no partition.
+    changeTo(offset, query);
+    return Stages.all(
+        query.partitions(),
+        partition -> {
+          UnaryOperator<ProjectionRecord> change = changeTo(offset, query.inPartition(partition));
+          return store.call(it -> it.takeOver(idOfPartition(query, partition), change));
+        });
+  }
+
+  /** Refuses an offset that would replace a good one, only to make the query fail. */
+  private void requireOffsetOfJournal(Object offset) {
+    boolean isTime = offset instanceof TimestampOffset time && time.seen().isEmpty();
+    if (!isTime && !(offset instanceof JournalOffset)) {
+      throw new IllegalArgumentException(
+          "%s keeps its offset, because %s is an offset of another journal. Pass a JournalOffset, or a TimestampOffset without seen events"
+              .formatted(id.describe(), offset));
+    }
+  }
+
+  private UnaryOperator<ProjectionRecord> changeTo(Optional<Object> offset, Query query) {
+    if (offset.orElse(null) instanceof JournalOffset journalOffset) {
+      List<Position> positions = codec.positionsOf(journalOffset, query);
+      return old -> old.withSource(query).withProgress(Phase.SAVED, positions, List.of());
+    }
+    return old -> withOffset(old, offset);
+  }
+
+  private ProjectionRecord withOffset(ProjectionRecord old, Optional<Object> offset) {
+    if (offset.isEmpty()) {
+      return old.withProgress(Phase.RESET, List.of(), List.of());
+    }
+    // An offset of a persistence query may be meant for a query that has not revealed itself yet.
+    Phase phase = offset.get() instanceof Offset ? Phase.RESET : Phase.SAVED;
+    return old.withProgress(phase, List.of(), serializer.serialize(offset.get(), old.offset()));
+  }
+}

@@ -1,0 +1,344 @@
+package io.tidemark.projection.internal;
+
+import akka.persistence.query.Offset;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.JournalOffset;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.QueryObserver;
+import io.tidemark.internal.dispatch.FailureCauses;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
+import io.tidemark.internal.entityjournal.projection.Stages;
+import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Saves the offsets of one attempt to run a projection's instance. This class is thread-safe.
+ *
+ * <p>During a failover or a rolling deployment, two instances can work on the same events. Each
+ * therefore takes over its records before it reads an event, and afterwards replaces only the
+ * revisions that it has written itself. The older instance fails at its next save, and after its
+ * restart it continues from what is stored then.
+ *
+ * <p>Invariant: a saved offset is reached by processing every event since the offset that the same
+ * writer found when it took over the record.
+ */
+final class OffsetWriter implements QueryObserver {
+  private final InstanceOffsets offsets;
+  private final CompletableFuture<Throwable> backgroundFailure = new CompletableFuture<>();
+  private final PerEntitySequencer writes = new PerEntitySequencer();
+  private final UnemittedProgress progress = new UnemittedProgress();
+  private final AtomicBoolean isAttached = new AtomicBoolean();
+
+  /** The records that this writer has taken over, as it has last written them. */
+  private final Map<ProjectionRecordId, StoredProjection> owned = new ConcurrentHashMap<>();
+
+  private volatile ProjectionRecord migrated = ProjectionRecord.NEW;
+  private volatile Optional<Object> startOffset = Optional.empty();
+  private volatile @Nullable Query query;
+  private volatile boolean isClosed;
+
+  OffsetWriter(InstanceOffsets offsets) {
+    this.offsets = offsets;
+  }
+
+  /** Completes with the failure of a write for which the projection's stream does not wait. */
+  CompletionStage<Throwable> backgroundFailure() {
+    return backgroundFailure;
+  }
+
+  /** Takes over the instance's record and reads its offset. Returns whether it is paused. */
+  CompletionStage<Boolean> open() {
+    return offsets
+        .read(new ProjectionRecordId.Migrated(offsets.id.name()))
+        .thenCompose(
+            found -> {
+              migrated = found;
+              requireOpen();
+              return offsets.takeOver(this::opened);
+            })
+        .thenCompose(
+            instance -> {
+              owned.put(instance.id(), instance);
+              return offsets.offsetOf(instance.record());
+            })
+        .thenApply(
+            offset -> {
+              startOffset = offset.filter(this::isForProvider);
+              return instance().isPaused();
+            });
+  }
+
+  private ProjectionRecord opened(ProjectionRecord old) {
+    ProjectionRecord record = old;
+    if (old.phase() == Phase.NEW && !migrated.offset().isEmpty()) {
+      record = old.withProgress(Phase.SAVED, List.of(), migrated.offset());
+    }
+    ProjectionSource source = offsets.providersSource();
+    return source.equals(ProjectionSource.UNKNOWN) ? record : record.withSource(source);
+  }
+
+  /**
+   * Withholds an offset that might not suit the provider's next query. Nothing is lost by that,
+   * because {@link #start} gives the query its stored positions in any case.
+   */
+  private boolean isForProvider(Object offset) {
+    if (!(instance().source() instanceof Query last)) {
+      return true;
+    }
+    if (migrated.source() instanceof Query copied && !copied.journal().equals(last.journal())) {
+      return false;
+    }
+    return !last.isBySlices() || (offsets.knowsSlices() && offset instanceof JournalOffset);
+  }
+
+  /** Returns the offset for the source provider, once {@link #open} has completed. */
+  Optional<Object> startOffset() {
+    return startOffset;
+  }
+
+  /** Keeps an attempt that has ended from deposing its successor. */
+  void close() {
+    isClosed = true;
+  }
+
+  @Override
+  public boolean attach() {
+    // A provider with offsets of its own kind may combine several queries in any way.
+    boolean hasOwnOffsets = instance().phase() == Phase.SAVED && !instance().offset().isEmpty();
+    return !hasOwnOffsets && isAttached.compareAndSet(false, true);
+  }
+
+  @Override
+  public CompletionStage<Offset> start(
+      JournalStores journal,
+      Query started,
+      Offset requested,
+      Function<Offset, CompletionStage<Offset>> resolve) {
+    QueryStart start = new QueryStart(offsets, migrated, requested, resolve);
+    return inOrder(
+        () -> {
+          check(started);
+          return requireUsable(journal, started)
+              .thenCompose(done -> positionRecords(started, start))
+              .thenApply(
+                  records -> {
+                    query = started;
+                    List<Position> positions =
+                        records.stream().flatMap(it -> it.positions().stream()).toList();
+                    return offsets.codec.offsetOf(positions, started);
+                  });
+        });
+  }
+
+  private void check(Query started) {
+    if (started.splitsPartition()) {
+      throw new IllegalArgumentException(
+          "%s cannot read the slices %s to %s, because its offsets are stored for whole partitions, and %s has %s. Use sliceRanges with at most that many ranges"
+              .formatted(
+                  offsets.id.describe(),
+                  started.minSlice(),
+                  started.maxSlice(),
+                  started.journal().topic(),
+                  started.journal().partitions()));
+    }
+    if (startOffset.orElse(null) instanceof JournalOffset
+        && instance().source() instanceof Query last
+        && !last.selectsSameAs(started)) {
+      throw new IllegalArgumentException(
+          "%s has an offset for %s, so it would skip some of %s. Give the projection a new name, or clear its offset"
+              .formatted(offsets.id.describe(), last.describe(), started.describe()));
+    }
+  }
+
+  /**
+   * Fails while a journal migration has closed the journal. A projection that started then would
+   * process the copied events, although the migration is about to carry its offset over.
+   */
+  private CompletionStage<?> requireUsable(JournalStores journal, Query started) {
+    var recovery = new JournalCommand.Recover(StreamId.Kind.STATE.of(ProjectionStore.PREFIX).key());
+    return journal.call(it -> it.streams().run(started.partitions().get(0), recovery));
+  }
+
+  private CompletionStage<List<ProjectionRecord>> positionRecords(Query started, QueryStart start) {
+    requireOpen();
+    if (!started.isBySlices()) {
+      return start
+          .positioned(instance(), started)
+          .thenCompose(record -> write(offsets.id, record))
+          .thenApply(List::of);
+    }
+    // Register all partitions, so that the lag and a purge also count instances that never start.
+    List<ProjectionRecordId.Slices> all =
+        started.inSlices(0, StreamId.SLICES - 1).partitions().stream()
+            .map(partition -> offsets.idOfPartition(started, partition))
+            .toList();
+    List<ProjectionRecordId.Slices> own = started.partitions().stream().map(all::get).toList();
+    ProjectionRecord instance =
+        instance().withSource(started).withProgress(Phase.STARTED, List.of(), List.of());
+    return offsets
+        .store
+        .call(store -> store.register(all))
+        .thenCompose(done -> Stages.all(own, id -> takeOverPartition(id, start)))
+        .thenCompose(records -> write(offsets.id, instance).thenApply(written -> records));
+  }
+
+  private CompletionStage<ProjectionRecord> takeOverPartition(
+      ProjectionRecordId.Slices id, QueryStart start) {
+    requireOpen();
+    return offsets
+        .store
+        .call(store -> store.takeOver(id, old -> old))
+        .thenCompose(
+            partition -> {
+              owned.put(id, partition);
+              // An operator may have set the offset before the instance's query was known.
+              boolean wasReset = instance().phase() == Phase.RESET;
+              ProjectionRecord record =
+                  wasReset ? instance().withPaused(false) : partition.record();
+              return start.positioned(record, id.query());
+            })
+        .thenCompose(record -> write(id, record));
+  }
+
+  @Override
+  public void emitted(Offset offset) {
+    progress.emitted(offset);
+  }
+
+  @Override
+  public void passed(Offset offset) {
+    if (progress.passed(offset)) {
+      inOrder(this::savePassed)
+          .whenComplete(
+              (done, failure) -> {
+                if (failure != null) {
+                  backgroundFailure.complete(FailureCauses.cause(failure));
+                }
+              });
+    }
+  }
+
+  private CompletionStage<Void> savePassed() {
+    return progress
+        .takePassed()
+        .map(offset -> savePositions(offset, false))
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
+  }
+
+  /** Saves the offset of an element that the projection has processed. */
+  CompletionStage<Void> save(Object offset) {
+    return inOrder(
+        () -> {
+          if (query != null && offset instanceof JournalOffset processed) {
+            return savePositions(progress.processed(processed), true);
+          }
+          return saveSerialized(offset);
+        });
+  }
+
+  private CompletionStage<Void> savePositions(Offset offset, boolean isOfElement) {
+    List<Position> reached = offsets.codec.positionsOf(offset, Objects.requireNonNull(query));
+    List<StoredProjection> records =
+        owned.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
+    return Stages.all(records, record -> advance(record, reached, isOfElement))
+        .thenApply(written -> null);
+  }
+
+  private CompletionStage<ProjectionRecord> advance(
+      StoredProjection stored, List<Position> reached, boolean isOfElement) {
+    ProjectionRecord old = stored.record();
+    List<Position> positions =
+        reached.stream().filter(it -> old.positionIn(it.partition()).isPresent()).toList();
+    if (positions.stream().allMatch(it -> isAt(old, it))) {
+      return CompletableFuture.completedFuture(old);
+    }
+    // Until the first element is saved, the provider may turn out to have offsets of its own kind,
+    // and must not be given a JournalOffset.
+    Phase phase = isOfElement ? Phase.SAVED : old.phase();
+    return write(stored.id(), old.withProgress(phase, positions, List.of()));
+  }
+
+  private static boolean isAt(ProjectionRecord record, Position position) {
+    Position stored = record.positionIn(position.partition()).orElseThrow();
+    return stored.next().offset() == position.next().offset()
+        && stored.emitted() == position.emitted();
+  }
+
+  private CompletionStage<Void> saveSerialized(Object offset) {
+    ProjectionRecord record =
+        instance()
+            .withSource(offsets.providersSource())
+            .withProgress(
+                Phase.SAVED, List.of(), offsets.serializer.serialize(offset, instance().offset()));
+    // Positions in a query will not advance any more, so neither the lag nor a purge may use them.
+    List<ProjectionRecordId> partitions =
+        owned.values().stream()
+            .filter(it -> !it.id().equals(offsets.id) && it.trackedQuery().isPresent())
+            .map(StoredProjection::id)
+            .toList();
+    return Stages.all(partitions, id -> write(id, ProjectionRecord.NEW))
+        .thenCompose(written -> write(offsets.id, record))
+        .thenApply(written -> null);
+  }
+
+  private CompletionStage<ProjectionRecord> write(ProjectionRecordId id, ProjectionRecord record) {
+    StoredProjection old = Objects.requireNonNull(owned.get(id));
+    if (old.record().equals(record)) {
+      return CompletableFuture.completedFuture(record);
+    }
+    return offsets
+        .store
+        .call(store -> store.replace(old, record))
+        .handle(
+            (written, failure) -> {
+              if (failure != null) {
+                throw new CompletionException(
+                    ProjectionStore.isConflict(failure) ? deposed() : FailureCauses.cause(failure));
+              }
+              owned.put(id, written);
+              return record;
+            });
+  }
+
+  private JournalException deposed() {
+    return new JournalException(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        "%s has not saved its offset, because another instance has taken it over. It restarts from the stored offset. This is normal during a failover or a deployment; otherwise, check that no two instances have the same ID or overlapping slices"
+            .formatted(offsets.id.describe()));
+  }
+
+  private void requireOpen() {
+    if (isClosed) {
+      throw new IllegalStateException(offsets.id.describe() + " was stopped while it was starting");
+    }
+  }
+
+  private ProjectionRecord instance() {
+    return Objects.requireNonNull(owned.get(offsets.id)).record();
+  }
+
+  private <T> CompletionStage<T> inOrder(Supplier<CompletionStage<T>> operation) {
+    return writes.run(offsets.id.name(), operation);
+  }
+}

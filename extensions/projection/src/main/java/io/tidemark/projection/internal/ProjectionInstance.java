@@ -1,0 +1,152 @@
+package io.tidemark.projection.internal;
+
+import static io.tidemark.projection.internal.ProjectionAttempt.toScala;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.japi.pf.PFBuilder;
+import akka.projection.RunningProjection;
+import akka.projection.RunningProjectionManagement;
+import akka.projection.internal.ManagementState;
+import akka.projection.internal.ProjectionSettings;
+import akka.stream.KillSwitches;
+import akka.stream.RestartSettings;
+import akka.stream.SharedKillSwitch;
+import akka.stream.javadsl.RestartSource;
+import akka.stream.javadsl.Source;
+import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.supervision.BackgroundFailures;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.concurrent.Promise;
+import scala.jdk.javaapi.OptionConverters;
+
+/**
+ * A running instance of a projection. It restarts the projection's stream with a backoff after each
+ * failure, and carries out the requests of {@code ProjectionManagement}. This class is thread-safe.
+ *
+ * <p>To change the offset or the pause flag, Akka stops this instance, calls the setter, and then
+ * runs a new instance.
+ */
+final class ProjectionInstance<O, E> implements RunningProjection, RunningProjectionManagement<O> {
+  private final ActorSystem<?> system;
+  private final ProjectionParts<O, E> projection;
+  private final InstanceOffsets offsets;
+  private final FailureReporter<E> reporter;
+  private final SharedKillSwitch restarts = KillSwitches.shared("restarts");
+
+  private @Nullable ProjectionAttempt<O, E> attempt;
+  private CompletableFuture<Done> attemptEnded = CompletableFuture.completedFuture(Done.done());
+  private boolean isStopped;
+
+  ProjectionInstance(ActorSystem<?> system, ProjectionParts<O, E> projection) {
+    this.system = system;
+    this.projection = projection;
+    this.offsets = new InstanceOffsets(system, projection.projectionId(), projection.provider());
+    this.reporter =
+        new FailureReporter<>(
+            projection.statusObserver(),
+            BackgroundFailures.get(system),
+            offsets.id,
+            projection.provider()::extractOffset);
+  }
+
+  void start() {
+    RestartSettings backoff =
+        projection
+            .restartBackoff()
+            .orElseGet(() -> ProjectionSettings.apply(system).restartBackoff());
+    ForeignStages.detach(
+        RestartSource.onFailuresWithBackoff(backoff, this::attemptUnlessStopped)
+            .via(restarts.flow())
+            .run(system));
+  }
+
+  private synchronized Source<Done, ?> attemptUnlessStopped() {
+    if (isStopped) {
+      return Source.empty();
+    }
+    return newAttempt()
+        .asJava()
+        .recoverWithRetries(
+            1,
+            new PFBuilder<Throwable, akka.stream.Graph<akka.stream.SourceShape<Done>, NotUsed>>()
+                .match(RunningProjection.AbortProjectionException$.class, abort -> Source.empty())
+                .build());
+  }
+
+  /** Returns the stream of one attempt, which must be materialized once. */
+  synchronized akka.stream.scaladsl.Source<Done, Future<Done>> newAttempt() {
+    OffsetWriter writer = new OffsetWriter(offsets);
+    attempt = new ProjectionAttempt<>(system, projection, offsets, writer, reporter);
+    akka.stream.scaladsl.Source<Done, Future<Done>> stream;
+    try {
+      stream = attempt.mappedSource();
+    } catch (RuntimeException failure) {
+      // The application's handler factory has thrown, which Akka would not report or retry.
+      reporter.failed(projection.projectionId(), failure);
+      stream =
+          akka.stream.scaladsl.Source.<Done>failed(failure)
+              .mapMaterializedValue(notUsed -> Promise.<Done>failed(failure).future());
+    }
+    CompletableFuture<Done> ended = new CompletableFuture<>();
+    attemptEnded = ended;
+    return stream.mapMaterializedValue(
+        termination -> {
+          termination.onComplete(
+              result -> {
+                writer.close();
+                return ended.complete(Done.done());
+              },
+              system.executionContext());
+          return termination;
+        });
+  }
+
+  /**
+   * Completes when the stream has ended and has saved its last offset. It does not wait for the
+   * backoff after a failure, because that is when an operator needs to change the offset.
+   */
+  @Override
+  public synchronized Future<Done> stop() {
+    isStopped = true;
+    reporter.close();
+    if (attempt != null) {
+      attempt.stop();
+    }
+    return toScala(attemptEnded.whenComplete((done, failure) -> restarts.shutdown()));
+  }
+
+  @Override
+  @SuppressWarnings("unchecked")
+  public Future<Option<O>> getOffset() {
+    return toScala(
+        offsets
+            .read(offsets.id)
+            .thenCompose(offsets::offsetOf)
+            .thenApply(offset -> (Option<O>) OptionConverters.toScala(offset)));
+  }
+
+  @Override
+  public Future<Done> setOffset(Option<O> offset) {
+    Optional<Object> requested = OptionConverters.toJava(offset).map(Object.class::cast);
+    return toScala(offsets.replace(requested).thenApply(replaced -> Done.done()));
+  }
+
+  @Override
+  public Future<Option<ManagementState>> getManagementState() {
+    return toScala(
+        offsets
+            .read(offsets.id)
+            .thenApply(instance -> Option.apply(new ManagementState(instance.isPaused()))));
+  }
+
+  @Override
+  public Future<Done> setPaused(boolean paused) {
+    return toScala(offsets.takeOver(old -> old.withPaused(paused)).thenApply(it -> Done.done()));
+  }
+}

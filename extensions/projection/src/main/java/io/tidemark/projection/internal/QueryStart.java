@@ -1,0 +1,68 @@
+package io.tidemark.projection.internal;
+
+import akka.persistence.query.Offset;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/**
+ * Decides where a projection's query begins in the partitions of one record.
+ *
+ * <p>After the ranges of slices have changed, the partitions of one instance can have different
+ * histories, which a single offset cannot express. For each record, the first of these applies: its
+ * own positions, the offset that an operator has set, the end of the events that a journal
+ * migration has copied, and the offset that the source provider asks for.
+ */
+final class QueryStart {
+  private final InstanceOffsets offsets;
+  private final ProjectionRecord migrated;
+  private final Offset requested;
+  private final Function<Offset, CompletionStage<Offset>> resolve;
+
+  /** Translating a time scans the journal, so all records share the result. */
+  private final Map<Offset, CompletionStage<Offset>> resolved = new ConcurrentHashMap<>();
+
+  QueryStart(
+      InstanceOffsets offsets,
+      ProjectionRecord migrated,
+      Offset requested,
+      Function<Offset, CompletionStage<Offset>> resolve) {
+    this.offsets = offsets;
+    this.migrated = migrated;
+    this.requested = requested;
+    this.resolve = resolve;
+  }
+
+  /**
+   * Returns the record with a position for each partition.
+   *
+   * @param query the part of the projection's query that the record tracks
+   */
+  CompletionStage<ProjectionRecord> positioned(ProjectionRecord record, Query query) {
+    if (record.source().equals(query) && !record.positions().isEmpty()) {
+      return CompletableFuture.completedFuture(record);
+    }
+    ProjectionRecord current = record.withSource(query);
+    if (record.phase() != Phase.RESET
+        && migrated.source() instanceof Query copied
+        && copied.journal().equals(query.journal())) {
+      List<Position> ends =
+          query.partitions().stream().map(it -> migrated.positionIn(it).orElseThrow()).toList();
+      return CompletableFuture.completedFuture(current.withProgress(Phase.SAVED, ends, List.of()));
+    }
+    Offset start = (Offset) offsets.serializer.deserialize(record.offset()).orElse(requested);
+    Phase phase = record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED;
+    return resolved
+        .computeIfAbsent(start, resolve)
+        .thenApply(
+            offset ->
+                current.withProgress(phase, offsets.codec.positionsOf(offset, query), List.of()));
+  }
+}

@@ -1,0 +1,104 @@
+package io.tidemark.projection;
+
+import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.projection.RunningProjections.eventually;
+import static io.tidemark.projection.RunningProjections.handler;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.journal.Tagged;
+import akka.projection.ProjectionId;
+import akka.projection.eventsourced.javadsl.EventSourcedProvider;
+import akka.projection.javadsl.ProjectionManagement;
+import io.tidemark.entities.JournalQueries;
+import io.tidemark.entities.Notebook;
+import io.tidemark.migration.JournalMigration;
+import io.tidemark.migration.JournalMigration.Options;
+import io.tidemark.migration.JournalMigration.Plugins;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Migrates from the default journal, which holds the offsets, to one with fewer partitions. */
+@Tag("long")
+class MigratedProjectionTest {
+  @RegisterExtension
+  private static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.singleNode()
+          .withSettings(
+              """
+              include required(classpath("tidemark-journal.conf"))
+              # Akka repeats a request after this time, which would rewind twice on a busy host.
+              akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
+              new.journal = ${tidemark.entities.journal} { journal-name = second, partitions = 2 }
+              new.snapshot-store = ${tidemark.entities.snapshot-store} { journal-name = second, partitions = 2 }
+              new.query = ${tidemark.entities.query} { journal-name = second, partitions = 2, write-plugin = new.journal }
+              """);
+
+  private static final Plugins NEW = new Plugins("new.journal", "new.query", "new.snapshot-store");
+  private static final Duration SOON = Duration.ofMillis(100);
+
+  private final ActorSystem<Void> system = TIDEMARK.node(1);
+  private final RunningProjections projections = new RunningProjections(system);
+  private final List<String> seen = new CopyOnWriteArrayList<>();
+
+  private void start(String query, int ranges) {
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+                ProjectionId.of("by-tag", "carts"),
+                EventSourcedProvider.<String>eventsByTag(system, query, "carts"),
+                () -> handler(it -> seen.add("tag " + it.event())))
+            .withRestartBackoff(SOON, SOON, 0));
+    for (var range : EventSourcedProvider.sliceRanges(system, query, ranges)) {
+      projections.start(
+          TidemarkProjection.atLeastOnce(
+                  ProjectionId.of("by-slices", range.first() + "-" + range.second()),
+                  EventSourcedProvider.<String>eventsBySlices(
+                      system, query, "Cart", range.first(), range.second()),
+                  () -> handler(it -> seen.add("slices " + it.event())))
+              .withRestartBackoff(SOON, SOON, 0));
+    }
+  }
+
+  private void stopAfter(String... expected) {
+    eventually().until(() -> seen.size() >= expected.length);
+    projections.stopAll();
+    assertThat(seen).containsExactlyInAnyOrder(expected);
+    seen.clear();
+  }
+
+  private static Tagged event(String name) {
+    return new Tagged(name, Set.of("carts"));
+  }
+
+  @Test
+  void projections_keep_their_names_and_continue_after_the_copied_events() {
+    Notebook cart = Notebook.of(system, "Cart|a", "", "").write(event("early"));
+    start(JournalQueries.IDENTIFIER, 1);
+    stopAfter("tag early", "slices early");
+    cart.write(event("late"));
+    JournalMigration migration =
+        JournalMigration.of(system, Plugins.TIDEMARK, NEW, Options.of(Set.of("by-tag")), it -> {});
+    assertSays(failureOf(migration.finish()), "[by-slices, by-tag] have not handled");
+    start(JournalQueries.IDENTIFIER, 1);
+    stopAfter("tag late", "slices late");
+
+    assertEquals(List.of("by-slices", "by-tag"), result(migration.finish()).projections());
+    Notebook.of(system, "Cart|a", NEW.journal(), NEW.snapshotStore()).write(event("new"));
+
+    start(NEW.query(), 2);
+    stopAfter("tag new", "slices new");
+    start(NEW.query(), 2);
+    projections.awaitManageable(ProjectionId.of("by-tag", "carts"));
+    result(ProjectionManagement.get(system).clearOffset(ProjectionId.of("by-tag", "carts")));
+    stopAfter("tag early", "tag late", "tag new");
+  }
+}

@@ -1,0 +1,54 @@
+package io.tidemark.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.record.Record;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Finds the outboxes that may not have published all events in one partition of a state machine
+ * type. Like {@link UnfinishedMessages}, it reads the partition's records and needs none of the
+ * application's code.
+ */
+final class UnpublishedEvents {
+  private static final String COMPACTION_LIMIT = "\0h\0";
+  private static final String EVENT_TYPE_HEADER = "type";
+
+  /** The offset below which each outbox is known to have published everything. */
+  private final SortedMap<String, Long> limits = new TreeMap<>();
+
+  private long lastEvent = -1;
+
+  void apply(Record record) {
+    String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
+    ByteBuffer value = record.value();
+    if (key.startsWith(COMPACTION_LIMIT)) {
+      String outbox = key.substring(COMPACTION_LIMIT.length());
+      if (value == null) {
+        limits.remove(outbox);
+      } else {
+        limits.put(outbox, new FieldReader(value).number());
+      }
+    } else if (!key.startsWith("\0")
+        && record.headers().stream().anyMatch(it -> it.key().equals(EVENT_TYPE_HEADER))) {
+      lastEvent = record.offset();
+    }
+  }
+
+  /** Returns the offset of the last event, or −1 if there is none. */
+  long lastEvent() {
+    return lastEvent;
+  }
+
+  /**
+   * Returns the outboxes whose compaction limit has not passed the last event. A limit follows the
+   * outbox's commits with a delay, so only its consumer group knows whether it is really behind.
+   */
+  List<String> outboxesToCheck() {
+    return limits.keySet().stream().filter(outbox -> limits.get(outbox) <= lastEvent).toList();
+  }
+}

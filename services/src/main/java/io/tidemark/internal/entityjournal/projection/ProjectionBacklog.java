@@ -1,0 +1,196 @@
+package io.tidemark.internal.entityjournal.projection;
+
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import io.tidemark.internal.protocol.OperationKind;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+
+/**
+ * Finds the events of one journal that projections have not yet processed.
+ *
+ * <p>Comparing a stored offset with the end of the log is not enough, because a projection's offset
+ * stays at its last event while events with other tags or of other entity types follow. This class
+ * therefore repeats the projection's query from the stored offset. The journal's index skips the
+ * records that cannot match, so this is cheap for a projection that has caught up. It also works
+ * while the projection is not running.
+ */
+public record ProjectionBacklog(JournalPartitions journal) {
+  private static final int PAGE_BYTES = 64 << 10;
+
+  /**
+   * The unprocessed events of a projection. A change of a durable state counts as an event.
+   *
+   * @param events exact for a small backlog, and otherwise extrapolated from its first page
+   * @param oldestTimestamp when the oldest of them was written, in milliseconds since the epoch, or
+   *     {@link Long#MAX_VALUE} if there is none or its time is unknown
+   */
+  public record Lag(long events, long oldestTimestamp) {
+    public static final Lag NONE = new Lag(0, Long.MAX_VALUE);
+
+    public Lag plus(Lag other) {
+      return new Lag(events + other.events, Math.min(oldestTimestamp, other.oldestTimestamp));
+    }
+  }
+
+  /**
+   * Returns the sorted names of the projections that have yet to process an event or the durable
+   * state of an entity. The result covers all writes that were acknowledged before the call.
+   *
+   * @param projections the result of {@link ProjectionStore#list}
+   */
+  public CompletionStage<List<String>> projectionsBehind(
+      String persistenceId, List<StoredProjection> projections) {
+    List<StoredProjection> readers =
+        projections.stream().filter(it -> mayRead(it, persistenceId)).toList();
+    return Stages.all(
+            readers,
+            reader ->
+                isBehindWith(reader, persistenceId)
+                    .thenApply(isBehind -> Optional.of(reader.id().name()).filter(it -> isBehind)))
+        .thenApply(names -> names.stream().flatMap(Optional::stream).distinct().sorted().toList());
+  }
+
+  private boolean mayRead(StoredProjection projection, String persistenceId) {
+    StreamId entity = StreamId.Kind.EVENTS.of(persistenceId);
+    return queryOf(projection)
+        .filter(query -> query.filter().hasSliceOf(entity))
+        .filter(
+            query -> !query.isBySlices() || query.selection().name().equals(entity.entityType()))
+        .isPresent();
+  }
+
+  private CompletionStage<Boolean> isBehindWith(StoredProjection projection, String persistenceId) {
+    int slice = StreamId.Kind.EVENTS.of(persistenceId).slice();
+    Query query = queryOf(projection).orElseThrow().inSlices(slice, slice);
+    return isBehind(projection, query, persistenceId::equals);
+  }
+
+  /** Returns whether a record tracks a query of this journal. */
+  public boolean isSourceOf(StoredProjection projection) {
+    return queryOf(projection).isPresent();
+  }
+
+  /**
+   * Returns whether one of the selected entities has an unprocessed event.
+   *
+   * @param projection a record for which {@link #isSourceOf} is true
+   */
+  public CompletionStage<Boolean> isBehind(
+      StoredProjection projection, Predicate<String> persistenceIds) {
+    return isBehind(projection, queryOf(projection).orElseThrow(), persistenceIds);
+  }
+
+  private CompletionStage<Boolean> isBehind(
+      StoredProjection projection, Query query, Predicate<String> persistenceIds) {
+    Predicate<ScannedRecord> isWanted =
+        entry -> persistenceIds.test(entry.id().persistenceId()) && !entry.isPurge();
+    // A projection whose offset is not in the log's history cannot have processed anything new.
+    return Stages.all(
+            query.partitions(),
+            partition ->
+                firstPage(partition, query.filter(), startOf(projection, partition), isWanted)
+                    .thenApply(page -> page.diverges() || hasEvent(page, isWanted)))
+        .thenApply(partitions -> partitions.contains(true));
+  }
+
+  /** Returns the lag of one record, which is none if the record tracks no query of this journal. */
+  public CompletionStage<Lag> lagOf(StoredProjection projection) {
+    List<Integer> partitions = queryOf(projection).map(Query::partitions).orElse(List.of());
+    return Stages.all(partitions, partition -> lagIn(projection, partition))
+        .thenApply(lags -> lags.stream().reduce(Lag.NONE, Lag::plus));
+  }
+
+  private CompletionStage<Lag> lagIn(StoredProjection projection, int partition) {
+    ScanFilter filter = queryOf(projection).orElseThrow().filter();
+    Optional<Position> position = projection.record().positionIn(partition);
+    return firstPage(partition, filter, startOf(projection, partition), entry -> true)
+        .thenApply(page -> lagOf(page, position));
+  }
+
+  private static Lag lagOf(ScanPage page, Optional<Position> position) {
+    if (page.diverges()) {
+      // The projection cannot continue, and has to start again from the beginning.
+      return new Lag(page.end().offset(), Long.MAX_VALUE);
+    }
+    long events = 0;
+    long oldest = Long.MAX_VALUE;
+    for (ScannedRecord entry : page.entries()) {
+      events += eventsIn(entry);
+      if (position.isPresent() && entry.offset() < position.get().next().offset()) {
+        // An event adapter may have split the events, so at least one is still unprocessed.
+        events = Math.max(1, events - position.get().emitted());
+      }
+      oldest = Math.min(oldest, timestampOf(entry));
+    }
+    if (page.isCut() && events > 0) {
+      long first = page.entries().get(0).offset();
+      double share = (double) (page.next().offset() - first) / (page.end().offset() - first);
+      events = Math.round(events / share);
+    }
+    return new Lag(events, oldest);
+  }
+
+  /** Scans to the first page that has a wanted event, or to the end of the partition. */
+  private CompletionStage<ScanPage> firstPage(
+      int partition, ScanFilter filter, LogPosition from, Predicate<ScannedRecord> isWanted) {
+    return journal
+        .scan(
+            OperationKind.READ,
+            partition,
+            new ScanRequest(filter, from, Long.MAX_VALUE, PAGE_BYTES))
+        .thenCompose(
+            page -> {
+              if (page.isCut() && !hasEvent(page, isWanted)) {
+                return firstPage(partition, filter, page.next(), isWanted);
+              }
+              return CompletableFuture.completedFuture(page);
+            });
+  }
+
+  private Optional<Query> queryOf(StoredProjection projection) {
+    return projection.trackedQuery().filter(query -> query.journal().equals(journal.journal()));
+  }
+
+  private static LogPosition startOf(StoredProjection projection, int partition) {
+    Optional<Position> position = projection.record().positionIn(partition);
+    LogPosition next = position.map(Position::next).orElse(LogPosition.START);
+    if (position.isPresent() && position.get().emitted() > 0) {
+      return new LogPosition(next.journal(), next.offset() - 1, -1);
+    }
+    return next;
+  }
+
+  private static boolean hasEvent(ScanPage page, Predicate<ScannedRecord> isWanted) {
+    return page.entries().stream().anyMatch(entry -> isWanted.test(entry) && eventsIn(entry) > 0);
+  }
+
+  private static int eventsIn(ScannedRecord entry) {
+    JournalRecord content = entry.content();
+    if (content instanceof JournalRecord.Events write) {
+      return write.events().size();
+    }
+    boolean isEvent =
+        content instanceof JournalRecord.State || content instanceof JournalRecord.LargeValueCommit;
+    return isEvent ? 1 : 0;
+  }
+
+  private static long timestampOf(ScannedRecord entry) {
+    JournalRecord content = entry.content();
+    if (content instanceof JournalRecord.Events write && !write.events().isEmpty()) {
+      return write.events().get(0).timestamp();
+    }
+    return content instanceof JournalRecord.State state ? state.timestamp() : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.internal.entityjournal.projection;
+
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+
+/** Identifies one of the {@link ProjectionRecord}s of a projection. */
+public sealed interface ProjectionRecordId {
+  /** Returns the name in the projection's {@code ProjectionId}, which all its instances share. */
+  String name();
+
+  /**
+   * The record of one {@code ProjectionId}. It holds the pause flag and, unless the projection
+   * reads by slices, the offset.
+   */
+  record Instance(String name, String key) implements ProjectionRecordId {
+    /** Names the instance in errors, and in the cluster's status while it fails. */
+    public String describe() {
+      return descriptionPrefix(name) + key + "')";
+    }
+
+    /** Returns how the descriptions of all instances of a projection begin. */
+    public static String descriptionPrefix(String name) {
+      return "Projection '" + name + "' (key '";
+    }
+  }
+
+  /**
+   * The offset of a projection by slices in one journal partition. It does not depend on an
+   * instance's key, so the number of instances can change.
+   *
+   * @param query covers exactly that partition
+   */
+  record Slices(String name, ProjectionSource.Query query) implements ProjectionRecordId {}
+
+  /** Where the instances of a projection begin after a journal migration. */
+  record Migrated(String name) implements ProjectionRecordId {}
+
+  /** Returns a text that is different for each record, for its durable state's persistence ID. */
+  default String path() {
+    // Names and keys may contain any character, so the length keeps different IDs apart.
+    String start = name().length() + ":" + name();
+    if (this instanceof Instance instance) {
+      return start + "/key/" + instance.key();
+    }
+    if (this instanceof Slices slices) {
+      ProjectionSource.Query query = slices.query();
+      return "%s/slices/%s/%s/%s%s"
+          .formatted(
+              start,
+              query.minSlice(),
+              query.journal().topic(),
+              query.selection().kind().prefix(),
+              query.selection().name());
+    }
+    return start + "/migrated";
+  }
+
+  static void write(FieldWriter out, ProjectionRecordId id) {
+    if (id instanceof Instance instance) {
+      out.number(1).text(id.name()).text(instance.key());
+    } else if (id instanceof Slices slices) {
+      ProjectionSource.write(out.number(2).text(id.name()), slices.query());
+    } else {
+      out.number(3).text(id.name());
+    }
+  }
+
+  static ProjectionRecordId read(FieldReader in) {
+    int kind = (int) in.number();
+    return switch (kind) {
+      case 1 -> new Instance(in.text(), in.text());
+      case 2 -> new Slices(in.text(), (ProjectionSource.Query) ProjectionSource.read(in));
+      case 3 -> new Migrated(in.text());
+      default -> throw NewerFormatException.ofKind("projection record", kind);
+    };
+  }
+}

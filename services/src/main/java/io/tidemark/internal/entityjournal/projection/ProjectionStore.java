@@ -1,0 +1,209 @@
+package io.tidemark.internal.entityjournal.projection;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.dispatch.FailureCauses;
+import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.store.StateStore;
+import io.tidemark.internal.format.FieldReader;
+import io.tidemark.internal.format.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Keeps the records of Akka Projections as durable states in a replicated journal. This class is
+ * thread-safe.
+ *
+ * <p>An application stores all its offsets in its default journal, whichever journal or topic a
+ * projection reads, because an offset must be read before the projection's source is known. One
+ * further durable state, the directory, lists the IDs of all records, so that they can be found
+ * without scanning the journal.
+ *
+ * <p>Invariant: each write names the revision that it replaces. An instance of a projection takes
+ * over a record by writing it, after which all writes of its predecessor fail.
+ */
+public final class ProjectionStore {
+  public static final String ENTITY_TYPE = "tidemark-projection";
+
+  /** The start of the persistence IDs of all durable states that this class writes. */
+  public static final String PREFIX = ENTITY_TYPE + "|";
+
+  private static final String DIRECTORY = PREFIX + "directory";
+  private static final int MAX_RECORDS = 10_000;
+
+  /** Each failed attempt means that another writer has succeeded. */
+  private static final int MAX_ATTEMPTS = 100;
+
+  /** The ID of Akka's serializer for byte arrays. */
+  private static final int BYTES_SERIALIZER = 4;
+
+  private final StateStore states;
+
+  /** Keeps the instances that start together on this node from competing for the directory. */
+  private final PerEntitySequencer directoryChanges = new PerEntitySequencer();
+
+  public ProjectionStore(JournalPartitions journal) {
+    // A migration closes the journal to entities, but it may still hold the offsets of projections
+    // that read the new journal or a topic.
+    this.states = new StateStore(new MigrationJournalPartitions(journal));
+  }
+
+  /** Reads the records of all projections. */
+  public CompletionStage<List<StoredProjection>> list() {
+    return ids().thenCompose(ids -> Stages.all(ids, this::read));
+  }
+
+  /** Reads a record, which is in the phase NEW if it does not exist. */
+  public CompletionStage<StoredProjection> read(ProjectionRecordId id) {
+    return states
+        .get(persistenceIdOf(id))
+        .thenApply(
+            state ->
+                new StoredProjection(
+                    id,
+                    revisionOf(state),
+                    bytesOf(state).map(ProjectionRecord::decode).orElseGet(() -> newRecord(id))));
+  }
+
+  private static ProjectionRecord newRecord(ProjectionRecordId id) {
+    if (id instanceof ProjectionRecordId.Slices slices) {
+      return ProjectionRecord.NEW.withSource(slices.query());
+    }
+    return ProjectionRecord.NEW;
+  }
+
+  /**
+   * Replaces a record, unless it has been written since. In that case, the stage fails with an
+   * exception for which {@link #isConflict} is true.
+   */
+  public CompletionStage<StoredProjection> replace(StoredProjection old, ProjectionRecord record) {
+    long revision = old.revision() + 1;
+    return put(persistenceIdOf(old.id()), revision, record.encode())
+        .thenApply(done -> new StoredProjection(old.id(), revision, record));
+  }
+
+  /**
+   * Changes the newest revision of a record. It writes even if the content stays the same, and so
+   * deposes the instance that has written the record before.
+   *
+   * @param change may be called several times
+   */
+  public CompletionStage<StoredProjection> takeOver(
+      ProjectionRecordId id, UnaryOperator<ProjectionRecord> change) {
+    return retryConflicts(
+        MAX_ATTEMPTS, () -> read(id).thenCompose(old -> replace(old, change.apply(old.record()))));
+  }
+
+  /** Adds records to the directory. Call it before writing them for the first time. */
+  public CompletionStage<Void> register(Collection<? extends ProjectionRecordId> ids) {
+    return changeDirectory(all -> all.addAll(ids));
+  }
+
+  /** Deletes all records of a projection. */
+  public CompletionStage<Void> remove(String name) {
+    // The directory changes last, so that a repeated call still finds the remaining records.
+    return ids()
+        .thenApply(ids -> ids.stream().filter(id -> id.name().equals(name)).toList())
+        .thenCompose(
+            ids ->
+                Stages.all(ids, this::delete)
+                    .thenCompose(done -> changeDirectory(all -> ids.forEach(all::remove))));
+  }
+
+  private CompletionStage<Void> delete(ProjectionRecordId id) {
+    return retryConflicts(MAX_ATTEMPTS, () -> states.delete(persistenceIdOf(id), 0, 0));
+  }
+
+  /** Returns whether a write has failed because another writer has replaced the revision. */
+  public static boolean isConflict(Throwable failure) {
+    return FailureCauses.cause(failure) instanceof JournalException refusal
+        && refusal.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+  }
+
+  private CompletionStage<List<ProjectionRecordId>> ids() {
+    return states.get(DIRECTORY).thenApply(ProjectionStore::idsIn);
+  }
+
+  private CompletionStage<Void> changeDirectory(Consumer<Set<ProjectionRecordId>> change) {
+    return directoryChanges.run(
+        DIRECTORY,
+        () ->
+            retryConflicts(
+                MAX_ATTEMPTS,
+                () -> states.get(DIRECTORY).thenCompose(old -> writeDirectory(old, change))));
+  }
+
+  private CompletionStage<Void> writeDirectory(
+      Optional<State> old, Consumer<Set<ProjectionRecordId>> change) {
+    Set<ProjectionRecordId> before = new LinkedHashSet<>(idsIn(old));
+    Set<ProjectionRecordId> after = new LinkedHashSet<>(before);
+    change.accept(after);
+    if (after.equals(before)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    if (after.size() > MAX_RECORDS) {
+      throw new JournalException(
+          ErrorCode.INVALID_REQUEST,
+          "No further projection can start, because the journal holds at most %s offsets. Remove unused projections with TidemarkProjection.remove"
+              .formatted(MAX_RECORDS));
+    }
+    ByteBuffer bytes = new FieldWriter().list(after, ProjectionRecordId::write).toBuffer();
+    return put(DIRECTORY, revisionOf(old) + 1, bytes);
+  }
+
+  private CompletionStage<Void> put(String persistenceId, long revision, ByteBuffer bytes) {
+    // The tag keeps these states out of a query for the application's untagged states. Nothing
+    // reads their timestamp.
+    return states.put(
+        persistenceId, revision, 0, PREFIX, new SerializedPayload(BYTES_SERIALIZER, "", bytes));
+  }
+
+  private static <T> CompletionStage<T> retryConflicts(
+      int attempts, Supplier<CompletionStage<T>> write) {
+    return write
+        .get()
+        .<CompletionStage<T>>handle(
+            (result, failure) -> {
+              if (failure == null) {
+                return CompletableFuture.completedFuture(result);
+              }
+              if (attempts > 1 && isConflict(failure)) {
+                return retryConflicts(attempts - 1, write);
+              }
+              return CompletableFuture.failedFuture(failure);
+            })
+        .thenCompose(Function.identity());
+  }
+
+  private static List<ProjectionRecordId> idsIn(Optional<State> directory) {
+    return bytesOf(directory)
+        .map(bytes -> new FieldReader(bytes).list(ProjectionRecordId::read))
+        .orElse(List.of());
+  }
+
+  private static Optional<ByteBuffer> bytesOf(Optional<State> state) {
+    return state.flatMap(State::value).map(payload -> payload.bytes().duplicate());
+  }
+
+  private static String persistenceIdOf(ProjectionRecordId id) {
+    return PREFIX + id.path();
+  }
+
+  private static long revisionOf(Optional<State> state) {
+    return state.map(State::revision).orElse(0L);
+  }
+}

@@ -1,0 +1,38 @@
+package io.tidemark.internal.entityjournal.projection;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Runs an asynchronous operation for each element of a list, such as the records of projections.
+ */
+public final class Stages {
+  private static final int MAX_CONCURRENT = 16;
+
+  private Stages() {}
+
+  /**
+   * Returns the results in the order of the list. Up to 16 operations run at a time, and after a
+   * failure the stage waits for those that are running, and starts no others.
+   */
+  public static <T, R> CompletionStage<List<R>> all(
+      List<T> elements, Function<T, CompletionStage<R>> operation) {
+    List<R> results = new ArrayList<>();
+    CompletionStage<Void> previous = CompletableFuture.completedFuture(null);
+    for (int from = 0; from < elements.size(); from += MAX_CONCURRENT) {
+      List<T> group = elements.subList(from, Math.min(elements.size(), from + MAX_CONCURRENT));
+      previous =
+          previous.thenCompose(
+              done -> {
+                List<CompletableFuture<R>> running =
+                    group.stream().map(it -> operation.apply(it).toCompletableFuture()).toList();
+                return CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
+                    .thenRun(() -> running.forEach(it -> results.add(it.join())));
+              });
+    }
+    return previous.thenApply(done -> results);
+  }
+}

@@ -1,0 +1,4 @@
+package shop;
+
+/** Marks the classes that Akka's Jackson serializer stores. */
+public interface JsonSerializable {}
