@@ -49,6 +49,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("share-simulation")
   void mixed_seeds_violate_nothing_and_meet_restores_recoveries_and_endless_faults() {
     isWellAndCovers(SimulationProfile.MIXED, ExpectedCoverage.of(SimulationProfile.MIXED));
   }
@@ -64,6 +65,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("share-simulation")
   void transfers_violate_nothing_and_meet_poison_deadlines_and_deletions() {
     isWellAndCovers(SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
   }
