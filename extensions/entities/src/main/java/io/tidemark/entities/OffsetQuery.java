@@ -56,24 +56,26 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
             (materializer, attributes) ->
                 attributes
                     .getAttribute(QueryObserver.class)
-                    .filter(QueryObserver::attach)
+                    .filter(observer -> observer.attach(description()))
                     .map(observer -> observedSource(observer, elements))
                     .orElse(plain))
         .mapMaterializedValue(started -> NotUsed.getInstance());
   }
 
+  private ProjectionSource.Query description() {
+    return new ProjectionSource.Query(
+        stores.journal(), filter.terms().get(0), filter.minSlice(), filter.maxSlice());
+  }
+
   /** Returns the source for a projection whose offsets Tidemark stores. */
   private <T> Source<T, NotUsed> observedSource(
       QueryObserver observer, Supplier<Elements<T>> elements) {
-    var query =
-        new ProjectionSource.Query(
-            stores.journal(), filter.terms().get(0), filter.minSlice(), filter.maxSlice());
     Supplier<Elements<ObservedElement<T>>> observed =
         () -> {
           Elements<T> converter = elements.get();
           return found -> converter.of(found).thenApply(ObservedElement::of);
         };
-    return Source.completionStage(observer.start(stores, query, from, this::resolve))
+    return Source.completionStage(observer.start(stores, description(), from, this::resolve))
         .flatMapConcat(start -> sourceFrom(startOf(start), observed))
         .mapConcat(element -> element.reportTo(observer));
   }

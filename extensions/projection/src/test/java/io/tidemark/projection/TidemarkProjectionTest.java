@@ -37,7 +37,9 @@ import akka.projection.javadsl.AtLeastOnceProjection;
 import akka.projection.javadsl.Handler;
 import akka.projection.javadsl.ProjectionManagement;
 import akka.projection.javadsl.SourceProvider;
+import akka.stream.RestartSettings;
 import akka.stream.javadsl.FlowWithContext;
+import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
@@ -65,6 +67,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -441,6 +444,149 @@ class TidemarkProjectionTest {
   }
 
   @Test
+  void a_provider_that_restarts_its_query_continues_at_the_stored_offset() {
+    RestartSettings backoff = RestartSettings.create(SOON, SOON, 0);
+    AtomicInteger queries = new AtomicInteger();
+    SourceProvider<Offset, EventEnvelope<String>> restarting =
+        new QueryProvider<>(
+            stored ->
+                RestartSource.onFailuresWithBackoff(
+                    backoff,
+                    () -> {
+                      boolean fails = queries.incrementAndGet() == 1;
+                      Offset start = stored.orElse(Offset.timestamp(Instant.now()));
+                      return JournalQueries.get(system)
+                          .<String>eventsBySlices("Restarting", 0, 1023, start)
+                          .map(
+                              envelope -> {
+                                if (fails) {
+                                  nextMillisecond();
+                                  throw new IllegalStateException("planted");
+                                }
+                                return envelope;
+                              });
+                    }),
+            EventEnvelope::offset);
+    ProjectionId id = ProjectionId.of("Restarting", "0");
+    projections.start(projection(id, restarting, recording()));
+    eventually().until(() -> projections.hasStarted(id));
+
+    entity("Restarting|1").write("a");
+
+    assertSeenOnceStopped(List.of("a"));
+  }
+
+  @Test
+  void an_applications_provider_receives_its_stored_offset_also_after_its_range_has_grown() {
+    List<String> ids = idsInAllPartitions("Grown");
+    writeToAll(ids, "a");
+    List<Boolean> hadOffset = new CopyOnWriteArrayList<>();
+    for (int maxSlice : List.of(511, 1023)) {
+      SourceProvider<Offset, EventEnvelope<String>> provider =
+          new QueryProvider<>(
+              stored -> {
+                hadOffset.add(stored.isPresent());
+                return JournalQueries.get(system)
+                    .eventsBySlices("Grown", 0, maxSlice, stored.orElse(Offset.noOffset()));
+              },
+              EventEnvelope::offset);
+      projections.start(projection(ProjectionId.of("Grown", "0"), provider, recording()));
+      assertSeenOnceStopped(Collections.nCopies(8, "a"));
+    }
+
+    assertEquals(List.of(false, true), hadOffset);
+  }
+
+  @Test
+  void a_purge_waits_for_a_projection_that_has_begun_with_a_query_of_the_current_events() {
+    ProjectionId id = ProjectionId.of("Backfilled", "0");
+    SourceProvider<Offset, EventEnvelope<String>> current =
+        new QueryProvider<>(
+            stored ->
+                JournalQueries.get(system)
+                    .currentEventsBySlices("Backfilled", 0, 1023, stored.orElse(Offset.noOffset())),
+            EventEnvelope::offset);
+    for (var provider : List.of(current, slices("Backfilled", 0, 1023))) {
+      entity("Backfilled|1").write("a");
+      projections.start(projection(id, provider, recording()));
+      assertSeenOnceStopped(List.of("a"));
+    }
+
+    entity("Backfilled|1").write("closed");
+
+    assertEquals(List.of("Backfilled"), projections.behind("Backfilled|1"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"StartingBySlices", "StartingByTag"})
+  void a_purge_waits_for_a_new_projection_whose_handler_has_not_started_yet(String name) {
+    entity(name + "|1").write(new Tagged("closed", Set.of(name)));
+    ProjectionId id = ProjectionId.of(name, "0");
+    CompletableFuture<Done> mayStart = new CompletableFuture<>();
+    if (name.equals("StartingByTag")) {
+      var provider = EventSourcedProvider.<String>eventsByTag(system, IDENTIFIER, name);
+      projections.start(TidemarkProjection.atLeastOnce(id, provider, () -> startingAt(mayStart)));
+    } else {
+      projections.start(projection(id, slices(name, 0, 1023), startingAt(mayStart)));
+    }
+    projections.awaitManageable(id);
+
+    assertEquals(List.of(name), projections.behind(name + "|1"));
+    assertEquals(List.of(), projections.behind("Unrelated|1"));
+    mayStart.complete(Done.done());
+    projections.awaitCaughtUp(name + "|1");
+    assertEquals(List.of("processed"), seen);
+  }
+
+  private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
+    return new Handler<>() {
+      @Override
+      public CompletionStage<Done> start() {
+        return mayStart;
+      }
+
+      @Override
+      public CompletionStage<Done> process(E envelope) {
+        seen.add("processed");
+        return mayStart;
+      }
+    };
+  }
+
+  @Test
+  void the_status_says_where_a_flow_or_a_group_fails() {
+    entity("Located|1").write("good", "bad");
+    Consumer<EventEnvelope<String>> check = it -> recordUnlessBad(it.event());
+
+    projections.start(
+        TidemarkProjection.atLeastOnceFlow(
+                ProjectionId.of("LocatedFlow", "0"),
+                slices("Located", 0, 1023),
+                FlowWithContext.<EventEnvelope<String>, ProjectionContext>create()
+                    .map(
+                        envelope -> {
+                          check.accept(envelope);
+                          return Done.done();
+                        }))
+            .withRestartBackoff(NEVER, NEVER, 0));
+    projections.start(
+        TidemarkProjection.groupedWithin(
+                ProjectionId.of("LocatedGroup", "0"),
+                slices("Located", 0, 1023),
+                () -> handler(group -> group.forEach(check)))
+            .withGroup(2, NEVER)
+            .withRestartBackoff(NEVER, NEVER, 0));
+
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(projections.failures())
+                    .contains(
+                        "the flow fails at or after event 2 of Located|1",
+                        "the group that begins with event 1 of Located|1"));
+  }
+
+  @Test
   void the_status_names_a_failing_event_and_an_operator_can_skip_it_during_the_backoff() {
     entity("Failing|1").write("bad").write("good");
     ProjectionId id = ProjectionId.of("Failing", "0");
@@ -475,13 +621,14 @@ class TidemarkProjectionTest {
   }
 
   private Handler<EventEnvelope<String>> failingAtBad() {
-    return handler(
-        envelope -> {
-          if (envelope.event().equals("bad")) {
-            throw new IllegalStateException("planted");
-          }
-          seen.add(envelope.event());
-        });
+    return handler(envelope -> recordUnlessBad(envelope.event()));
+  }
+
+  private void recordUnlessBad(String event) {
+    if (event.equals("bad")) {
+      throw new IllegalStateException("planted");
+    }
+    seen.add(event);
   }
 
   @Test

@@ -4,11 +4,16 @@ import akka.persistence.query.DurableStateChange;
 import akka.projection.HandlerRecoveryStrategy;
 import akka.projection.ProjectionId;
 import akka.projection.StatusObserver;
+import akka.projection.internal.FlowHandlerStrategy;
+import akka.projection.internal.GroupedHandlerStrategy;
+import akka.projection.internal.HandlerStrategy;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,10 +25,19 @@ import org.jspecify.annotations.Nullable;
  * days without anybody noticing.
  */
 final class FailureReporter<E> extends StatusObserver<E> {
+  private static final int MAX_UNFINISHED = 1_000;
+
   private final StatusObserver<E> observer;
   private final BackgroundFailures failures;
   private final String work;
   private final Function<E, ?> offsetOf;
+  private final HandlerStrategy handler;
+
+  /**
+   * The oldest envelopes that have entered a flow and have not left it. Akka does not say at which
+   * envelope a flow has failed.
+   */
+  private final List<E> unfinished = new ArrayList<>();
 
   /** What the status says at present, or null if the instance is not failing. */
   private @Nullable String reason;
@@ -38,11 +52,13 @@ final class FailureReporter<E> extends StatusObserver<E> {
       StatusObserver<E> observer,
       BackgroundFailures failures,
       ProjectionRecordId.Instance id,
-      Function<E, ?> offsetOf) {
+      Function<E, ?> offsetOf,
+      HandlerStrategy handler) {
     this.observer = observer;
     this.failures = failures;
     this.work = id.describe();
     this.offsetOf = offsetOf;
+    this.handler = handler;
   }
 
   /** Removes the failure from the status for good, because the instance is stopping. */
@@ -55,6 +71,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
   public void started(ProjectionId projectionId) {
     synchronized (this) {
       isRestarting = false;
+      unfinished.clear();
       if (reason != null) {
         // If the cause has gone, there may be no event whose success would clear the report.
         failures.reportBriefly(work, reason);
@@ -68,6 +85,9 @@ final class FailureReporter<E> extends StatusObserver<E> {
       ProjectionId projectionId, E envelope, Throwable cause, HandlerRecoveryStrategy strategy) {
     Throwable failure = FailureCauses.cause(cause);
     String event = describe(envelope);
+    if (handler instanceof GroupedHandlerStrategy<?>) {
+      event = "the group that begins with " + event;
+    }
     synchronized (this) {
       handlerFailure = failure;
       report("the handler fails at %s with %s".formatted(event, failure));
@@ -83,19 +103,40 @@ final class FailureReporter<E> extends StatusObserver<E> {
       boolean isReported = reason != null && failure.equals(handlerFailure);
       // Being deposed is a normal part of a rolling deployment.
       if (!isReported && !ProjectionStore.isConflict(failure)) {
-        report(failure.toString());
+        report(withPlaceInFlow(failure));
       }
     }
     observer.failed(projectionId, cause);
   }
 
+  private String withPlaceInFlow(Throwable failure) {
+    if (unfinished.isEmpty()) {
+      return failure.toString();
+    }
+    return "the flow fails at or after %s with %s".formatted(describe(unfinished.get(0)), failure);
+  }
+
+  private synchronized void entered(E envelope) {
+    if (handler instanceof FlowHandlerStrategy<?> && unfinished.size() < MAX_UNFINISHED) {
+      unfinished.add(envelope);
+    }
+  }
+
+  /** A flow keeps the order, so it has filtered out any older envelope that is still listed. */
+  private synchronized void finished(E envelope) {
+    int index = unfinished.indexOf(envelope);
+    unfinished.subList(0, index < 0 ? unfinished.size() : index + 1).clear();
+  }
+
   @Override
   public void beforeProcess(ProjectionId projectionId, E envelope) {
+    entered(envelope);
     observer.beforeProcess(projectionId, envelope);
   }
 
   @Override
   public void afterProcess(ProjectionId projectionId, E envelope) {
+    finished(envelope);
     progressed(true);
     observer.afterProcess(projectionId, envelope);
   }

@@ -8,6 +8,7 @@ import akka.projection.ProjectionId;
 import io.tidemark.entities.JournalOffset;
 import io.tidemark.entities.internal.projection.JournalOffsetCodec;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
@@ -57,11 +58,6 @@ final class InstanceOffsets {
         .orElse(ProjectionSource.UNKNOWN);
   }
 
-  /** Returns whether the provider says which slices it reads. */
-  boolean knowsSlices() {
-    return provider.original() instanceof BySlicesSourceProvider;
-  }
-
   CompletionStage<ProjectionRecord> read(ProjectionRecordId recordId) {
     return store.call(it -> it.read(recordId)).thenApply(StoredProjection::record);
   }
@@ -71,7 +67,55 @@ final class InstanceOffsets {
     return store.call(it -> it.register(List.of(id)).thenCompose(done -> it.takeOver(id, change)));
   }
 
-  ProjectionRecordId.Slices idOfPartition(Query query, int partition) {
+  /**
+   * Stores the query of an instance that has never run, so that a purge waits for the instance
+   * before its handler has started. The stage never fails, because a query that starts stores
+   * itself again.
+   */
+  CompletionStage<?> registerIfNew(ActorSystem<?> system) {
+    CompletionStage<?> registered =
+        store
+            .call(it -> it.read(id))
+            .thenCompose(
+                instance -> {
+                  ProjectionRecord record = instance.record();
+                  if (!record.source().equals(ProjectionSource.UNKNOWN)
+                      || !record.offset().isEmpty()) {
+                    return CompletableFuture.completedFuture(null);
+                  }
+                  return QueryProbe.queryOf(provider, system)
+                      .thenCompose(query -> register(instance, query));
+                })
+            .exceptionally(failure -> null);
+    store.includeWhenRegistered(registered);
+    return registered;
+  }
+
+  private CompletionStage<Void> register(StoredProjection instance, Optional<Query> query) {
+    if (query.isEmpty() || query.get().splitsPartition()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    if (query.get().isBySlices()) {
+      return store.call(it -> it.register(idsOfAllPartitions(query.get())));
+    }
+    ProjectionRecord record = instance.record().withSource(query.get());
+    return store
+        .call(it -> it.register(List.of(id)).thenCompose(done -> it.replace(instance, record)))
+        .thenApply(written -> null);
+  }
+
+  /** Returns the IDs for every partition of the journal, including those of other instances. */
+  List<ProjectionRecordId.Slices> idsOfAllPartitions(Query query) {
+    return inAllSlices(query).partitions().stream()
+        .map(partition -> idOfPartition(query, partition))
+        .toList();
+  }
+
+  private static Query inAllSlices(Query query) {
+    return query.inSlices(0, StreamId.SLICES - 1);
+  }
+
+  private ProjectionRecordId.Slices idOfPartition(Query query, int partition) {
     return new ProjectionRecordId.Slices(id.name(), query.inPartition(partition));
   }
 
@@ -96,6 +140,29 @@ final class InstanceOffsets {
         .thenApply(partitions -> offsetIn(partitions, query));
   }
 
+  /**
+   * Like {@link #offsetOf}, but suits the provider's next query. An application's own provider does
+   * not say which slices it reads now, so it receives an offset that covers all of them.
+   */
+  CompletionStage<Optional<Object>> offsetForProvider(ProjectionRecord instance) {
+    return offsetOf(instance)
+        .thenCompose(
+            offset -> {
+              if (offset.orElse(null) instanceof JournalOffset
+                  && instance.source() instanceof Query query
+                  && query.isBySlices()
+                  && !(provider.original() instanceof BySlicesSourceProvider)) {
+                return Stages.all(idsOfAllPartitions(query), this::read)
+                    .thenApply(all -> Optional.of(offsetAtPositionsOf(all, inAllSlices(query))));
+              }
+              return CompletableFuture.completedFuture(offset);
+            });
+  }
+
+  Offset offsetAtPositionsOf(List<ProjectionRecord> records, Query query) {
+    return codec.offsetOf(records.stream().flatMap(it -> it.positions().stream()).toList(), query);
+  }
+
   private Optional<Object> offsetIn(List<ProjectionRecord> records, Optional<Query> query) {
     for (ProjectionRecord record : records) {
       if (!record.offset().isEmpty()) {
@@ -105,8 +172,7 @@ final class InstanceOffsets {
     if (query.isEmpty() || records.stream().noneMatch(it -> it.phase() == Phase.SAVED)) {
       return Optional.empty();
     }
-    List<Position> positions = records.stream().flatMap(it -> it.positions().stream()).toList();
-    return Optional.of(codec.offsetOf(positions, query.get()));
+    return Optional.of(offsetAtPositionsOf(records, query.get()));
   }
 
   /** Replaces the offset, or clears it if the argument is empty. */

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +48,7 @@ final class OffsetWriter implements QueryObserver {
   private final CompletableFuture<Throwable> backgroundFailure = new CompletableFuture<>();
   private final PerEntitySequencer writes = new PerEntitySequencer();
   private final UnemittedProgress progress = new UnemittedProgress();
-  private final AtomicBoolean isAttached = new AtomicBoolean();
+  private final AtomicReference<Query> attached = new AtomicReference<>();
 
   /** The records that this writer has taken over, as it has last written them. */
   private final Map<ProjectionRecordId, StoredProjection> owned = new ConcurrentHashMap<>();
@@ -80,7 +80,7 @@ final class OffsetWriter implements QueryObserver {
         .thenCompose(
             instance -> {
               owned.put(instance.id(), instance);
-              return offsets.offsetOf(instance.record());
+              return offsets.offsetForProvider(instance.record());
             })
         .thenApply(
             offset -> {
@@ -109,7 +109,7 @@ final class OffsetWriter implements QueryObserver {
     if (migrated.source() instanceof Query copied && !copied.journal().equals(last.journal())) {
       return false;
     }
-    return !last.isBySlices() || (offsets.knowsSlices() && offset instanceof JournalOffset);
+    return !last.isBySlices() || offset instanceof JournalOffset;
   }
 
   /** Returns the offset for the source provider, once {@link #open} has completed. */
@@ -123,10 +123,17 @@ final class OffsetWriter implements QueryObserver {
   }
 
   @Override
-  public boolean attach() {
+  public boolean attach(Query candidate) {
     // A provider with offsets of its own kind may combine several queries in any way.
-    boolean hasOwnOffsets = instance().phase() == Phase.SAVED && !instance().offset().isEmpty();
-    return !hasOwnOffsets && isAttached.compareAndSet(false, true);
+    boolean hasOwnOffsets =
+        instance().phase() == Phase.SAVED
+            && !instance().offset().isEmpty()
+            && !(startOffset.orElse(null) instanceof JournalOffset);
+    if (hasOwnOffsets) {
+      return false;
+    }
+    // A provider that restarts its query must again continue from the stored positions.
+    return attached.compareAndSet(null, candidate) || candidate.equals(attached.get());
   }
 
   @Override
@@ -144,9 +151,7 @@ final class OffsetWriter implements QueryObserver {
               .thenApply(
                   records -> {
                     query = started;
-                    List<Position> positions =
-                        records.stream().flatMap(it -> it.positions().stream()).toList();
-                    return offsets.codec.offsetOf(positions, started);
+                    return offsets.offsetAtPositionsOf(records, started);
                   });
         });
   }
@@ -166,7 +171,7 @@ final class OffsetWriter implements QueryObserver {
         && instance().source() instanceof Query last
         && !last.selectsSameAs(started)) {
       throw new IllegalArgumentException(
-          "%s has an offset for %s, so it would skip some of %s. Give the projection a new name, or clear its offset"
+          "%s has an offset for %s, so it would skip some of %s. Give the projection a new name, or stop it and call TidemarkProjection.remove"
               .formatted(offsets.id.describe(), last.describe(), started.describe()));
     }
   }
@@ -189,10 +194,7 @@ final class OffsetWriter implements QueryObserver {
           .thenApply(List::of);
     }
     // Register all partitions, so that the lag and a purge also count instances that never start.
-    List<ProjectionRecordId.Slices> all =
-        started.inSlices(0, StreamId.SLICES - 1).partitions().stream()
-            .map(partition -> offsets.idOfPartition(started, partition))
-            .toList();
+    List<ProjectionRecordId.Slices> all = offsets.idsOfAllPartitions(started);
     List<ProjectionRecordId.Slices> own = started.partitions().stream().map(all::get).toList();
     ProjectionRecord instance =
         instance().withSource(started).withProgress(Phase.STARTED, List.of(), List.of());

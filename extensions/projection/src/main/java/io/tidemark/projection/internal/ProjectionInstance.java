@@ -52,7 +52,8 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             projection.statusObserver(),
             BackgroundFailures.get(system),
             offsets.id,
-            projection.provider()::extractOffset);
+            projection.provider()::extractOffset,
+            projection.handlerStrategy());
   }
 
   void start() {
@@ -61,7 +62,9 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             .restartBackoff()
             .orElseGet(() -> ProjectionSettings.apply(system).restartBackoff());
     ForeignStages.detach(
-        RestartSource.onFailuresWithBackoff(backoff, this::attemptUnlessStopped)
+        Source.completionStage(offsets.registerIfNew(system).thenApply(registered -> backoff))
+            .flatMapConcat(
+                it -> RestartSource.onFailuresWithBackoff(it, this::attemptUnlessStopped))
             .via(restarts.flow())
             .run(system));
   }

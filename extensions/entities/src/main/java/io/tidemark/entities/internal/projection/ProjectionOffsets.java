@@ -10,8 +10,10 @@ import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -30,6 +32,7 @@ public final class ProjectionOffsets implements Extension {
 
   private final JournalStores home;
   private final CompletionStage<ProjectionStore> store;
+  private final Set<CompletableFuture<?>> registrations = ConcurrentHashMap.newKeySet();
 
   private ProjectionOffsets(JournalStores home) {
     this.home = home;
@@ -45,6 +48,17 @@ public final class ProjectionOffsets implements Extension {
   /** Runs an operation as soon as the node has started. */
   public <T> CompletionStage<T> call(Function<ProjectionStore, CompletionStage<T>> operation) {
     return home.call(started -> store.thenCompose(operation));
+  }
+
+  /** Makes {@link #projectionsBehind} wait until a starting projection has stored its query. */
+  public void includeWhenRegistered(CompletionStage<?> registration) {
+    CompletableFuture<?> ended = registration.handle((done, failure) -> done).toCompletableFuture();
+    registrations.add(ended);
+    ended.thenRun(() -> registrations.remove(ended));
+  }
+
+  private CompletionStage<Void> whenRegistered() {
+    return CompletableFuture.allOf(registrations.toArray(CompletableFuture<?>[]::new));
   }
 
   /**
@@ -63,7 +77,8 @@ public final class ProjectionOffsets implements Extension {
                 .streams()
                 // This read waits until the node has the cluster's metadata, which list() needs.
                 .head(journal.journal().partitionOf(entity), entity.key())
-                .thenCompose(head -> list())
+                .thenCompose(head -> whenRegistered())
+                .thenCompose(registered -> list())
                 .thenCompose(
                     projections ->
                         new ProjectionBacklog(started.streams())

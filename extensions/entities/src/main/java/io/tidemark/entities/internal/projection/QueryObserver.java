@@ -17,7 +17,7 @@ import java.util.function.Function;
  */
 public interface QueryObserver extends Attributes.Attribute {
   /** Returns whether the observer follows this query. If not, no other method is called. */
-  boolean attach();
+  boolean attach(Query query);
 
   /**
    * Returns the {@code JournalOffset} at which the query begins.
