@@ -6,6 +6,7 @@ import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.record.Record;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -49,6 +50,9 @@ final class UnpublishedEvents {
    * outbox's commits with a delay, so only its consumer group knows whether it is really behind.
    */
   List<String> outboxesToCheck() {
-    return limits.keySet().stream().filter(outbox -> limits.get(outbox) <= lastEvent).toList();
+    return limits.entrySet().stream()
+        .filter(limit -> limit.getValue() <= lastEvent)
+        .map(Map.Entry::getKey)
+        .toList();
   }
 }

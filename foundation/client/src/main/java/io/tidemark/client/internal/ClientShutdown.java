@@ -54,7 +54,7 @@ public final class ClientShutdown {
   public void addProducer(OpenProducer producer) {
     producers.add(producer);
     if (isStopped) {
-      producer.close().get();
+      runAll(Stream.of(producer.close()));
     }
   }
 

@@ -7,6 +7,8 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -57,11 +59,14 @@ public final class LateShutdownTasks implements Extension {
 
   /** Runs the tasks that have not run yet. The stage never fails, and takes at most 3 seconds. */
   public CompletionStage<Done> run() {
-    return CompletableFuture.allOf(
-            tasks.stream()
-                .filter(tasks::remove)
-                .map(task -> task.get().toCompletableFuture())
-                .toArray(CompletableFuture<?>[]::new))
+    List<CompletableFuture<Done>> started = new ArrayList<>();
+    for (Supplier<CompletionStage<Done>> task : List.copyOf(tasks)) {
+      // Of two concurrent calls, only one removes the task.
+      if (tasks.remove(task)) {
+        started.add(task.get().toCompletableFuture());
+      }
+    }
+    return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new))
         .orTimeout(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)
         .handle((all, failure) -> Done.done());
   }
