@@ -9,12 +9,15 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.Cluster;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.Offset;
+import akka.stream.javadsl.Source;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -26,12 +29,14 @@ import io.tidemark.recipes.ReplicatedMap;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -187,12 +192,63 @@ class ShutdownOrderTest {
   @Test
   void a_single_node_works_until_its_entities_have_stopped_and_then_releases_its_locks() {
     start(TidemarkTestKit.singleNode(), 1);
+    // The shard region buffers the messages that arrive while it stops, and no node will take them.
+    ActorSystem<Void> node = kit.node(1);
+    EntityRef<String> entity = ClusterSharding.get(node).entityRefFor(KEY, "entity-0");
+    Source.tick(Duration.ZERO, Duration.ofMillis(10), "start").runForeach(entity::tell, node);
 
     kit.stop(1);
 
     assertThat(lastWorkOf(".*")).isCompleted();
     kit.restart(1);
     assertThat(result(Locks.get(kit.node(1)).holder("held-by-1"))).isEmpty();
+  }
+
+  @Test
+  void a_single_node_that_leaves_the_cluster_works_until_its_entities_have_stopped() {
+    start(TidemarkTestKit.singleNode(), 1);
+    ActorSystem<Void> node = kit.node(1);
+
+    Cluster.get(node).leave(node.address());
+
+    result(lastWorkOf(".*"));
+    result(node.getWhenTerminated());
+  }
+
+  @Test
+  void nodes_that_stop_shortly_after_another_node_wait_for_the_singleton_of_that_node() {
+    start(TidemarkTestKit.threeNodes(), 3);
+    int first = nodeOfSingleton();
+    Application application = applications.get(first);
+    CompletableFuture<Done> hasHandedOver = new CompletableFuture<>();
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(application.node);
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterShardingShutdownRegion(),
+        "await-other-entities",
+        () -> {
+          hasHandedOver.complete(Done.done());
+          return lastWorkOf("./entity-.*").thenApply(stopped -> Done.done());
+        });
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterLeave(),
+        "slow-down-singleton",
+        () -> {
+          application.mayWork =
+              new CompletableFuture<Done>().completeOnTimeout(Done.done(), 2, TimeUnit.SECONDS);
+          return hasHandedOver;
+        });
+
+    List<CompletableFuture<Void>> stops = new ArrayList<>(List.of(stopInBackground(first)));
+    result(hasHandedOver);
+    stops.add(stopInBackground(first % 3 + 1));
+    stops.add(stopInBackground((first + 1) % 3 + 1));
+    stops.forEach(CompletableFuture::join);
+
+    assertThat(lastWorkOf(first + "/.*")).isCompleted();
+  }
+
+  private CompletableFuture<Void> stopInBackground(int nodeId) {
+    return CompletableFuture.runAsync(() -> kit.stop(nodeId), work -> new Thread(work).start());
   }
 
   @Test
@@ -234,10 +290,7 @@ class ShutdownOrderTest {
               });
     }
 
-    List.of(1, 2, 3).stream()
-        .map(id -> CompletableFuture.runAsync(() -> kit.stop(id), work -> new Thread(work).start()))
-        .toList()
-        .forEach(CompletableFuture::join);
+    List.of(1, 2, 3).stream().map(this::stopInBackground).toList().forEach(CompletableFuture::join);
 
     assertThat(lastWorkOf(".*")).isCompleted();
   }

@@ -37,12 +37,13 @@ import java.util.function.Supplier;
  * stopped or are stopping at the same time. The node then stops its entities first, and also keeps
  * its replicas running until the other stopping nodes have stopped theirs.
  *
- * <p>Nodes learn about each other's shutdown from two marker actors, which only exist and handle no
+ * <p>Nodes learn about each other's shutdown from marker actors, which only exist and handle no
  * requests. A node that does not answer in time counts as running, which leaves Akka's usual order
  * in place.
  *
- * <p>Invariant: a node removes its marker of running entities before it waits for the other nodes'
- * markers, so nodes never wait for each other in a cycle.
+ * <p>Invariant: a node that keeps Akka's order waits for no other node, and any other node removes
+ * its marker of running entities before it waits for the same marker on other nodes. Nodes
+ * therefore never wait for each other in a cycle.
  */
 final class EntityShutdown {
   /** Exists from the beginning of the shutdown. */
@@ -51,20 +52,30 @@ final class EntityShutdown {
   /** Exists from the beginning of the shutdown until the entities have stopped. */
   private static final String STOPPING_ENTITIES = "tidemark-stopping-entities";
 
+  /** Exists on a node that keeps Akka's order, until it has closed its producers and locks. */
+  private static final String RELYING_ON_OTHERS = "tidemark-relying-on-others";
+
   /** The part of the phase's timeout that is left for the handover of the partitions. */
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
 
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
-  private static final Set<MemberStatus> NOT_LEAVING =
-      Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
+  private static final Set<MemberStatus> STARTING =
+      Set.of(MemberStatus.joining(), MemberStatus.weaklyUp());
+  private static final Set<MemberStatus> LEAVING =
+      Set.of(MemberStatus.leaving(), MemberStatus.exiting());
+  private static final Set<MemberStatus> GONE = Set.of(MemberStatus.down(), MemberStatus.removed());
 
   private final ActorSystem<?> system;
   private final Cluster cluster;
   private final Supplier<List<String>> voters;
   private final LocalEntities entities;
   private final CompletableFuture<Done> entitiesStopped = new CompletableFuture<>();
+  private final CompletableFuture<Done> exited = new CompletableFuture<>();
   private final CompletableFuture<Done> finished = new CompletableFuture<>();
+
+  /** Keeps a slow node from using up the time that this node's singletons need to stop. */
+  private final CompletableFuture<Done> singletonsAreDue = new CompletableFuture<>();
 
   /**
    * @param voters returns the {@code host:port} of each voter of the controller quorum
@@ -84,6 +95,13 @@ final class EntityShutdown {
           entitiesStopped.complete(Done.done());
           return entitiesStopped;
         });
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterShutdown(),
+        "tidemark-exited",
+        () -> {
+          exited.complete(Done.done());
+          return exited;
+        });
   }
 
   /** A node that was downed or has failed cannot help its entities, and should restart soon. */
@@ -93,10 +111,13 @@ final class EntityShutdown {
             .getShutdownReason()
             .filter(CoordinatedShutdown.clusterDowningReason()::equals)
             .isPresent();
+    // After Cluster.leave, the shutdown begins only when the node is already exiting.
+    MemberStatus status = cluster.selfMember().status();
     return !isDowned
         && !FatalFailureMonitor.get(system).hasFailed()
         && !cluster.isTerminated()
-        && cluster.selfMember().status().equals(MemberStatus.up());
+        && !STARTING.contains(status)
+        && !GONE.contains(status);
   }
 
   private CompletionStage<Done> announce() {
@@ -127,30 +148,36 @@ final class EntityShutdown {
         CoordinatedShutdown.get(system)
             .timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown())
             .toMillis();
-    finished.completeOnTimeout(
-        Done.done(), phaseMillis - HANDOVER_TIME.toMillis(), TimeUnit.MILLISECONDS);
-    List<Address> others = otherMembers();
-    withMarker(STOPPING, others)
+    long availableMillis = phaseMillis - HANDOVER_TIME.toMillis();
+    finished.completeOnTimeout(Done.done(), availableMillis, TimeUnit.MILLISECONDS);
+    singletonsAreDue.completeOnTimeout(Done.done(), availableMillis * 2 / 3, TimeUnit.MILLISECONDS);
+    List<Member> others = otherMembers();
+    withMarker(STOPPING, others.stream().map(Member::address).toList())
         .thenCompose(stopping -> stopEntitiesIfNeeded(others, stopping))
         .whenComplete((done, failure) -> finished.complete(Done.done()));
     return finished;
   }
 
-  private List<Address> otherMembers() {
+  private List<Member> otherMembers() {
     ClusterEvent.CurrentClusterState state = cluster.state();
-    List<Address> others = new ArrayList<>();
+    List<Member> others = new ArrayList<>();
     for (Member member : state.getMembers()) {
-      if (NOT_LEAVING.contains(member.status())
+      if (!GONE.contains(member.status())
           && !state.getUnreachable().contains(member)
           && !member.address().equals(cluster.selfAddress())) {
-        others.add(member.address());
+        others.add(member);
       }
     }
     return others;
   }
 
-  private CompletionStage<Done> stopEntitiesIfNeeded(List<Address> others, List<Address> stopping) {
-    List<Address> staying = others.stream().filter(it -> !stopping.contains(it)).toList();
+  private CompletionStage<Done> stopEntitiesIfNeeded(List<Member> others, List<Address> stopping) {
+    List<Address> staying =
+        others.stream()
+            .filter(it -> !LEAVING.contains(it.status()))
+            .map(Member::address)
+            .filter(it -> !stopping.contains(it))
+            .toList();
     List<String> allVoters = voters.get();
     long stayingVoters =
         staying.stream()
@@ -158,15 +185,20 @@ final class EntityShutdown {
             .filter(allVoters::contains)
             .count();
     if (2 * stayingVoters > allVoters.size()) {
+      exited.thenAccept(startMarker(RELYING_ON_OTHERS)::tell);
       return CompletableFuture.completedFuture(Done.done());
     }
+    boolean hasSuccessor = !staying.isEmpty();
     return entities
-        .stopRegions()
-        .thenCompose(stopped -> stopSingletonsAndClose(!staying.isEmpty()))
+        .stopRegions(hasSuccessor)
+        // A node that began to stop earlier still needs the cluster, and may hand a singleton over
+        // to this node.
+        .thenCompose(stopped -> awaitRemovalOf(RELYING_ON_OTHERS, stopping, singletonsAreDue))
+        .thenCompose(othersHaveExited -> stopSingletonsAndClose(hasSuccessor))
         .thenCompose(
             closed -> {
               entitiesStopped.complete(Done.done());
-              return awaitEntitiesOf(stopping);
+              return awaitRemovalOf(STOPPING_ENTITIES, stopping, finished);
             });
   }
 
@@ -178,15 +210,17 @@ final class EntityShutdown {
     return entities.stopSingletons().thenCompose(stopped -> LateShutdownTasks.get(system).run());
   }
 
-  private CompletionStage<Done> awaitEntitiesOf(List<Address> nodes) {
-    return withMarker(STOPPING_ENTITIES, nodes)
+  private CompletionStage<Done> awaitRemovalOf(
+      String marker, List<Address> nodes, CompletableFuture<Done> timeout) {
+    return withMarker(marker, nodes)
         .thenCompose(
             busy -> {
-              if (busy.isEmpty() || finished.isDone()) {
+              if (busy.isEmpty() || timeout.isDone()) {
                 return CompletableFuture.completedFuture(Done.done());
               }
               return ForeignStages.detach(
-                  Patterns.after(POLL_INTERVAL, system, () -> awaitEntitiesOf(busy)));
+                  Patterns.after(
+                      POLL_INTERVAL, system, () -> awaitRemovalOf(marker, busy, timeout)));
             });
   }
 

@@ -1,7 +1,9 @@
 package io.tidemark.cluster.internal.node;
 
+import akka.Done;
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
+import akka.actor.PoisonPill;
 import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
 import akka.cluster.sharding.ClusterSharding;
@@ -11,9 +13,11 @@ import akka.cluster.singleton.ClusterSingletonManager;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.dispatch.ForeignStages;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -22,8 +26,16 @@ import scala.jdk.javaapi.CollectionConverters;
  * {@link EntityShutdown}. They receive their usual stop messages.
  */
 record LocalEntities(ActorSystem<?> system) {
-  /** Stops all shard regions except that of Tidemark's replicas. */
-  CompletableFuture<Void> stopRegions() {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+
+  /**
+   * Stops all shard regions except that of Tidemark's replicas, and completes when their entities
+   * have stopped. A region itself keeps running for as long as it has buffered messages that no
+   * other node takes, so waiting for the regions would leave no time for the singletons.
+   *
+   * @param hasSuccessor whether a node keeps running, and so could receive the buffered messages
+   */
+  CompletionStage<Done> stopRegions(boolean hasSuccessor) {
     ClusterSharding sharding = ClusterSharding.get(system);
     List<ActorRef> regions =
         sharding.getShardTypeNames().stream()
@@ -31,7 +43,25 @@ record LocalEntities(ActorSystem<?> system) {
             .map(sharding::shardRegion)
             .toList();
     regions.forEach(it -> it.tell(ShardRegion.gracefulShutdownInstance(), ActorRef.noSender()));
-    return whenTerminated(regions);
+    return whenWithoutShards(regions)
+        .thenApply(
+            done -> {
+              if (!hasSuccessor) {
+                regions.forEach(it -> it.tell(PoisonPill.getInstance(), ActorRef.noSender()));
+              }
+              return done;
+            });
+  }
+
+  private CompletionStage<Done> whenWithoutShards(List<ActorRef> regions) {
+    return ForeignStages.detach(
+        Source.tick(POLL_INTERVAL, POLL_INTERVAL, regions)
+            .takeWhile(all -> all.stream().anyMatch(LocalEntities::hasChildren))
+            .run(system));
+  }
+
+  private static boolean hasChildren(ActorRef actor) {
+    return actor instanceof ActorRefWithCell parent && parent.children().nonEmpty();
   }
 
   boolean hasSingletons() {
