@@ -10,7 +10,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +32,7 @@ public final class ProjectionOffsets implements Extension {
 
   private final JournalStores home;
   private final CompletionStage<ProjectionStore> store;
-  private final Set<CompletableFuture<?>> registrations = ConcurrentHashMap.newKeySet();
+  private final Map<Object, CompletableFuture<?>> registrations = new ConcurrentHashMap<>();
 
   private ProjectionOffsets(JournalStores home) {
     this.home = home;
@@ -53,12 +53,13 @@ public final class ProjectionOffsets implements Extension {
   /** Makes {@link #projectionsBehind} wait until a starting projection has stored its query. */
   public void includeWhenRegistered(CompletionStage<?> registration) {
     CompletableFuture<?> ended = registration.handle((done, failure) -> done).toCompletableFuture();
-    registrations.add(ended);
-    ended.thenRun(() -> registrations.remove(ended));
+    Object key = new Object();
+    registrations.put(key, ended);
+    ended.thenRun(() -> registrations.remove(key));
   }
 
   private CompletionStage<Void> whenRegistered() {
-    return CompletableFuture.allOf(registrations.toArray(CompletableFuture<?>[]::new));
+    return CompletableFuture.allOf(registrations.values().toArray(CompletableFuture<?>[]::new));
   }
 
   /**
