@@ -117,6 +117,18 @@
         <version>1.15.0</version>
       </dependency>
       <dependency>
+        <!-- Kafka's client brings this library and the next one too, and Maven would prefer its older versions.
+             With the zstd-jni of Kafka 2.7, a node crashes while it starts. -->
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>1.6.0-1</version>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>1.1.10.12</version>
+      </dependency>
+      <dependency>
         <groupId>com.lightbend.akka</groupId>
         <artifactId>akka-projection-core_2.13</artifactId>
         <version>1.4.0</version>

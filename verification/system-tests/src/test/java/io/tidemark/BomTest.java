@@ -45,10 +45,25 @@ class BomTest {
   @CsvSource({
     "akka.version, akka-(?:bom|serialization-jackson)_2.13",
     "akka.projection.version, akka-projection-[a-z-]*_2.13",
-    "lz4.version, lz4-java",
     "jackson.version, jackson-bom"
   })
   void the_bom_has_the_versions_of_the_main_pom(String property, String artifacts) {
+    assertBomHasVersion(property, artifacts);
+  }
+
+  /**
+   * Kafka's client brings the same compression libraries, and Maven would prefer its versions
+   * because they are nearer to the application. The zstd-jni of Kafka 2.7 lacks a class without
+   * which a node crashes at its first record.
+   */
+  @ParameterizedTest
+  @CsvSource({"lz4.version, lz4-java", "snappy.version, snappy-java", "zstd.version, zstd-jni"})
+  void an_old_kafka_client_cannot_downgrade_a_compression_library(
+      String property, String artifact) {
+    assertBomHasVersion(property, artifact);
+  }
+
+  private static void assertBomHasVersion(String property, String artifacts) {
     assertEquals(
         find(MAIN_POM, "<" + property + ">([^<]+)"),
         find(BOM, artifacts + "</artifactId>\\s*<version>([^<]+)"));
