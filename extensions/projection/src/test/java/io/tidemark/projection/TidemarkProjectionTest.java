@@ -395,6 +395,44 @@ class TidemarkProjectionTest {
     assertSeenOnceStopped(List.of("a", "b", "c", "b", "c", "c", "a", "b", "c"));
   }
 
+  @Test
+  void an_instance_that_is_starting_does_not_restore_an_offset_that_an_operator_clears() {
+    entity("Cleared|1").write("a");
+    startInstances("Cleared", 1, recording());
+    assertSeenOnceStopped(List.of("a"));
+    ProjectionId overlapping = ProjectionId.of("Cleared", "overlapping");
+    projections.start(projection(overlapping, slices("Cleared", 0, 1023), recording()));
+    eventually().until(() -> projections.hasStarted(overlapping));
+    projections.awaitManageable(overlapping);
+    result(management.pause(overlapping));
+    CompletableFuture<Done> hasReadOffset = new CompletableFuture<>();
+    CompletableFuture<Done> mayStart = new CompletableFuture<>();
+    startInstances(
+        "Cleared",
+        1,
+        new Handler<>() {
+          @Override
+          public CompletionStage<Done> start() {
+            hasReadOffset.complete(Done.done());
+            return mayStart;
+          }
+
+          @Override
+          public CompletionStage<Done> process(EventEnvelope<String> envelope) {
+            seen.add(envelope.event());
+            return mayStart;
+          }
+        });
+    result(hasReadOffset);
+
+    result(management.clearOffset(overlapping));
+    mayStart.complete(Done.done());
+
+    entity("Cleared|1").write("b");
+    eventually().until(() -> seen.contains("b"));
+    assertEquals(List.of("a", "b"), seen);
+  }
+
   private static Instant nextMillisecond() {
     long next = System.currentTimeMillis() + 1;
     eventually().until(() -> System.currentTimeMillis() >= next);

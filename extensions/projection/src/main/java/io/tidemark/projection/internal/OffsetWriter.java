@@ -142,7 +142,8 @@ final class OffsetWriter implements QueryObserver {
       Query started,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve) {
-    QueryStart start = new QueryStart(offsets, migrated, requested, resolve);
+    QueryStart start =
+        new QueryStart(offsets, migrated, requested, startOffset.isPresent(), resolve);
     return inOrder(
         () -> {
           check(started);

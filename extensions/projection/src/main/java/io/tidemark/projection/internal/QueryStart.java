@@ -24,19 +24,26 @@ final class QueryStart {
   private final InstanceOffsets offsets;
   private final ProjectionRecord migrated;
   private final Offset requested;
+  private final boolean hadStoredOffset;
   private final Function<Offset, CompletionStage<Offset>> resolve;
 
   /** Translating a time scans the journal, so all records share the result. */
   private final Map<Offset, CompletionStage<Offset>> resolved = new ConcurrentHashMap<>();
 
+  /**
+   * @param hadStoredOffset whether the source provider was given a stored offset, from which it has
+   *     derived the requested offset
+   */
   QueryStart(
       InstanceOffsets offsets,
       ProjectionRecord migrated,
       Offset requested,
+      boolean hadStoredOffset,
       Function<Offset, CompletionStage<Offset>> resolve) {
     this.offsets = offsets;
     this.migrated = migrated;
     this.requested = requested;
+    this.hadStoredOffset = hadStoredOffset;
     this.resolve = resolve;
   }
 
@@ -57,12 +64,22 @@ final class QueryStart {
           query.partitions().stream().map(it -> migrated.positionIn(it).orElseThrow()).toList();
       return CompletableFuture.completedFuture(current.withProgress(Phase.SAVED, ends, List.of()));
     }
-    Offset start = (Offset) offsets.serializer.deserialize(record.offset()).orElse(requested);
+    Offset start =
+        (Offset) offsets.serializer.deserialize(record.offset()).orElse(defaultStartOf(record));
     Phase phase = record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED;
     return resolved
         .computeIfAbsent(start, resolve)
         .thenApply(
             offset ->
                 current.withProgress(phase, offsets.codec.positionsOf(offset, query), List.of()));
+  }
+
+  private Offset defaultStartOf(ProjectionRecord record) {
+    // An operator may have cleared the offset after the provider received it. Starting at the
+    // requested offset would undo that, and a rebuilt read model would lack the earlier events.
+    if (record.phase() == Phase.RESET && hadStoredOffset) {
+      return Offset.noOffset();
+    }
+    return requested;
   }
 }
