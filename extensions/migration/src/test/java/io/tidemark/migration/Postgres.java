@@ -81,7 +81,7 @@ final class Postgres implements AutoCloseable {
         }
         # Newer versions of the plugin read the schema from each plugin's own block.
         tenant = ${akka.persistence.r2dbc} {
-          # <!-- akka -->
+          #<!-- akka -->
           schema = tenant
           # <!-- /akka -->
           journal.schema = tenant, query.schema = tenant, snapshot.schema = tenant, state.schema = tenant
