@@ -209,6 +209,11 @@ class ArteryConnectionMonitorTest {
         peer.getOutputStream().write(buffer, 0, length);
         length = caller.getInputStream().read(buffer);
       }
+      if (length < 0) {
+        // The cleanup misses a connection that opens at the same time. Artery's shutdown closes
+        // only its own half of that connection, and would wait for ours forever.
+        caller.close();
+      }
       return null;
     }
   }
