@@ -209,6 +209,13 @@ class ValueCostTest {
   }
 
   @Test
+  void colliding_sets_of_colliding_numbers_are_rejected() {
+    String sets = nested("HashSet", "HashSet", /* depth= */ 2, /* width= */ 100, /* variant= */ 0);
+
+    assertThat(rejectionOf(Any.class, sets)).contains("hash codes collide");
+  }
+
+  @Test
   @Tag("long")
   void randomly_nested_collisions_are_cheap() {
     List<String> keyed =

@@ -26,7 +26,8 @@ import scala.runtime.Statics;
  * with collisions of their own, the product of the outer and inner counts must stay within that
  * limit, because comparing two sets looks up each element of one in the other. Sorted collections
  * are exempt, and so are the JDK's hash tables with keys such as strings, which they keep in a
- * search tree when they collide.
+ * search tree when they collide. Inside a colliding key, the collisions of such a table do count,
+ * because a lookup in that tree is far more expensive than an ordinary one.
  */
 public final class HashCollisionLimit {
   private static final int MAX_COLLISIONS = 128;
@@ -46,6 +47,9 @@ public final class HashCollisionLimit {
   public static void check(Class<?> container, Collection<?> elements) {
     if (ContainerType.isMap(container)) {
       elements.forEach(entry -> checkEntry((Map.Entry<?, ?>) entry));
+    }
+    if (keepsCollisionsInTree(container, elements)) {
+      return;
     }
     Collection<?> stored =
         PBag.class.isAssignableFrom(container) ? withoutRepetitions(elements) : elements;
@@ -110,9 +114,6 @@ public final class HashCollisionLimit {
     if (isLinkedList(container)) {
       return List.of(keys);
     }
-    if (container.getPackageName().equals("java.util") && areComparable(keys)) {
-      return List.of();
-    }
     List<List<Object>> groups = new ArrayList<>();
     addGroups(keys, Objects::hashCode, groups);
     if (container.getName().startsWith("scala.")) {
@@ -129,7 +130,13 @@ public final class HashCollisionLimit {
     return keys;
   }
 
-  private static boolean areComparable(List<Object> keys) {
+  private static boolean keepsCollisionsInTree(Class<?> container, Collection<?> elements) {
+    if (elements.isEmpty()
+        || !container.getPackageName().equals("java.util")
+        || !comparesKeysForEquality(container)) {
+      return false;
+    }
+    List<Object> keys = keysOf(container, elements);
     Object first = keys.get(0);
     return first != null
         && COMPARABLE.contains(first.getClass())
