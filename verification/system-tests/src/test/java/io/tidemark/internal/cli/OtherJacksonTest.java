@@ -56,7 +56,9 @@ class OtherJacksonTest {
         Arrays.stream(classPath.split(File.pathSeparator))
             .filter(jar -> Path.of(jar).getFileName().toString().startsWith("jackson-"))
             .toList();
-    assertEquals(own.size(), other.size(), own::toString);
+    // The Scala module gets no replacement, because Tidemark brings it only to align its version.
+    List<String> needed = own.stream().filter(jar -> !jar.contains("-module-scala")).toList();
+    assertEquals(needed.size(), other.size(), needed::toString);
     return Stream.concat(
             other.stream(),
             Arrays.stream(classPath.split(File.pathSeparator)).filter(jar -> !own.contains(jar)))
