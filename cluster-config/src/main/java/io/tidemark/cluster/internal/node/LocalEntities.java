@@ -22,8 +22,12 @@ import java.util.stream.Stream;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Stops the application's sharded entities and singletons on this node earlier than Akka would, for
- * {@link EntityShutdown}. They receive their usual stop messages.
+ * Stops the application's sharded entities and singletons on this node earlier than Akka would.
+ * They receive their usual stop messages.
+ *
+ * <p>Akka stops them only after this node's replicas have stopped. If no other nodes remain to
+ * serve the journal and the producers, their last writes would fail. {@link EntityShutdown} detects
+ * that situation, and then uses this class to stop them first.
  */
 record LocalEntities(ActorSystem<?> system) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);

@@ -27,10 +27,13 @@ import java.util.function.UnaryOperator;
  * Reads and replaces the stored offset and the pause flag of one {@code ProjectionId}. This class
  * is thread-safe.
  *
- * <p>The offset is in the instance's own record, unless the instance reads the journal by slices.
- * In that case, it is put together from one record for each partition, which instances with other
- * keys and other ranges may have written. Every change through this class deposes the {@link
- * OffsetWriter} that has written the record before.
+ * <p>Offsets are stored in {@link ProjectionRecord}s, which are durable states in the replicated
+ * journal. Normally each {@code ProjectionId} has one record. A projection by slices instead has
+ * one record for each partition of the journal, so that its number of instances can change. This
+ * class hides that difference from {@code ProjectionManagement} and from a starting instance.
+ *
+ * <p>Every change through this class raises the record's revision, so the next save of the {@link
+ * OffsetWriter} that has written the record before is rejected.
  */
 final class InstanceOffsets {
   final ProjectionRecordId.Instance id;

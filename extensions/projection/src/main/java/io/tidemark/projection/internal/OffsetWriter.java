@@ -33,12 +33,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves the offsets of one attempt to run a projection's instance. This class is thread-safe.
+ * Saves the offsets of one instance of a projection, from a start of its stream until that stream
+ * fails or stops. This class is thread-safe.
  *
- * <p>During a failover or a rolling deployment, two instances can work on the same events. Each
- * therefore takes over its records before it reads an event, and afterwards replaces only the
- * revisions that it has written itself. The older instance fails at its next save, and after its
- * restart it continues from what is stored then.
+ * <p>An offset is stored in a {@link ProjectionRecord}, which is a durable state with a revision
+ * number in the replicated journal. During a failover or a rolling deployment, two instances can
+ * work on the same events. Before it reads an event, each writer therefore takes over its records
+ * by writing their next revision, and afterwards replaces only the revisions that it has written
+ * itself. The older instance fails at its next save, and after its restart it continues from what
+ * is stored then.
  *
  * <p>Invariant: a saved offset is reached by processing every event since the offset that the same
  * writer found when it took over the record.
