@@ -46,10 +46,8 @@ public final class CompactionPerformance {
     List<String> options = List.of("-Xms" + heap, "-Xmx" + heap, "-Dtidemark.replication.flush=os");
     KafkaTools.classPath();
     try (ForkedCluster tidemark =
-        new ForkedCluster(ForkedJava.fullSpeed(), options)
-            .withStandaloneTuning()
-            .withKafkaPorts()
-            .start()) {
+        new ForkedCluster(ForkedJava.fullSpeed(), options).withKafkaPorts().start()) {
+
       if (rounds > 0) {
         try (KafkaBrokers kafka = new KafkaBrokers(List.of("-Xms512m", "-Xmx512m"))) {
           for (int round = 1; round <= rounds; round++) {

@@ -43,10 +43,7 @@ public final class Performance {
   private static Brokers startTidemark() throws Exception {
     List<String> options = new ArrayList<>(JVM);
     options.add("-Dtidemark.replication.flush=os");
-    return new ForkedCluster(ForkedJava.fullSpeed(), options)
-        .withStandaloneTuning()
-        .withKafkaPorts()
-        .start();
+    return new ForkedCluster(ForkedJava.fullSpeed(), options).withKafkaPorts().start();
   }
 
   private static void inTurns(

@@ -64,13 +64,13 @@ public final class BudgetCommand implements Callable<Integer> {
       description = "The idle minute is computed from this time (default: ${DEFAULT-VALUE}).")
   private int idleSeconds = 60;
 
+  private final List<BudgetWorkload> workloads = BudgetWorkloads.all();
   private CostBudget budget;
 
   @Override
   public Integer call() throws Exception {
     cluster.check();
-    List<String> known =
-        new ArrayList<>(BudgetWorkloads.all().stream().map(BudgetWorkload::name).toList());
+    List<String> known = new ArrayList<>(workloads.stream().map(BudgetWorkload::name).toList());
     known.add(IDLE);
     known.add(SIZE);
     names = cluster.choose("--works", names, known);
@@ -86,11 +86,11 @@ public final class BudgetCommand implements Callable<Integer> {
     return BenchmarkRunner.execute(cluster, parameters, new CountedNodes(), this::measure);
   }
 
-  private static final class CountedNodes implements BenchCluster.NodeOptions {
+  private final class CountedNodes implements BenchCluster.NodeOptions {
     @Override
     public void prepare(NodeProcesses nodes) throws IOException {
       nodes.withSettings(
-          BudgetWorkloads.all().stream()
+          workloads.stream()
               .map(BudgetWorkload::nodeSettings)
               .collect(Collectors.joining("\n", "", "\n" + StoredDataExtension.SETTINGS)));
     }
@@ -104,7 +104,6 @@ public final class BudgetCommand implements Callable<Integer> {
       return List.of(
           FaultInjectionAgent.jvmOption(nodes.directoryOf(id)),
           "-XX:TieredStopAtLevel=1",
-          "-XX:+UseSerialGC",
           "-XX:ActiveProcessorCount=2");
     }
   }
@@ -112,7 +111,7 @@ public final class BudgetCommand implements Callable<Integer> {
   private RunResults measure(BenchCluster bench) throws Exception {
     RunResults figures = new RunResults();
     CostMeter meter = new CostMeter(bench);
-    for (BudgetWorkload work : BudgetWorkloads.all()) {
+    for (BudgetWorkload work : workloads) {
       if (names.contains(work.name())) {
         measure(work, bench, meter, figures);
       }

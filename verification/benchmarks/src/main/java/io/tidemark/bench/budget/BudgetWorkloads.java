@@ -16,6 +16,7 @@ public final class BudgetWorkloads {
         new BacklogReadWorkload(),
         new SequentialCommandWorkload(),
         new EntityEventWorkload(),
-        new ConcurrentCommandWorkload());
+        new ConcurrentCommandWorkload(),
+        new FixedRateOrderWorkload());
   }
 }

@@ -68,6 +68,7 @@ final class CostMeter {
       long pid = bench.nodes().process(id).pid();
       JvmCounters counts = bench.processCountsOf(id, false);
       sums.merge(CostMetric.MESSAGES, counts.messages(), Long::sum);
+      sums.merge(CostMetric.FRAMES, counts.frames(), Long::sum);
       sums.merge(CostMetric.FLUSHES, counts.flushes(), Long::sum);
       sums.merge(CostMetric.ALLOCATED_BYTES, counts.allocatedBytes(), Long::sum);
       sums.merge(

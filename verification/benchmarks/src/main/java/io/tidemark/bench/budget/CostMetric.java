@@ -19,6 +19,8 @@ public enum CostMetric {
   /** To files and sockets. */
   WRITTEN_BYTES("writtenBytes"),
   CLIENT_ALLOCATED_BYTES("clientAllocatedBytes"),
+  /** Requests and responses that the nodes send over their data and client connections. */
+  FRAMES("frames"),
   /** By the nodes and the client together. */
   ALL_ALLOCATED_BYTES("allAllocatedBytes"),
   /** Bytes that one replica writes to its logs, including those that compaction copies. */

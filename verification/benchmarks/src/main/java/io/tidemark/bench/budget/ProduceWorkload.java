@@ -39,7 +39,7 @@ final class ProduceWorkload implements BudgetWorkload {
 
   /** A run fills a segment file and two write-ahead files, so that each run pays for new ones. */
   static ProduceWorkload batches(String name) {
-    return new ProduceWorkload(name, 264, 245);
+    return new ProduceWorkload(name, 1_078, 60);
   }
 
   @Override
@@ -58,7 +58,6 @@ final class ProduceWorkload implements BudgetWorkload {
                     cluster.client(),
                     Serializer.byteBuffer(),
                     (String to, ByteBuffer shared) -> shared)
-                .withBatchSize(256 << 10)
                 .withLinger(Duration.ofSeconds(10)));
   }
 

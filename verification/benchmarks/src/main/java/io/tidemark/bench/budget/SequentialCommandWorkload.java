@@ -30,8 +30,7 @@ public final class SequentialCommandWorkload implements BudgetWorkload {
           .onCommand(
               Add.class,
               (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(after -> after))
-          .onEvent(Added.class, (sum, added) -> sum + added.n())
-          .withPartitions(1);
+          .onEvent(Added.class, (sum, added) -> sum + added.n());
 
   /** Starts the type on a node. */
   public static final class OnNode extends AbstractExtensionId<Extension> {

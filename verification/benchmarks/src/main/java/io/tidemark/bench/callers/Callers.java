@@ -17,6 +17,7 @@ import org.HdrHistogram.Recorder;
  *
  * <p>The callers either increment counters without pausing, or place shop orders. Before each
  * order, a caller pauses for a random time, so that orders do not arrive in synchronized waves.
+ * With a fixed rate, requests instead arrive at random times that do not depend on the replies.
  */
 public final class Callers {
   /** Counters are called in turns. Customer n is called 1/n as often as the first (Zipf's law). */
@@ -46,7 +47,7 @@ public final class Callers {
   public record Request(int customer, String idempotencyKey, Order order, boolean expires) {}
 
   private final Service service;
-  private final int count;
+  private final CallerLoad load;
   private final Semaphore answered;
   private final Thread sender;
   private final SplittableRandom random = new SplittableRandom();
@@ -55,19 +56,43 @@ public final class Callers {
   private volatile boolean stopped;
   private long sent;
 
-  Callers(Service service, boolean orders, int count) {
+  Callers(Service service, CallerLoad load) {
     this.service = service;
-    this.count = count;
-    answered = new Semaphore(count);
-    sender = new Thread(orders ? this::placeOrders : this::addToCounters, "callers");
+    this.load = load;
+    answered = new Semaphore(load.inFlight());
+    sender = new Thread(this::generateLoad, "callers");
     sender.setDaemon(true);
     sender.start();
+  }
+
+  private void generateLoad() {
+    if (load.rate() > 0) {
+      sendAtFixedRate();
+    } else if (load.orders()) {
+      placeOrders();
+    } else {
+      addToCounters();
+    }
+  }
+
+  /** Counts each latency from the scheduled time, so that a stall counts for all that it delays. */
+  private void sendAtFixedRate() {
+    double meanIntervalNanos = (double) TimeUnit.SECONDS.toNanos(1) / load.rate();
+    long dueAt = System.nanoTime();
+    while (!stopped) {
+      dueAt += (long) (random.nextExponential() * meanIntervalNanos);
+      while (dueAt - System.nanoTime() > 0) {
+        LockSupport.parkNanos(dueAt - System.nanoTime());
+      }
+      answered.acquireUninterruptibly();
+      send(dueAt);
+    }
   }
 
   private void addToCounters() {
     while (!stopped) {
       answered.acquireUninterruptibly();
-      service.add((int) (sent % COUNTERS), begin());
+      send(System.nanoTime());
     }
   }
 
@@ -85,7 +110,7 @@ public final class Callers {
       LockSupport.parkNanos(TICK_NANOS);
       for (now = System.nanoTime(); !pauseEnds.isEmpty() && pauseEnds.peek() <= now; ) {
         pauseEnds.remove();
-        service.place(drawRequest(), begin());
+        send(System.nanoTime());
       }
     }
     answered.release(pauseEnds.size());
@@ -99,9 +124,16 @@ public final class Callers {
         random.nextInt(SOME) == 0);
   }
 
-  private Consumer<Throwable> begin() {
-    long began = System.nanoTime();
+  private void send(long began) {
+    if (load.orders()) {
+      service.place(drawRequest(), recordLatencySince(began));
+    } else {
+      service.add((int) (sent % COUNTERS), recordLatencySince(began));
+    }
     sent++;
+  }
+
+  private Consumer<Throwable> recordLatencySince(long began) {
     return failed -> {
       if (failed == null) {
         latencies.recordValue(System.nanoTime() - began);
@@ -121,7 +153,9 @@ public final class Callers {
   long stop() throws InterruptedException {
     stopped = true;
     sender.join(TimeUnit.MINUTES.toMillis(1));
-    if (sender.isAlive() || !answered.tryAcquire(count, 1, TimeUnit.MINUTES) || failure != null) {
+    if (sender.isAlive()
+        || !answered.tryAcquire(load.inFlight(), 1, TimeUnit.MINUTES)
+        || failure != null) {
       throw new IllegalStateException("a request failed or got no reply", failure);
     }
     return sent;

@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -32,14 +33,19 @@ public final class RemoteCallers {
     return server.getLocalPort();
   }
 
-  /** Spreads so many callers over the nodes. */
-  public void start(boolean orders, int callers) throws IOException {
+  /** Divides the load among the nodes, which then start the state machine types that it needs. */
+  public void prepare(CallerLoad load) throws IOException {
     while (nodes.size() < NODES) {
       nodes.add(server.accept());
     }
     for (int node = 0; node < NODES; node++) {
-      ask(nodes.get(node), (orders ? "orders " : "counters ") + (callers + node) / NODES);
+      load.shareOf(node, NODES).writeTo(new DataOutputStream(nodes.get(node).getOutputStream()));
     }
+  }
+
+  /** Starts the load that was prepared. */
+  public void start() throws IOException {
+    askAll("start");
   }
 
   /** Returns the latencies that all nodes have recorded since the previous call, in nanoseconds. */
@@ -74,20 +80,23 @@ public final class RemoteCallers {
   }
 
   /** To be called in each node. It returns at once. */
-  public static void serve(int port, Callers.Service service) {
-    Thread thread = new Thread(() -> answer(port, service), "remote-callers");
+  public static void serve(int port, Function<CallerLoad, Callers.Service> services) {
+    Thread thread = new Thread(() -> answer(port, services), "remote-callers");
     thread.setDaemon(true);
     thread.start();
   }
 
-  private static void answer(int port, Callers.Service service) {
+  private static void answer(int port, Function<CallerLoad, Callers.Service> services) {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setTcpNoDelay(true);
       var in = new DataInputStream(socket.getInputStream());
       var out = new DataOutputStream(socket.getOutputStream());
       while (true) {
-        String[] start = in.readUTF().split(" ");
-        var callers = new Callers(service, start[0].equals("orders"), Integer.parseInt(start[1]));
+        CallerLoad load = CallerLoad.readFrom(in);
+        Callers.Service service = services.apply(load);
+        // Wait for the request to start.
+        in.readUTF();
+        var callers = new Callers(service, load);
         while (in.readUTF().equals("latencies")) {
           Histogram latencies = callers.takeLatencies();
           ByteBuffer bytes = ByteBuffer.allocate(latencies.getNeededByteBufferCapacity());

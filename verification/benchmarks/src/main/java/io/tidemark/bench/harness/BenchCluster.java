@@ -74,9 +74,7 @@ public final class BenchCluster {
             dir,
             NODES,
             new NodeProcesses.Launch(options.main(), id -> jvmOptions(options, settings, id)));
-    if (options.isMeasurement()) {
-      nodes.withStandaloneTuning();
-    }
+
     settings.prepare(nodes);
   }
 

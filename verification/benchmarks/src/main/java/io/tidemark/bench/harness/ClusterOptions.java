@@ -59,7 +59,7 @@ public final class ClusterOptions {
       paramLabel = "OPTION",
       description =
           "An option for the nodes' JVMs, added after -Xms1g -Xmx1g. Can be repeated. Example:"
-              + " --node-option=-Dtidemark.journal.each-commit.writers=4.")
+              + " --node-option=-XX:+UseParallelGC.")
   private List<String> nodeOptions = new ArrayList<>();
 
   @Option(
@@ -152,11 +152,6 @@ public final class ClusterOptions {
 
   public String name() {
     return spec.name();
-  }
-
-  /** Returns whether the command belongs to {@code bench}, and is not one of the chaos tests. */
-  boolean isMeasurement() {
-    return spec.parent().name().equals("bench");
   }
 
   String flush() {

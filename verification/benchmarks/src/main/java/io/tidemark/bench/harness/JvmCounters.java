@@ -10,10 +10,11 @@ import java.util.OptionalLong;
 
 /**
  * A snapshot of one JVM's cumulative counters and current resource usage, from which benchmarks
- * compute costs per operation and detect leaks. Messages and flushes are counted by the fault
- * injection Java agent, and are 0 in a JVM without it.
+ * compute costs per operation and detect leaks. Messages, frames and flushes are counted by the
+ * fault injection Java agent, and are 0 in a JVM without it.
  *
  * @param messages the number of messages that actors have handled
+ * @param frames the number of frames sent on data and client connections
  * @param flushes the number of flushes of files and directories
  * @param allocatedBytes the total heap allocation since the JVM started, or 0 unless {@link
  *     #countsAllocations}
@@ -21,6 +22,7 @@ import java.util.OptionalLong;
  */
 public record JvmCounters(
     long messages,
+    long frames,
     long flushes,
     long allocatedBytes,
     long heapBytes,
@@ -30,6 +32,7 @@ public record JvmCounters(
   public static JvmCounters now() {
     return new JvmCounters(
         FaultHooks.messages(),
+        FaultHooks.frames(),
         FaultHooks.flushes(),
         totalAllocatedBytes().orElse(0),
         ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
@@ -60,11 +63,11 @@ public record JvmCounters(
 
   static JvmCounters parse(String text) {
     long[] n = Arrays.stream(text.split(" ")).mapToLong(Long::parseLong).toArray();
-    return new JvmCounters(n[0], n[1], n[2], n[3], n[4], n[5]);
+    return new JvmCounters(n[0], n[1], n[2], n[3], n[4], n[5], n[6]);
   }
 
   String text() {
-    return "%s %s %s %s %s %s"
-        .formatted(messages, flushes, allocatedBytes, heapBytes, threads, openFiles);
+    return "%s %s %s %s %s %s %s"
+        .formatted(messages, frames, flushes, allocatedBytes, heapBytes, threads, openFiles);
   }
 }

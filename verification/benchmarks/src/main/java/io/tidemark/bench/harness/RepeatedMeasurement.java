@@ -6,6 +6,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import picocli.CommandLine.Option;
 
 /**
@@ -24,12 +25,23 @@ public final class RepeatedMeasurement {
    * fails.
    */
   public Benchmark of(ClusterOptions cluster, Map<String, Object> parameters, Benchmark turn) {
+    return of(cluster, line -> parameters, turn);
+  }
+
+  /**
+   * Does the same for a benchmark whose options can change between the turns.
+   *
+   * @param configure applies a line of input before its turn, and returns the parameters to report
+   */
+  public Benchmark of(
+      ClusterOptions cluster, Function<String, Map<String, Object>> configure, Benchmark turn) {
     if (!turns) {
       return turn;
     }
     return bench -> {
       var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-      while (in.readLine() != null) {
+      for (String line = in.readLine(); line != null; line = in.readLine()) {
+        Map<String, Object> parameters = configure.apply(line);
         BenchmarkReport report =
             new BenchmarkReport(cluster.name(), parameters, List.of(turn.run(bench)));
         if (!report.isOk()) {

@@ -8,7 +8,6 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
@@ -47,7 +46,11 @@ public final class BenchMachinesExtension
   }
 
   public static MachineType<Added, Long> counters(int partitions) {
-    return MachineType.<Added, Long>of("counter", 0L)
+    return counters("counter", partitions);
+  }
+
+  static MachineType<Added, Long> counters(String name, int partitions) {
+    return MachineType.<Added, Long>of(name, 0L)
         .onCommand(
             Add.class,
             (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(after -> after))
@@ -78,10 +81,10 @@ public final class BenchMachinesExtension
   public Started createExtension(ExtendedActorSystem classic) {
     ActorSystem<?> system = Adapter.toTyped(classic);
     int partitions = Integer.getInteger(PARTITIONS, 3);
-    MachineSet<?, Long> counters = Machines.get(system).init(counters(partitions));
+    Machines.get(system).init(counters(partitions));
     Integer port = Integer.getInteger(CALLERS_PORT);
     if (port != null) {
-      RemoteCallers.serve(port, new ShopService(Machines.get(system), counters, partitions));
+      RemoteCallers.serve(port, ShopService.factory(Machines.get(system))::apply);
     }
     map(Machines.get(system), partitions);
     Locks.get(system);

@@ -1,5 +1,6 @@
 package io.tidemark.bench.machines;
 
+import io.tidemark.bench.callers.CallerLoad;
 import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.DurationOptions;
@@ -9,6 +10,7 @@ import io.tidemark.bench.harness.ResourceUsageDelta;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.machine.Machines;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -16,21 +18,27 @@ import org.HdrHistogram.Histogram;
  * nodes, as in an application that embeds Tidemark, rather than from an external client. It also
  * checks that the number of applied commands equals the number sent.
  */
-record InNodeRequestMeasurement(
-    RemoteCallers callers, boolean orders, int inFlight, int partitions, DurationOptions time)
-    implements BenchCluster.Benchmark {
-  @Override
-  public RunResults run(BenchCluster bench) throws Exception {
-    Machines machines =
-        Machines.connect(bench.processes().system(), bench.nodes().clientAddresses());
-    ShopService shop =
-        new ShopService(
-            machines, machines.init(BenchMachinesExtension.counters(partitions)), partitions);
-    bench.processes().awaitInSync("counters ready", BenchMachinesExtension.counters(1).topic());
-    bench.processes().awaitInSync("customers ready", ShopService.customers(1).topic());
-    long ranBefore = shop.countCalls();
+final class InNodeRequestMeasurement {
+  private final BenchCluster bench;
+  private final RemoteCallers callers;
+  private final Function<CallerLoad, ShopService> shops;
 
-    callers.start(orders, inFlight);
+  InNodeRequestMeasurement(BenchCluster bench, RemoteCallers callers) {
+    this.bench = bench;
+    this.callers = callers;
+    this.shops =
+        ShopService.factory(
+            Machines.connect(bench.processes().system(), bench.nodes().clientAddresses()));
+  }
+
+  RunResults run(CallerLoad load, DurationOptions time) throws Exception {
+    callers.prepare(load);
+    ShopService shop = shops.apply(load);
+    for (String topic : shop.topics()) {
+      bench.processes().awaitInSync("state machines ready", topic);
+    }
+    long ranBefore = shop.countCalls();
+    callers.start();
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
     ResourceUsage before = ResourceUsage.of(bench);
     long start = System.nanoTime();

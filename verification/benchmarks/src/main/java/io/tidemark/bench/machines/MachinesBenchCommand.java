@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.DoubleStream;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -55,49 +56,8 @@ public final class MachinesBenchCommand implements Callable<Integer> {
   private static final int FILLERS_PER_MIB = 16;
 
   @Mixin private ClusterOptions cluster;
-  @Mixin private DurationOptions time;
+  @Mixin private MachineLoadOptions requests;
   @Mixin private RepeatedMeasurement turns;
-
-  @Option(
-      names = "--calls",
-      paramLabel = "KIND",
-      description =
-          "The kind of request: commands or queries to counters, puts or gets to the map, or"
-              + " orders sent from the nodes"
-              + " (default: ${DEFAULT-VALUE}).")
-  private String calls = "commands";
-
-  @Option(
-      names = "--on-nodes",
-      description =
-          "The callers of commands run on the nodes. Only their rate and sum are checked.")
-  private boolean onNodes;
-
-  @Option(
-      names = "--in-flight",
-      paramLabel = "N",
-      description = "Number of requests in flight (default: ${DEFAULT-VALUE}).")
-  private int inFlight = 256;
-
-  @Option(
-      names = "--rate",
-      paramLabel = "N",
-      description =
-          "Maximum number of requests per second, sent in ten bursts (default: no limit).")
-  private int rate = Integer.MAX_VALUE;
-
-  @Option(
-      names = "--partitions",
-      paramLabel = "N",
-      description =
-          "Number of partitions of the counters and of the map (default: ${DEFAULT-VALUE}).")
-  private int partitions = 3;
-
-  @Option(
-      names = "--size",
-      paramLabel = "BYTES",
-      description = "Size of the values of puts and gets (default: ${DEFAULT-VALUE}).")
-  private int size = 100;
 
   @Option(
       names = "--kills",
@@ -129,57 +89,68 @@ public final class MachinesBenchCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     cluster.check();
-    time.check(cluster);
-    cluster.require(
-        List.of("commands", "queries", "puts", "gets", "orders").contains(calls),
-        "--calls " + calls + "; allowed: commands, queries, puts, gets, orders");
-    boolean orders = calls.equals("orders");
-    onNodes |= orders;
-    cluster.require(
-        !onNodes
-            || (orders || calls.equals("commands"))
-                && cluster.runs() == 1
-                && kills + stateMib == 0
-                && rate == Integer.MAX_VALUE
-                && !plant,
-        "callers on the nodes make commands or orders, without --runs, --kills, --state, --rate and --plant");
-    cluster.require("--in-flight", inFlight, onNodes ? BenchCluster.NODES : 1, 10_000);
-    cluster.require("--rate", rate, 10, Integer.MAX_VALUE);
-    cluster.require("--partitions", partitions, 1, 100);
-    cluster.require("--size", size, Long.BYTES, 100_000);
+
     cluster.require("--kills", kills, 0, 200);
     cluster.require("--state", stateMib, 0, 10_000);
     cluster.require("--callers", callers, plant ? 1 : 0, 8);
-    Map<String, Object> parameters = new LinkedHashMap<>();
-    parameters.put("calls", calls);
-    parameters.put("inFlight", inFlight);
-    parameters.put("partitions", partitions);
-    parameters.put("size", size);
-    parameters.put("kills", kills);
-    parameters.put("stateMib", stateMib);
-    time.addTo(parameters);
-    cluster.addTo(parameters);
-    List<String> settings = new ArrayList<>(LeaderPlacement.SETTINGS);
-    settings.add("-Dakka.extensions.0=" + BenchMachinesExtension.class.getName());
-    settings.add("-D" + BenchMachinesExtension.PARTITIONS + "=" + partitions);
-    settings.add("-Xmx" + (1024 + 2 * stateMib) + "m");
-    BenchCluster.Benchmark turn = this::measure;
-    if (onNodes) {
-      RemoteCallers remote = new RemoteCallers();
-      settings.add("-D" + BenchMachinesExtension.CALLERS_PORT + "=" + remote.port());
-      turn = new InNodeRequestMeasurement(remote, orders, inFlight, partitions, time);
+    Map<String, Object> parameters = checkedParameters();
+    List<String> settings = new ArrayList<>();
+    if (kills > 0) {
+      // Each kill waits until the restarted node leads its partitions again.
+      settings.addAll(LeaderPlacement.SETTINGS);
     }
-    return BenchmarkRunner.execute(
-        cluster, parameters, settings, turns.of(cluster, parameters, turn));
+    settings.add("-Dakka.extensions.0=" + BenchMachinesExtension.class.getName());
+    settings.add("-D" + BenchMachinesExtension.PARTITIONS + "=" + requests.partitions());
+    settings.add("-Xmx" + (1024 + 2 * stateMib) + "m");
+    RemoteCallers remote = new RemoteCallers();
+    if (allowsCallersOnNodes()) {
+      settings.add("-D" + BenchMachinesExtension.CALLERS_PORT + "=" + remote.port());
+    }
+    return BenchmarkRunner.execute(cluster, parameters, settings, bench -> measure(bench, remote));
   }
 
-  private RunResults measure(BenchCluster bench) throws Exception {
-    MachineRequestLoad.Kind kind = MachineRequestLoad.Kind.valueOf(calls.toUpperCase(Locale.ROOT));
+  private boolean allowsCallersOnNodes() {
+    return cluster.runs() == 1 && kills == 0 && stateMib == 0 && !plant;
+  }
+
+  private Map<String, Object> checkedParameters() {
+    requests.check(cluster);
+    cluster.require(
+        !requests.runsOnNodes() || allowsCallersOnNodes(),
+        "callers on the nodes do not work with --runs, --kills, --state or --plant");
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    requests.addTo(parameters);
+    parameters.put("kills", kills);
+    parameters.put("stateMib", stateMib);
+    cluster.addTo(parameters);
+    return parameters;
+  }
+
+  /** Replaces the options for the requests with those in a line of input, unless it is empty. */
+  private Map<String, Object> configureTurn(String line) {
+    if (!line.isBlank()) {
+      requests = CommandLine.populateCommand(new MachineLoadOptions(), line.strip().split(" +"));
+    }
+    return checkedParameters();
+  }
+
+  private RunResults measure(BenchCluster bench, RemoteCallers remote) throws Exception {
+    var onNodes = new InNodeRequestMeasurement(bench, remote);
+    BenchCluster.Benchmark turn =
+        running ->
+            requests.runsOnNodes()
+                ? onNodes.run(requests.forNodes(), requests.time())
+                : measureFromClient(running);
+    return turns.of(cluster, this::configureTurn, turn).run(bench);
+  }
+
+  private RunResults measureFromClient(BenchCluster bench) throws Exception {
+    MachineRequestLoad.Plan plan = requests.forClient();
+    int partitions = plan.partitions();
+    DurationOptions time = requests.time();
     Machines machines =
         Machines.connect(bench.processes().system(), bench.nodes().clientAddresses());
-    MachineRequestLoad load =
-        new MachineRequestLoad(
-            machines, new MachineRequestLoad.Plan(kind, partitions, inFlight, rate, size));
+    MachineRequestLoad load = new MachineRequestLoad(machines, plan);
     ReplicatedMap<ByteBuffer> map = BenchMachinesExtension.map(machines, partitions);
     bench.processes().awaitInSync("machines ready", load.topic());
     fill(bench, map);
@@ -191,7 +162,7 @@ public final class MachinesBenchCommand implements Callable<Integer> {
 
     MeasurementWindow window =
         MeasurementWindow.measure(bench, load.tally, time.warmup(), time.seconds());
-    String unit = kind.writes() ? "commands" : "queries";
+    String unit = plan.kind().writes() ? "commands" : "queries";
     RunResults figures =
         new RunResults()
             .add(unit + "PerSecond", unit + "/s", window.records() / window.seconds(), 0);
@@ -245,10 +216,10 @@ public final class MachinesBenchCommand implements Callable<Integer> {
               .processes()
               .awaitInSync("replicas in sync", topic)
               .partitions()
-              .get(i % partitions)
+              .get(i % requests.partitions())
               .leader();
       takeStall(load);
-      kill(bench, node, load.tally, inFlight);
+      kill(bench, node, load.tally, requests.inFlight());
       stalls[i] = takeStall(load);
       restart(bench, node, topics);
       returns[i] = takeStall(load);

@@ -1,5 +1,6 @@
 package io.tidemark.bench.machines;
 
+import io.tidemark.bench.callers.CallerLoad;
 import io.tidemark.bench.callers.Callers;
 import io.tidemark.bench.callers.Customer;
 import io.tidemark.bench.callers.Order;
@@ -9,9 +10,14 @@ import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.Query;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -29,20 +35,59 @@ public final class ShopService implements Callers.Service {
 
   public record Released() {}
 
+  private static final int QUERIES_AT_ONCE = 1_000;
+
+  private final List<String> topics = new ArrayList<>();
   private final List<MachineRef<Long>> counters;
   private final List<MachineRef<Customer>> customers;
 
-  public ShopService(Machines machines, MachineSet<?, Long> counters, int partitions) {
-    this.counters = refs(counters, Callers.COUNTERS);
-    this.customers = refs(machines.init(customers(partitions)), Callers.CUSTOMERS);
+  private ShopService(Machines machines, CallerLoad load) {
+    if (load.orders()) {
+      counters = List.of();
+      customers = startTypes(machines, load, ShopService::customers, Callers.CUSTOMERS);
+    } else {
+      counters = startTypes(machines, load, BenchMachinesExtension::counters, Callers.COUNTERS);
+      customers = List.of();
+    }
   }
 
-  private static <S> List<MachineRef<S>> refs(MachineSet<?, S> set, int count) {
-    return IntStream.range(0, count).mapToObj(it -> set.refFor("key-" + it)).toList();
+  /**
+   * Returns a factory that starts the state machine types of a load when they are first needed.
+   * Loads that differ only in their intensity share a service. The factory is not thread-safe.
+   */
+  public static Function<CallerLoad, ShopService> factory(Machines machines) {
+    Map<String, ShopService> started = new HashMap<>();
+    return load -> started.computeIfAbsent(nameOf(load), name -> new ShopService(machines, load));
   }
 
-  public static MachineType<Object, Customer> customers(int partitions) {
-    return MachineType.<Object, Customer>of("customer", Customer.NEW)
+  private static String nameOf(CallerLoad load) {
+    return "%s-%sx%s"
+        .formatted(load.orders() ? "customer" : "counter", load.types(), load.partitions());
+  }
+
+  /** Starts the load's types, and spreads the given number of state machines evenly over them. */
+  private <S> List<MachineRef<S>> startTypes(
+      Machines machines,
+      CallerLoad load,
+      BiFunction<String, Integer, MachineType<?, S>> define,
+      int count) {
+    List<MachineSet<?, S>> sets = new ArrayList<>();
+    for (int i = 0; i < load.types(); i++) {
+      MachineType<?, S> type = define.apply(nameOf(load) + "-" + i, load.partitions());
+      topics.add(type.topic());
+      sets.add(machines.init(type));
+    }
+    return IntStream.range(0, count)
+        .mapToObj(key -> sets.get(key % sets.size()).refFor("key-" + key))
+        .toList();
+  }
+
+  public List<String> topics() {
+    return List.copyOf(topics);
+  }
+
+  private static MachineType<Object, Customer> customers(String name, int partitions) {
+    return MachineType.<Object, Customer>of(name, Customer.NEW)
         .onCommand(
             Place.class,
             (customer, place, effect) -> {
@@ -82,8 +127,8 @@ public final class ShopService implements Callers.Service {
   /** Asks the machines how many calls have run. */
   public long countCalls() {
     long calls = sum(counters, new BenchMachinesExtension.Get());
-    for (int from = 0; from < customers.size(); from += counters.size()) {
-      calls += sum(customers.subList(from, from + counters.size()), new CountOrders());
+    for (int from = 0; from < customers.size(); from += QUERIES_AT_ONCE) {
+      calls += sum(customers.subList(from, from + QUERIES_AT_ONCE), new CountOrders());
     }
     return calls;
   }

@@ -31,12 +31,7 @@ class ProcessSettingsTest {
           "NodeProcesses.java",
           "StandaloneSettingsTest.java");
 
-  private static final List<String> DEMO_AND_MEASUREMENTS =
-      List.of(
-          "BenchCluster.java",
-          "CompactionPerformance.java",
-          "DemoEnvironment.java",
-          "Performance.java");
+  private static final List<String> DEMO = List.of("DemoEnvironment.java");
 
   private static final List<String> TESTS_OF_THE_STANDALONE_NODE =
       List.of("LostMajorityTest.java", "OperatingCommandsTest.java");
@@ -52,11 +47,7 @@ class ProcessSettingsTest {
   @Test
   void no_further_test_or_example_uses_the_tuning_that_applications_lack() {
     List<String> allowed =
-        Stream.of(
-                INFRASTRUCTURE,
-                DEMO_AND_MEASUREMENTS,
-                TESTS_OF_THE_STANDALONE_NODE,
-                NODES_IN_THE_TEST_JVM)
+        Stream.of(INFRASTRUCTURE, DEMO, TESTS_OF_THE_STANDALONE_NODE, NODES_IN_THE_TEST_JVM)
             .flatMap(List::stream)
             .toList();
 

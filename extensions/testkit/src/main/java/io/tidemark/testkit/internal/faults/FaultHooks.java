@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 /**
  * Applies the faults that a test has requested inside a node's JVM, for example by blocking a disk
  * write or shifting the clock. {@link FaultHookTransformer} inserts calls of these methods into the
- * JDK, Akka and the application. The hooks also count disk flushes and actor messages for
+ * JDK, Akka and the application. The hooks also count disk flushes, frames and actor messages for
  * benchmarks.
  *
  * <p>Because JDK classes call it, this class is loaded by the bootstrap class loader, which sees no
@@ -31,6 +31,7 @@ public final class FaultHooks {
   private static final long POLL_MILLIS = 5;
   private static final LongAdder FLUSHES = new LongAdder();
   private static final LongAdder MESSAGES = new LongAdder();
+  private static final LongAdder FRAMES = new LongAdder();
 
   private static volatile Map<String, Long> faults = Map.of();
   private static volatile UnaryOperator<SocketAddress> route;
@@ -63,6 +64,15 @@ public final class FaultHooks {
   /** Messages that actors have handled, without those of Akka's transport and membership. */
   public static long messages() {
     return MESSAGES.sum();
+  }
+
+  /** Returns how many frames this process has sent on Tidemark's own connections. */
+  public static long frames() {
+    return FRAMES.sum();
+  }
+
+  public static void beforeFrame() {
+    FRAMES.increment();
   }
 
   public static boolean isOn(String fault) {

@@ -86,6 +86,12 @@ enum InterceptedMethod {
     }
   },
 
+  FRAME("io/tidemark/internal/channel/socket/SocketWriteQueue", "addAnyway(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      call(code, "beforeFrame", "()V");
+    }
+  },
   MESSAGE("akka.actor.ActorCell".replace('.', '/'), "invoke(") {
     @Override
     void atStart(MethodVisitor code) {

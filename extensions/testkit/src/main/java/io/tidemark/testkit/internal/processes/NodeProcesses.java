@@ -144,8 +144,7 @@ public final class NodeProcesses implements AutoCloseable {
 
   /**
    * Runs the nodes as an operator's {@code tidemark node} does, with its tuning and its shorter
-   * waits. This is for the demo, for measurements, and for tests of that command. Call it before
-   * the nodes start.
+   * waits. This is for the demo and for tests of that command. Call it before the nodes start.
    */
   public synchronized void withStandaloneTuning() {
     standaloneTuning = true;

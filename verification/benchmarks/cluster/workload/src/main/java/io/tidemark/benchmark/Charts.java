@@ -16,13 +16,20 @@ import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code verification/benchmarks/run charts}, which draws the documentation's SVG performance charts
- * from the results in {@code verification/benchmarks/results}. Runs are compared only within one file, because
- * different files may come from different hosts or builds.
+ * Implements {@code verification/benchmarks/run charts}, which draws the documentation's SVG
+ * performance charts from the results in {@code verification/benchmarks/results}. Runs are compared
+ * only within one file, because different files may come from different hosts or builds.
  */
 public final class Charts {
   private static final List<String> PEERS =
-      List.of("Kafka", "JRaft", "etcd", "PostgreSQL, 2 standbys", "PostgreSQL");
+      List.of(
+          "Kafka",
+          "JRaft",
+          "JRaft, several groups",
+          "JRaft, batched entries",
+          "etcd",
+          "PostgreSQL, 2 standbys",
+          "PostgreSQL");
   private static final String BLUE = "#56a8e0";
   private static final String ORANGE = "#e69f00";
   private static final String GRAY = "#c4cad1";
@@ -81,7 +88,7 @@ public final class Charts {
         MARGIN,
         47,
         "note",
-        "Median and range of alternating runs. Three nodes and the client share one host.");
+        "Default settings. Median and range of alternating runs. Three nodes and the client share one host.");
     int y = 56;
     for (String peer : PEERS) {
       if (all.stream().allMatch(it -> it.speedAgainst(peer).isEmpty())) {

@@ -1,5 +1,12 @@
 package io.tidemark.benchmark;
 
+import static io.tidemark.benchmark.Contestant.BASELINE_PREFIX;
+import static io.tidemark.benchmark.Contestant.COMMITTABLE;
+import static io.tidemark.benchmark.Contestant.JRAFT_BATCHED;
+import static io.tidemark.benchmark.Contestant.JRAFT_GROUPS;
+import static io.tidemark.benchmark.Contestant.KAFKA_COMMITTING;
+import static io.tidemark.benchmark.Contestant.TIDEMARK;
+
 import io.tidemark.bench.callers.CpuTime;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -10,10 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -23,9 +28,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Implements {@code verification/benchmarks/run cluster}, which compares a three-node Tidemark cluster with
- * Kafka, SOFAJRaft or etcd under the same workload. Each compared system, called a contestant, is
- * driven by a child process that prints its results as JSON.
+ * Implements {@code verification/benchmarks/run cluster}, which compares a three-node Tidemark
+ * cluster with Kafka, SOFAJRaft or etcd under the same workload. Each compared system, called a
+ * contestant, is driven by a child process that prints its results as JSON.
  *
  * <p>Because a host's speed varies over time, the benchmark runs in rounds, and measures every
  * contestant once per round. Each run starts new processes with empty directories, unless {@code
@@ -38,13 +43,8 @@ import picocli.CommandLine.ParseResult;
         "Measures clusters of three nodes on the loopback address, alternating between the"
             + " systems.")
 public final class ClusterBenchmark implements Callable<Integer> {
-  private static final String TIDEMARK = "tidemark";
-  private static final String COMMITTABLE = "tidemark-committable";
-  private static final String KAFKA_COMMITTING = "kafka-committing";
-  private static final String JRAFT_BATCHED = "jraft-batched";
-  private static final String BASELINE = "tidemark-baseline";
+
   private static final int WARM_COMPILER_PERCENT = 5;
-  private static final int MAX_WARM_UP_SECONDS = 600;
 
   @Mixin private Plan plan;
 
@@ -54,41 +54,62 @@ public final class ClusterBenchmark implements Callable<Integer> {
   private int runs = 5;
 
   @Option(
+      names = "--max-warmup",
+      description =
+          "With --turns, the most seconds to wait for each system's JIT compilers; default: ${DEFAULT-VALUE}")
+  private int maxWarmUpSeconds = 600;
+
+  @Option(
       names = "--against",
       split = ",",
       description =
           "Some of kafka, jraft and etcd; default: all that can run the workload. For read"
-              + " also kafka-committing, and for commands and orders jraft-batched")
+              + " also kafka-committing, and for commands and orders jraft-batched, or"
+              + " jraft-groups with a Raft group for each of Tidemark's partitions")
   private List<String> against;
 
   @Option(
       names = "--baseline",
       description =
-          "Another checkout of Tidemark to measure. Other systems then run only with --against")
-  private Path baseline;
+          "Another checkout of Tidemark to measure; can be repeated. Other systems then run only"
+              + " with --against")
+  private List<Path> baselines = new ArrayList<>();
 
   @Option(names = "--peers-only", description = "Leaves Tidemark itself out")
   private boolean peersOnly;
 
-  @Option(
-      names = "--jvm-options",
-      description = "For all JVMs of all systems; default: ${DEFAULT-VALUE}")
-  private String jvmOptions = "-XX:+UseParallelGC";
+  @Option(names = "--jvm-options", description = "For all JVMs of all systems; default: none")
+  private String jvmOptions = "";
 
   @Option(
       names = "--results",
       description = "A file to append a line of JSON for each run to; default: ${DEFAULT-VALUE}")
   private Path results = home().resolve("verification/benchmarks/target/results.jsonl");
 
-  /** The running child processes, by their command lines. */
-  private final Map<List<String>, ContestantProcess> running = new HashMap<>();
+  private final RunningClusters clusters;
 
-  public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new ClusterBenchmark())
-            .setCaseInsensitiveEnumValuesAllowed(true)
-            .setExecutionExceptionHandler(ClusterBenchmark::failed)
-            .execute(args));
+  /** The number of partitions of each state machine type, as Tidemark has reported it. */
+  private int tidemarkPartitions;
+
+  private ClusterBenchmark(RunningClusters clusters) {
+    this.clusters = clusters;
+  }
+
+  public static void main(String[] args) throws IOException, InterruptedException {
+    RunningClusters clusters = new RunningClusters();
+    int exitCode = run(clusters, args);
+    if (exitCode == 0) {
+      clusters.stopAll();
+    }
+    System.exit(exitCode);
+  }
+
+  /** Runs one comparison, leaves its clusters running, and returns the exit code. */
+  static int run(RunningClusters clusters, String[] args) {
+    return new CommandLine(new ClusterBenchmark(clusters))
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setExecutionExceptionHandler(ClusterBenchmark::failed)
+        .execute(args);
   }
 
   /** An invalid input is reported without a stack trace. */
@@ -111,11 +132,12 @@ public final class ClusterBenchmark implements Callable<Integer> {
     boolean reads = plan.workload == Plan.Workload.READ;
     List<String> peers = plan.workload.peers();
     List<String> contestants =
-        new ArrayList<>(Objects.requireNonNullElse(against, baseline == null ? peers : List.of()));
+        new ArrayList<>(
+            Objects.requireNonNullElse(against, baselines.isEmpty() ? peers : List.of()));
     List<String> allowed =
         switch (plan.workload) {
           case READ -> List.of("kafka", KAFKA_COMMITTING);
-          case COMMANDS, ORDERS -> List.of("jraft", JRAFT_BATCHED);
+          case COMMANDS, ORDERS -> List.of("jraft", JRAFT_BATCHED, JRAFT_GROUPS);
           default -> peers;
         };
     for (String peer : contestants) {
@@ -123,9 +145,11 @@ public final class ClusterBenchmark implements Callable<Integer> {
         throw new IllegalArgumentException("--against takes some of " + allowed + ", not " + peer);
       }
     }
-    if (baseline != null) {
-      contestants.add(0, BASELINE);
+    if (peersOnly && plan.partitions == 0 && contestants.contains(JRAFT_GROUPS)) {
+      throw new IllegalArgumentException("jraft-groups needs --partitions with --peers-only");
     }
+    tidemarkPartitions = plan.partitions;
+    contestants.addAll(0, baselines.stream().map(ClusterBenchmark::nameOfBaseline).toList());
     if (!peersOnly) {
       contestants.addAll(0, reads ? List.of(TIDEMARK, COMMITTABLE) : List.of(TIDEMARK));
     }
@@ -161,9 +185,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
             StandardOpenOption.APPEND);
       }
     }
-    for (ContestantProcess each : running.values()) {
-      each.awaitEnd();
-    }
+
     System.out.println();
     System.out.print(Table.of(measurements));
     return 0;
@@ -171,7 +193,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
 
   /** Repeats unrecorded runs until the JIT compilers no longer distort the result. */
   private void warmUp(String contestant) throws IOException, InterruptedException {
-    for (int seconds = 0; seconds < MAX_WARM_UP_SECONDS; seconds += plan.warmUp + plan.seconds) {
+    for (int seconds = 0; seconds < maxWarmUpSeconds; seconds += plan.warmUp + plan.seconds) {
       Measurement run = measure(contestant);
       System.out.println("warm-up: " + run.toJson());
       if (run.number("compilerPercent") < WARM_COMPILER_PERCENT) {
@@ -182,19 +204,16 @@ public final class ClusterBenchmark implements Callable<Integer> {
   }
 
   private Measurement measure(String contestant) throws IOException, InterruptedException {
-    List<String> command =
-        contestant.startsWith(TIDEMARK) ? tidemark(contestant) : peer(contestant);
-    if (!running.containsKey(command)) {
-      running.put(command, new ContestantProcess(command, jvmOptions));
-    }
-    CpuTime before = running.get(command).cpuTime();
+    Contestant described = describe(contestant);
+    ContestantProcess process = clusters.processOf(described, jvmOptions);
+    CpuTime before = process.cpuTime();
     if (plan.turns) {
-      running.get(command).beginTurn(sourceOf(contestant));
+      process.beginTurn(described.turn());
     }
-    String json = running.get(command).result();
-    CpuTime used = running.get(command).cpuTime().since(before);
+    String json = process.result();
+    CpuTime used = process.cpuTime().since(before);
     if (!plan.turns) {
-      running.remove(command).awaitEnd();
+      clusters.stopAll();
     }
     // The other contestants count each commit, command or query as one record.
     Measurement measurement =
@@ -204,7 +223,13 @@ public final class ClusterBenchmark implements Callable<Integer> {
             .with("callers", plan.onNodes ? "nodes" : "client")
             .with("roundTripMs", roundTripMs())
             .with("flush", plan.flush.toString())
-            .with("workload", plan.workload.toString());
+            .with("workload", plan.workload.toString())
+            .with("rate", plan.rate)
+            .with("types", plan.types)
+            .with("tuning", describeTuning());
+    if (contestant.equals(TIDEMARK)) {
+      tidemarkPartitions = (int) measurement.number("partitions");
+    }
     return plan.turns ? measurement.with("compilerPercent", used.compilerPercent()) : measurement;
   }
 
@@ -224,70 +249,38 @@ public final class ClusterBenchmark implements Callable<Integer> {
     return least / 1_000_000;
   }
 
-  private List<String> peer(String contestant) {
-    String name = contestant.split("-")[0];
-    Path target = home().resolve("verification/benchmarks/cluster").resolve(name).resolve("target");
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xms1g",
-                "-Xmx1g",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-                "-cp",
-                target.resolve("classes") + ":" + target.resolve("lib") + "/*",
-                "io.tidemark.benchmark." + name + ".Main"));
-    command.addAll(plan.arguments());
-    command.add("--commits=" + contestant.equals(KAFKA_COMMITTING));
-    command.add("--batched=" + contestant.equals(JRAFT_BATCHED));
-    return command;
+  /** Names the settings that differ from the systems' defaults, so that a chart can label them. */
+  private String describeTuning() {
+    List<String> changes = new ArrayList<>();
+    if (plan.workload.callsMachine() && plan.partitions > 0) {
+      changes.add(plan.partitions == 1 ? "1 partition" : plan.partitions + " partitions");
+    }
+    if (plan.batch > 0) {
+      changes.add("batches of " + plan.batch / 1024 + " KiB");
+    }
+    if (!jvmOptions.isEmpty()) {
+      changes.add(jvmOptions);
+    }
+    return String.join(", ", changes);
   }
 
-  private List<String> tidemark(String contestant) {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                (contestant.equals(BASELINE) ? baseline : home())
-                    .resolve("bin/tidemark")
-                    .toString(),
-                "bench",
-                plan.workload.callsMachine() ? "machines" : plan.workload.toString(),
-                "--size=" + plan.size,
-                "--partitions=" + plan.partitions,
-                "--flush=" + (plan.flush == Plan.Flush.OS ? "os" : "each-commit"),
-                "--seconds=" + plan.seconds,
-                "--warmup=" + plan.warmUp,
-                "--runs=1",
-                "--directory=" + plan.directory,
-                "--json"));
-    if (plan.turns) {
-      command.add("--turns");
+  private static String nameOfBaseline(Path checkout) {
+    return BASELINE_PREFIX + checkout.getFileName();
+  }
+
+  private Contestant describe(String name) {
+    if (name.startsWith(TIDEMARK)) {
+      return Contestant.tidemark(name, home(), plan);
     }
-    if (plan.workload.callsMachine()) {
-      command.addAll(
-          List.of(
-              "--calls=" + plan.workload,
-              "--in-flight=" + plan.inFlight,
-              "--on-nodes=" + plan.onNodes,
-              "--callers=0"));
-      return command;
-    }
-    command.add("--batch=" + Plan.BATCH_BYTES);
-    if (plan.workload == Plan.Workload.LATENCY) {
-      command.add("--rate=" + plan.rate);
-      // Like the other contestants, send each record without waiting for a batch.
-      command.add("--linger=0");
-    } else if (plan.workload == Plan.Workload.READ) {
-      command.add("--backlog=" + plan.backlog);
-      command.add("--restart=" + plan.restart);
-      if (!plan.turns) {
-        command.add("--source=" + sourceOf(contestant));
+    for (Path baseline : baselines) {
+      if (name.equals(nameOfBaseline(baseline))) {
+        return Contestant.tidemark(name, baseline, plan);
       }
     }
-    return command;
-  }
-
-  private static String sourceOf(String contestant) {
-    return contestant.equals(COMMITTABLE) ? "committable" : "plain";
+    if (name.equals(JRAFT_GROUPS)) {
+      return Contestant.peer(name, home(), plan, plan.types * tidemarkPartitions);
+    }
+    // An application of JRaft or etcd normally keeps all of its state in one Raft group.
+    return Contestant.peer(name, home(), plan, plan.workload.callsMachine() ? 1 : plan.partitions);
   }
 }

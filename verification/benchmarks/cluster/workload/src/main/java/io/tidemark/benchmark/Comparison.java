@@ -24,7 +24,8 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
 
   /**
    * Groups the lines of one result file, from {@link ClusterBenchmark} or {@code
-   * verification/benchmarks/journals/run}.
+   * verification/benchmarks/journals/run}. The charts show the defaults of the current build, so
+   * runs with tuned settings or of earlier builds are left out.
    */
   static List<Comparison> allOf(List<Measurement> lines) {
     if (lines.stream().allMatch(it -> it.fields().containsKey("journal"))) {
@@ -36,6 +37,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
     }
     List<Comparison> all = new ArrayList<>();
     lines.stream()
+        .filter(run -> run.text("tuning").isEmpty())
         .collect(groupingBy(Setup::of, LinkedHashMap::new, toList()))
         .forEach((setup, runs) -> all.add(of(setup, runs)));
     return all;
@@ -56,6 +58,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
           default -> "default settings";
         };
     String rate = String.format(Locale.ROOT, "%,d", setup.rate());
+    String inFlight = String.format(Locale.ROOT, "%,d", setup.inFlight());
     String title =
         switch (workload) {
           case THROUGHPUT -> "Write records of " + size + ", " + flush;
@@ -64,13 +67,21 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
           case TRANSACTIONS -> "Commit transactions, " + flush;
           case COMMANDS ->
               "Commands, "
-                  + rate
-                  + (setup.onNodes() ? " callers on the nodes" : " in flight, " + flush);
-          case ORDERS -> "Orders, " + rate + " callers on the nodes";
-          case QUERIES -> "Linearizable queries, " + rate + " in flight";
-          case PUTS -> "Puts into the map, " + rate + " in flight";
-          case GETS -> "Gets from the map, " + rate + " in flight";
+                  + inFlight
+                  + (setup.onNodes() ? " callers on the nodes" : " in flight from a client");
+          case ORDERS ->
+              setup.types() > 1
+                  ? "Orders for " + setup.types() + " state machine types"
+                  : "Orders, " + inFlight + " callers on the nodes";
+          case QUERIES -> "Linearizable queries, " + inFlight + " in flight";
+          case PUTS -> "Puts into the map, " + inFlight + " in flight";
+          case GETS -> "Gets from the map, " + inFlight + " in flight";
         };
+    if (workload.callsMachine() && setup.rate() > 0) {
+      String fixedRate = "p99 at %s %s a second".formatted(rate, workload);
+      return new Comparison(
+          "machines", fixedRate, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
+    }
     if (workload == Plan.Workload.LATENCY) {
       return new Comparison("latency", title, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
     }
@@ -92,6 +103,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
   private static Map<String, List<Double>> values(
       List<Measurement> runs, String contestant, String field) {
     return runs.stream()
+        .filter(run -> !run.text(contestant).startsWith(Contestant.BASELINE_PREFIX))
         .collect(
             groupingBy(
                 it -> nameOf(it.text(contestant)),
@@ -103,10 +115,11 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
     return switch (contestant) {
       case "tidemark" -> TIDEMARK;
       case "tidemark-committable" -> TIDEMARK + ", committing";
-      case "tidemark-baseline" -> TIDEMARK + ", earlier build";
+
       case "kafka" -> "Kafka";
       case "kafka-committing" -> "Kafka, committing";
       case "jraft" -> "JRaft";
+      case "jraft-groups" -> "JRaft, several groups";
       case "jraft-batched" -> "JRaft, batched entries";
       case "etcd" -> "etcd";
       case "r2dbc" -> "PostgreSQL";

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
  * The shared main program for benchmarking a system with which Tidemark is compared (Kafka,
  * SOFAJRaft or etcd). It starts the system's nodes, runs the workload, and prints the result as a
  * line of JSON for {@link ClusterBenchmark}. With {@code --turns}, it keeps the nodes running and
- * measures once for each line on standard input.
+ * measures once for each line on standard input, which contains the options of that run.
  */
 @Command(mixinStandardHelpOptions = true)
 public final class ContestantMain implements Callable<Integer> {
@@ -41,8 +41,9 @@ public final class ContestantMain implements Callable<Integer> {
         if (plan.workload == Plan.Workload.READ) {
           BacklogRun.prepare(plan, peer, nodes);
         }
-        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (int turn = 0; plan.turns ? in.readLine() != null : turn == 0; turn++) {
+        if (plan.turns) {
+          measureTurns(peer, nodes);
+        } else {
           System.out.println(measure(peer, nodes).toJson());
         }
       } catch (Exception e) {
@@ -51,6 +52,14 @@ public final class ContestantMain implements Callable<Integer> {
       }
     }
     return 0;
+  }
+
+  private void measureTurns(Peer peer, Nodes nodes) throws Exception {
+    var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = in.readLine(); line != null; line = in.readLine()) {
+      plan.parse(line.split(" "));
+      System.out.println(measure(peer, nodes).toJson());
+    }
   }
 
   private Measurement measure(Peer peer, Nodes nodes) throws Exception {

@@ -34,8 +34,8 @@ final class ContestantProcess {
     return CpuTime.of(List.of(process.toHandle()));
   }
 
-  void beginTurn(String source) throws IOException {
-    process.outputWriter().append(source).append('\n').flush();
+  void beginTurn(String line) throws IOException {
+    process.outputWriter().append(line).append('\n').flush();
   }
 
   /** Waits for its next line of JSON. */

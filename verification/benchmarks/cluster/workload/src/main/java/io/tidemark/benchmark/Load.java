@@ -1,9 +1,11 @@
 package io.tidemark.benchmark;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.tidemark.bench.callers.CallerLoad;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Random;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -24,6 +26,10 @@ final class Load {
   private final Plan plan;
   private final Peer peer;
   private final byte[] request;
+
+  /** Limits the requests to state machines. The clients of the logs have their own limits. */
+  private final Semaphore inFlight;
+
   // Values of System.nanoTime. The measurement includes "from" and excludes "to".
   private final long began = System.nanoTime();
   private final long from;
@@ -38,6 +44,7 @@ final class Load {
   private Load(Plan plan, Peer peer) {
     this.plan = plan;
     this.peer = peer;
+    inFlight = new Semaphore(plan.inFlight);
     // Not compressible, and always the same.
     request = new byte[plan.size * peer.recordsInRequest()];
     new Random(plan.size).nextBytes(request);
@@ -71,7 +78,10 @@ final class Load {
   static Measurement runOnNodes(String contestant, Plan plan, Peer peer, Nodes nodes)
       throws Exception {
     long storedBefore = peer.stored();
-    nodes.callers.start(plan.workload == Plan.Workload.ORDERS, plan.inFlight);
+    boolean orders = plan.workload == Plan.Workload.ORDERS;
+    nodes.callers.prepare(
+        new CallerLoad(orders, plan.types, plan.partitions, plan.inFlight, plan.rate));
+    nodes.callers.start();
     TimeUnit.SECONDS.sleep(plan.warmUp);
     Duration cpuBefore = nodes.cpu().plusNanos(cpuNanos());
     long start = System.nanoTime();
@@ -90,6 +100,9 @@ final class Load {
         sendAtRate();
       } else {
         for (int i = 0; System.nanoTime() - to < 0 && failure.get() == null; i++) {
+          if (plan.workload.callsMachine()) {
+            inFlight.acquire();
+          }
           send(i % plan.partitions, System.nanoTime());
         }
       }
@@ -113,6 +126,9 @@ final class Load {
   }
 
   private void done(long due, Throwable failed) {
+    if (plan.workload.callsMachine()) {
+      inFlight.release();
+    }
     if (failed != null) {
       failure.compareAndSet(null, failed);
       return;

@@ -3,13 +3,14 @@ package io.tidemark.benchmark;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The command-line options that describe the workload of {@code verification/benchmarks/run cluster}, such as
- * the record size, flush policy and duration. Tidemark and every system with which it is compared
- * get the same values.
+ * The command-line options that describe the workload of {@code verification/benchmarks/run
+ * cluster}, such as the record size, flush policy and duration. Tidemark and every system with
+ * which it is compared get the same values.
  */
 public final class Plan {
   /** The kind of load that the benchmark generates. */
@@ -81,8 +82,10 @@ public final class Plan {
 
   private static final int REQUEST_BYTES = 64 << 10;
 
-  /** The producers' batch size. Of 64, 128 and 256 KiB, this was fastest for Kafka and Tidemark. */
-  public static final int BATCH_BYTES = 256 << 10;
+  /** Topics have no default number of partitions, so the benchmark chooses one. */
+  private static final int TOPIC_PARTITIONS = 8;
+
+  private static final int LATENCY_RATE = 1_000;
 
   /** The number of counters or map keys, which the requests use round-robin. */
   public static final int KEYS = 1_000;
@@ -95,11 +98,22 @@ public final class Plan {
 
   @Option(
       names = "--partitions",
-      description = "Partitions, or Raft groups; default: ${DEFAULT-VALUE}")
-  public int partitions = 8;
+      description =
+          "Number of partitions; default: 8 for a topic, and Tidemark's default for state machines")
+  public int partitions;
+
+  @Option(
+      names = "--types",
+      description = "State machine types that callers on the nodes use; default: ${DEFAULT-VALUE}")
+  public int types = 1;
+
+  @Option(
+      names = "--batch",
+      description = "The producers' batch size in bytes; default: that of each system")
+  public int batch;
 
   @Option(names = "--flush", description = "${COMPLETION-CANDIDATES}; default: ${DEFAULT-VALUE}")
-  public Flush flush = Flush.OS;
+  public Flush flush = Flush.EACH_COMMIT;
 
   @Option(names = "--seconds", description = "Seconds measured; default: ${DEFAULT-VALUE}")
   public int seconds = 10;
@@ -109,8 +123,9 @@ public final class Plan {
 
   @Option(
       names = "--rate",
-      description = "Records per second of the latency workload; default: ${DEFAULT-VALUE}")
-  public int rate = 1000;
+      description =
+          "Requests per second; default: 1000 for latency, and no limit for callers on the nodes")
+  public int rate;
 
   @Option(
       names = "--in-flight",
@@ -164,10 +179,27 @@ public final class Plan {
     return (int) Math.max(1, ((long) backlog << 20) / size);
   }
 
+  /** Parses the options that {@link #arguments} has produced into this plan. */
+  public Plan parse(String... arguments) {
+    new CommandLine(this).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);
+    return this;
+  }
+
+  /** Fills in the defaults that depend on the workload, and validates the options. */
   void check() {
+    if (partitions == 0 && !workload.callsMachine()) {
+      partitions = TOPIC_PARTITIONS;
+    }
+    if (rate == 0 && workload == Workload.LATENCY) {
+      rate = LATENCY_RATE;
+    }
     onNodes |= workload == Workload.ORDERS;
     if (onNodes && workload != Workload.COMMANDS && workload != Workload.ORDERS) {
       throw new IllegalArgumentException("--on-nodes works only with commands and orders");
+    }
+    if (!onNodes && (types > 1 || (rate > 0 && workload != Workload.LATENCY))) {
+      throw new IllegalArgumentException(
+          "--types and --rate need callers on the nodes, except for --rate with latency");
     }
     if (turns && workload == Workload.TRANSACTIONS) {
       throw new IllegalArgumentException("--turns does not work with transactions");
@@ -179,14 +211,16 @@ public final class Plan {
       throw new IllegalArgumentException("--flush defaults works only with transactions");
     }
     if (workload.peers().contains("etcd") && flush != Flush.EACH_COMMIT) {
-      throw new IllegalArgumentException("etcd always flushes: add --flush each-commit");
+      throw new IllegalArgumentException("etcd always flushes: remove --flush");
     }
     requireWithin("--in-flight", inFlight, onNodes ? Nodes.COUNT : 1, 10_000);
     requireWithin("--size", size, 1, 1 << 20);
-    requireWithin("--partitions", partitions, 1, 1024);
+    requireWithin("--partitions", partitions, 0, 1024);
+    requireWithin("--types", types, 1, 20);
+    requireWithin("--batch", batch, 0, 1 << 20);
     requireWithin("--seconds", seconds, 1, 3600);
     requireWithin("--warmup", warmUp, 0, 3600);
-    requireWithin("--rate", rate, 1, 1_000_000);
+    requireWithin("--rate", rate, 0, 1_000_000);
     requireWithin("--backlog", backlog, 1, 100_000);
   }
 
@@ -197,12 +231,16 @@ public final class Plan {
     }
   }
 
-  /** Returns the options for a child process, except those that differ between the systems. */
-  public List<String> arguments() {
+  /**
+   * Returns the options for another system, which gets the given number of partitions or Raft
+   * groups.
+   */
+  public List<String> arguments(int peerPartitions) {
     return List.of(
         workload.toString(),
         "--size=" + size,
-        "--partitions=" + partitions,
+        "--partitions=" + peerPartitions,
+        "--batch=" + batch,
         "--flush=" + flush,
         "--seconds=" + seconds,
         "--warmup=" + warmUp,
@@ -211,7 +249,6 @@ public final class Plan {
         "--backlog=" + backlog,
         "--turns=" + turns,
         "--on-nodes=" + onNodes,
-        "--restart=" + restart,
-        "--directory=" + directory);
+        "--restart=" + restart);
   }
 }

@@ -1,28 +1,39 @@
 package io.tidemark.benchmark;
 
+import java.util.Locale;
+
 /**
  * The parameters that two benchmark runs must have in common to be comparable. Tables and charts
  * group results by this key.
  *
- * @param rate records per second for the latency workload, or requests in flight for state machines
+ * @param partitions of the topic; 0 for state machines, for which each system has its own number
+ * @param rate requests per second; 0 for as many as possible
+ * @param tuning the settings that differ from the defaults; empty if there are none
  */
 record Setup(
     String workload,
     int size,
     int partitions,
+    int inFlight,
     int rate,
+    int types,
     String flush,
     boolean onNodes,
-    int roundTripMs) {
-  static Setup of(Measurement it) {
-    boolean latency = it.text("workload").equals("latency");
+    int roundTripMs,
+    String tuning) {
+  static Setup of(Measurement run) {
+    String workload = run.text("workload");
+    boolean callsMachine = Plan.Workload.valueOf(workload.toUpperCase(Locale.ROOT)).callsMachine();
     return new Setup(
-        it.text("workload"),
-        (int) it.number("size"),
-        (int) it.number("partitions"),
-        latency ? (int) it.number("rate") : (int) it.number("inFlight", 0),
-        it.text("flush"),
-        "nodes".equals(it.fields().get("callers")),
-        (int) it.number("roundTripMs", 0));
+        workload,
+        (int) run.number("size"),
+        callsMachine ? 0 : (int) run.number("partitions"),
+        (int) run.number("inFlight", 0),
+        (int) run.number("rate"),
+        (int) run.number("types"),
+        run.text("flush"),
+        run.text("callers").equals("nodes"),
+        (int) run.number("roundTripMs"),
+        run.text("tuning"));
   }
 }

@@ -19,7 +19,8 @@ public final class Table {
   private static final String KAFKA = "kafka";
   private static final String CALLS =
       "| in flight | partitions | flush | contestant | runs | %s/s | p50, ms | p99, ms | µs of CPU a call"
-          + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n";
+          + " | Tidemark to it | its CPU time to it | its p99 to it |\n"
+          + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|--:|--:|\n";
 
   private Table() {}
 
@@ -92,9 +93,9 @@ public final class Table {
     if (Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT)).callsMachine()) {
       return String.format(
           Locale.ROOT,
-          "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s |%n",
-          setup.rate(),
-          setup.partitions(),
+          "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s | %s | %s |%n",
+          setup.inFlight(),
+          (int) runs.get(0).number("partitions"),
           setup.flush(),
           name,
           runs.size(),
@@ -102,7 +103,9 @@ public final class Table {
           cell(runs, "p50Ms"),
           cell(runs, "p99Ms"),
           cell(runs, "cpuMicrosPerRecord"),
-          ratio(tidemark, runs, "recordsPerSecond"));
+          ratio(tidemark, runs, "recordsPerSecond"),
+          ratio(tidemark, runs, "cpuMicrosPerRecord"),
+          ratio(tidemark, runs, "p99Ms"));
     }
     String start =
         String.format(

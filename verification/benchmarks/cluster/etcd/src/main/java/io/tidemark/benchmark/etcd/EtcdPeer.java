@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -36,7 +35,7 @@ final class EtcdPeer implements Peer {
   private final Plan plan;
   private final Client client;
   private final KV map;
-  private final Semaphore window;
+
   private final ByteSequence value;
   private long firstRevision;
   private int nextKey;
@@ -45,7 +44,7 @@ final class EtcdPeer implements Peer {
     this.plan = plan;
     client = Client.builder().endpoints(leader).build();
     map = client.getKVClient();
-    window = new Semaphore(plan.inFlight);
+
     value = ByteSequence.from(new byte[plan.size]);
   }
 
@@ -122,16 +121,12 @@ final class EtcdPeer implements Peer {
 
   @Override
   public void send(int partition, byte[] request, Consumer<Throwable> done) throws Exception {
-    window.acquire();
+
     ByteSequence key = KEYS.get(nextKey);
     nextKey = (nextKey + 1) % KEYS.size();
     CompletableFuture<?> answer =
         plan.workload.queriesMachine() ? map.get(key) : map.put(key, value);
-    answer.whenComplete(
-        (result, failure) -> {
-          window.release();
-          done.accept(failure);
-        });
+    answer.whenComplete((result, failure) -> done.accept(failure));
   }
 
   /** Derives the number of writes from etcd's revision, which each write increments. */

@@ -24,7 +24,7 @@ import java.util.Map;
  * replica, as an application would. Commands are JSON. A command without an order means that a
  * timer has fired, and releases the items that the customer had reserved.
  */
-final class Customers implements Machines {
+final class Customers {
   private static final ObjectReader READER = new ObjectMapper().readerFor(Request.class);
   private static final ObjectWriter WRITER = new ObjectMapper().writerFor(Request.class);
 
@@ -48,8 +48,7 @@ final class Customers implements Machines {
     }
   }
 
-  @Override
-  public synchronized long apply(ByteBuffer commands, int length) {
+  synchronized long apply(ByteBuffer commands, int length) {
     byte[] json = new byte[length];
     commands.get(json);
     try {
@@ -85,13 +84,11 @@ final class Customers implements Machines {
     return due;
   }
 
-  @Override
-  public synchronized Object snapshot() {
+  synchronized Object snapshot() {
     return List.of(customers.clone(), new HashMap<>(replies), new LinkedHashMap<>(timers));
   }
 
-  @Override
-  public synchronized long read(int machine) {
+  synchronized long read(int machine) {
     return customers[machine].orders();
   }
 }

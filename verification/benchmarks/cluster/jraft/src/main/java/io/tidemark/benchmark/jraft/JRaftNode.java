@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import picocli.CommandLine;
 
 /**
  * The main class of one of the three SOFAJRaft servers with which Tidemark is compared. It hosts
@@ -31,7 +30,6 @@ public final class JRaftNode implements RpcProcessor<Append> {
 
   private static final int ELECTION_MILLIS = 2_000;
   private static final int TIMER_MILLIS = 20;
-  private static final int SNAPSHOT_SECONDS = 30;
 
   private final List<Node> groups = new ArrayList<>();
   private final List<Counter> counters = new ArrayList<>();
@@ -48,10 +46,7 @@ public final class JRaftNode implements RpcProcessor<Append> {
     int number = Integer.parseInt(args[0]);
     List<String> addresses = List.of(args[1].split(","));
     Path directory = Path.of(args[2]);
-    Plan plan = new Plan();
-    new CommandLine(plan)
-        .setCaseInsensitiveEnumValuesAllowed(true)
-        .parseArgs(Arrays.copyOfRange(args, 4, args.length));
+    Plan plan = new Plan().parse(Arrays.copyOfRange(args, 4, args.length));
     PeerId self = PeerId.parsePeer(addresses.get(number));
     JRaftNode node = new JRaftNode();
     // JRaft's own factory would listen on all addresses.
@@ -68,7 +63,6 @@ public final class JRaftNode implements RpcProcessor<Append> {
       options.getRaftOptions().setSync(plan.flush == Plan.Flush.EACH_COMMIT);
       if (plan.workload.callsMachine()) {
         options.setSnapshotUri(storage.resolve("snapshots").toString());
-        options.setSnapshotIntervalSecs(SNAPSHOT_SECONDS);
       }
       options.setFsm(plan.workload.callsMachine() ? service.addGroup() : node.addGroup());
       node.groups.add(
@@ -77,14 +71,15 @@ public final class JRaftNode implements RpcProcessor<Append> {
     if (!server.init(null)) {
       throw new IllegalStateException("the server has not started on " + self);
     }
-    if (plan.onNodes) {
+    if (plan.workload.callsMachine()) {
       var others =
           new MachineClient(
               plan, addresses.stream().map(it -> PeerId.parsePeer(it).getEndpoint()).toList());
       RemoteCallers.serve(
-          Integer.parseInt(args[3]), new NodeCalls(number, plan.partitions, service, others));
+          Integer.parseInt(args[3]),
+          load -> new NodeCalls(number, plan.partitions, service, others));
     }
-    while (plan.workload == Plan.Workload.ORDERS) {
+    while (plan.workload.callsMachine()) {
       Thread.sleep(TIMER_MILLIS);
       service.fireTimers();
     }

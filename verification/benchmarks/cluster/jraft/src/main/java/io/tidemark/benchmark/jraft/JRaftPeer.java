@@ -48,7 +48,7 @@ final class JRaftPeer implements Peer {
                   nodes.directory(node).toString(),
                   Integer.toString(nodes.callers.port()),
                   "--batched=" + plan.batched));
-      arguments.addAll(plan.arguments());
+      arguments.addAll(plan.arguments(plan.partitions));
       nodes.start(node, JRaftNode.class, arguments);
     }
     List<Endpoint> endpoints = ports.stream().map(port -> new Endpoint("127.0.0.1", port)).toList();

@@ -12,7 +12,6 @@ import io.tidemark.benchmark.Plan;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -30,13 +29,13 @@ final class MachineClient implements Peer {
 
   private final Plan plan;
   private final RpcClient client = RpcFactoryHelper.rpcFactory().createRpcClient();
-  private final Semaphore window;
+
   private final List<Group> groups;
   private long sent;
 
   MachineClient(Plan plan, List<Endpoint> endpoints) {
     this.plan = plan;
-    window = new Semaphore(plan.inFlight);
+
     groups =
         IntStream.range(0, plan.partitions)
             .mapToObj(it -> new Group(it, endpoints.get(it % Nodes.COUNT)))
@@ -51,7 +50,7 @@ final class MachineClient implements Peer {
 
   @Override
   public void send(int partition, byte[] request, Consumer<Throwable> done) throws Exception {
-    window.acquire();
+
     call(partition, Calls.number((int) (sent++ / groups.size() % Plan.KEYS)), done);
   }
 
@@ -62,7 +61,7 @@ final class MachineClient implements Peer {
 
   @Override
   public long stored() throws Exception {
-    int machines = plan.workload == Plan.Workload.ORDERS ? Callers.CUSTOMERS : Plan.KEYS;
+    int machines = Callers.COUNTERS + Callers.CUSTOMERS;
     List<byte[]> all = IntStream.range(0, machines).mapToObj(Calls::number).toList();
     long total = 0;
     for (Group group : groups) {
@@ -130,7 +129,7 @@ final class MachineClient implements Peer {
 
     private void complete(List<Consumer<Throwable>> batch, Throwable failure) {
       batch.forEach(done -> done.accept(failure));
-      window.release(batch.size());
+
       answered();
     }
   }

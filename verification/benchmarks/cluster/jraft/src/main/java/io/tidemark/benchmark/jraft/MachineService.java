@@ -49,8 +49,7 @@ final class MachineService implements RpcProcessor<Calls> {
 
   /** Returns the state machine of the next group. */
   StateMachine addGroup() {
-    Machines state =
-        plan.workload == Plan.Workload.ORDERS ? new Customers() : new Machines.Counters();
+    Machines state = new Machines();
     states.add(state);
     return new StateMachineAdapter() {
       @Override
@@ -90,7 +89,8 @@ final class MachineService implements RpcProcessor<Calls> {
 
   void fireTimers() {
     for (int group = 0; group < groups.size(); group++) {
-      if (groups.get(group).isLeader() && states.get(group) instanceof Customers customers) {
+      if (groups.get(group).isLeader()) {
+        Customers customers = states.get(group).customers();
         run(
             new Calls(group, false, customers.takeDue().stream().map(Customers::encode).toList()),
             sums -> {});

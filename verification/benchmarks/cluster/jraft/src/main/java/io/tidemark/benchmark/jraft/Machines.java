@@ -1,41 +1,43 @@
 package io.tidemark.benchmark.jraft;
 
-import io.tidemark.benchmark.Plan;
+import io.tidemark.bench.callers.Callers;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 
 /**
- * The application state that one SOFAJRaft group replicates in the benchmark: a set of counters or
- * of shop customers. Each counter or customer corresponds to one state machine in Tidemark.
+ * The application state that one SOFAJRaft group replicates in the benchmark: counters and shop
+ * customers. Each counter or customer corresponds to one state machine in Tidemark.
  */
-interface Machines {
-  /** Runs the command of this length at the buffer's position, and returns its reply. */
-  long apply(ByteBuffer commands, int length);
+final class Machines {
+  private final AtomicLongArray counters = new AtomicLongArray(Callers.COUNTERS);
+  private final Customers customers = new Customers();
 
-  /** Returns the value of a counter, or the number of orders of a customer. */
-  long read(int machine);
+  Customers customers() {
+    return customers;
+  }
+
+  /**
+   * Runs the command of this length at the buffer's position, and returns its reply. A command is
+   * either the four-byte ID of a counter to increment, or the JSON of an order.
+   */
+  long apply(ByteBuffer commands, int length) {
+    return length == Integer.BYTES
+        ? counters.incrementAndGet(commands.getInt())
+        : customers.apply(commands, length);
+  }
+
+  /**
+   * Returns the value of a counter or, for the IDs after the counters, a customer's order count.
+   */
+  long read(int id) {
+    return id < counters.length() ? counters.get(id) : customers.read(id - counters.length());
+  }
 
   /** Copies the state into a value that another thread can write as JSON. */
-  Object snapshot();
-
-  /** A set of counters. A command consists of the ID of the counter to increment. */
-  final class Counters implements Machines {
-    private final AtomicLongArray sums = new AtomicLongArray(Plan.KEYS);
-
-    @Override
-    public long apply(ByteBuffer commands, int length) {
-      return sums.incrementAndGet(commands.getInt());
-    }
-
-    @Override
-    public Object snapshot() {
-      return IntStream.range(0, sums.length()).mapToLong(sums::get).toArray();
-    }
-
-    @Override
-    public long read(int machine) {
-      return sums.get(machine);
-    }
+  Object snapshot() {
+    long[] sums = IntStream.range(0, counters.length()).mapToLong(counters::get).toArray();
+    return List.of(sums, customers.snapshot());
   }
 }

@@ -54,7 +54,7 @@ final class KafkaPeer implements Peer {
                 5000,
                 "request.timeout.ms",
                 5000));
-    Map<String, Object> settings = new HashMap<>(settings(plan, servers));
+    Map<String, Object> settings = settings(plan, servers);
     if (plan.workload == Plan.Workload.TRANSACTIONS) {
       settings.put("transactional.id", "bench");
     }
@@ -158,20 +158,15 @@ final class KafkaPeer implements Peer {
   }
 
   private static Map<String, Object> settings(Plan plan, String servers) {
-    boolean latency = plan.workload == Plan.Workload.LATENCY;
-    return Map.of(
-        "bootstrap.servers",
-        servers,
-        "acks",
-        "all",
-        "enable.idempotence",
-        true,
-        "linger.ms",
-        latency ? 0 : 5,
-        "batch.size",
-        Plan.BATCH_BYTES,
-        "buffer.memory",
-        64L << 20);
+    // By default, Kafka's producer is idempotent and uses acks=all.
+    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", servers));
+    if (plan.workload == Plan.Workload.LATENCY) {
+      settings.put("linger.ms", 0);
+    }
+    if (plan.batch > 0) {
+      settings.put("batch.size", plan.batch);
+    }
+    return settings;
   }
 
   /** Returns 1, because Kafka's producer batches records itself. */
