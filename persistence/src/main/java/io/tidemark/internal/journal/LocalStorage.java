@@ -329,6 +329,14 @@ public final class LocalStorage implements Extension {
     return snapshots;
   }
 
+  /**
+   * Lets a log that mostly receives small writes share its group commits with all other such logs.
+   * This has no effect on a log that the journal has already used.
+   */
+  public void shareGroupCommits(String persistenceId) {
+    logs.log(persistenceId).chooseWriter(SegmentLog.WriterChoice.SHARED);
+  }
+
   public WriteBufferPool buffers() {
     return buffers;
   }

@@ -17,6 +17,7 @@ import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RuntimeSettings;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.replica.actor.LocalReplicas;
 import io.tidemark.internal.replica.actor.LogAccess;
@@ -199,7 +200,7 @@ public final class NodeReplicas {
         ReplicaSharding.start(
             system,
             metadataCache::image,
-            partition -> PartitionReplica.create(replicas, partition),
+            partition -> createReplica(replicas, partition),
             () -> startable.complete(Done.getInstance()));
     UUID directoryId = storage.directory().directoryId();
     return ControllerReplica.create(
@@ -217,6 +218,15 @@ public final class NodeReplicas {
             },
             controller -> BackupActor.create(backups, controller),
             isUnreachableForPeers));
+  }
+
+  private Behavior<ReplicaMessage> createReplica(
+      PartitionReplica.NodeContext node, PartitionId partition) {
+    // Commands and events are small, so a second writer thread would only double their flushes.
+    if (TopicName.isInternal(metadataCache.image().topicNameOf(partition))) {
+      storage.shareGroupCommits(PartitionReplica.persistenceId(partition, node.self()));
+    }
+    return PartitionReplica.create(node, partition);
   }
 
   private LogAccess.StorageContext storageContext(String journal) {

@@ -12,6 +12,11 @@ public record JournalWriterPool(List<JournalWriter> all) {
     return all.get(Math.floorMod(persistenceId.hashCode(), all.size()));
   }
 
+  /** Returns the writer of the logs whose writes should share one group commit. */
+  public JournalWriter shared() {
+    return all.get(0);
+  }
+
   /** Finishes the accepted tasks and rejects new ones. */
   public void close() throws InterruptedException {
     for (JournalWriter writer : all) {

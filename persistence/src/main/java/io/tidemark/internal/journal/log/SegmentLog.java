@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Stores the serialized events (entries) of one persistence ID in a folder of append-only segment
@@ -31,6 +32,14 @@ public final class SegmentLog {
   public record UnflushedWrite(
       SegmentLog log, Segment segment, long position, ByteBuffer bytes, long lastSequenceNr) {}
 
+  /** Which of the journal's writer threads flushes a log. */
+  public enum WriterChoice {
+    /** The writer that the hash of the persistence ID selects, so that flushes run in parallel. */
+    BY_HASH,
+    /** The same writer as for all other such logs, so that their small writes share a flush. */
+    SHARED
+  }
+
   public final String persistenceId;
   private final Path folder;
   private final LogContext context;
@@ -38,6 +47,7 @@ public final class SegmentLog {
   private final LogFailure failure;
   private final LogEndSequenceNumbers end = new LogEndSequenceNumbers();
   private final LogCheckpointWriter checkpoints;
+  private final AtomicReference<WriterChoice> writerChoice = new AtomicReference<>();
   private boolean removed;
 
   /**
@@ -268,6 +278,15 @@ public final class SegmentLog {
     SegmentChain open = files.segments();
     Segment last = open == null ? null : open.last();
     return last != null && last.hasRoomFor(bytes);
+  }
+
+  /**
+   * Returns how this log's writer is chosen. The first proposal is final, because a change of the
+   * writer could let a recovery overtake a queued write.
+   */
+  public WriterChoice chooseWriter(WriterChoice proposed) {
+    WriterChoice earlier = writerChoice.compareAndExchange(null, proposed);
+    return earlier == null ? proposed : earlier;
   }
 
   public boolean hasFailed() {

@@ -19,6 +19,7 @@ import io.tidemark.internal.journal.commit.FlushPolicy;
 import io.tidemark.internal.journal.commit.JournalWriter;
 import io.tidemark.internal.journal.commit.JournalWriterPool;
 import io.tidemark.internal.journal.log.SegmentLog;
+import io.tidemark.internal.journal.log.SegmentLog.WriterChoice;
 import io.tidemark.internal.journal.log.WriteRejectedException;
 import io.tidemark.internal.journal.repair.MissingSnapshotException;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
@@ -60,6 +61,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private final RelocatableActorDetector relocatableActors;
   private final LocalStorage storage;
   private final JournalEventCodec codec;
+  private final FlushPolicy policy;
   private final JournalWriterPool writers;
   private final Executor replays;
   private final ElasticThreadPool.TaskQueue serializers;
@@ -91,7 +93,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
     String writerSettingsPath = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
     Config settings =
         path.equals(writerSettingsPath) ? config.atPath(path) : system.settings().config();
-    FlushPolicy policy = PluginSettings.flushPolicy(settings, writerSettingsPath);
+    policy = PluginSettings.flushPolicy(settings, writerSettingsPath);
     if (policy == FlushPolicy.OS) {
       try {
         storage.directory().acknowledgesUnflushed(path);
@@ -192,7 +194,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
       return;
     }
     List<Throwable> results = rejected ? rejections : List.of();
-    JournalWriter writer = writers.of(entries.get(0).persistenceId());
+    JournalWriter writer = writerOf(entries.get(0).persistenceId());
     boolean done;
     try {
       done =
@@ -216,12 +218,20 @@ public final class SegmentJournal extends AsyncWriteJournal {
     }
   }
 
+  private JournalWriter writerOf(String persistenceId) {
+    WriterChoice choice = storage.logs().log(persistenceId).chooseWriter(WriterChoice.BY_HASH);
+    // Without flushes, logs would gain nothing from one writer, and only wait for each other.
+    return choice == WriterChoice.SHARED && policy == FlushPolicy.EACH_COMMIT
+        ? writers.shared()
+        : writers.of(persistenceId);
+  }
+
   /**
    * Submits a call to the ID's writer after all earlier writes of the ID, and before later ones.
    */
   private <T> CompletionStage<T> inTurn(
       String persistenceId, Function<JournalWriter, CompletionStage<T>> call) {
-    JournalWriter writer = writers.of(persistenceId);
+    JournalWriter writer = writerOf(persistenceId);
     return sequencer
         .run(persistenceId, () -> CompletableFuture.completedFuture(call.apply(writer)))
         .thenCompose(started -> started);
