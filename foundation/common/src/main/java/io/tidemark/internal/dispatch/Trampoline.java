@@ -14,6 +14,9 @@ import java.util.function.LongSupplier;
  * <p>{@link TrampolineExecutor} submits the actors' tasks here. Once 32 tasks are waiting or the
  * thread has been busy for 1 ms, further tasks go to the thread pool, so that heavy load is still
  * spread over several threads.
+ *
+ * <p>Tasks can also {@link #defer} an action, such as writing to a socket, until the last task has
+ * run. The messages of several partitions then share one system call.
  */
 public final class Trampoline {
   static final int MAX_TASKS = 32;
@@ -24,6 +27,7 @@ public final class Trampoline {
   private record Task(Runnable work, Executor pool) {}
 
   private final Queue<Task> queue = new ArrayDeque<>();
+  private final Queue<Runnable> deferred = new ArrayDeque<>();
   private boolean open;
   private LongSupplier nanos;
   private long openUntil;
@@ -51,6 +55,33 @@ public final class Trampoline {
     } finally {
       here.runQueued();
       here.open = false;
+      here.drainDeferred();
+    }
+  }
+
+  /**
+   * Runs the action after this thread's tasks, and only once, however many of them defer the same
+   * object. It runs at once outside a trampoline, or if too many actions are waiting.
+   */
+  public static void defer(Runnable action) {
+    Trampoline here = OF_THREAD.get();
+    if (!here.open || here.deferred.size() >= MAX_TASKS) {
+      action.run();
+      return;
+    }
+    if (!here.deferred.contains(action)) {
+      here.deferred.add(action);
+    }
+  }
+
+  /** Runs this thread's deferred actions now. Call this before an operation that could block. */
+  public static void runDeferred() {
+    OF_THREAD.get().drainDeferred();
+  }
+
+  private void drainDeferred() {
+    for (Runnable next = deferred.poll(); next != null; next = deferred.poll()) {
+      runReportingFailure(next);
     }
   }
 
@@ -74,10 +105,11 @@ public final class Trampoline {
 
   private void runQueued() {
     for (Task next = queue.poll(); next != null; next = queue.poll()) {
-      if (!queue.isEmpty() && isLate()) {
+      if (isLate()) {
         handOver();
+        drainDeferred();
       }
-      run(next);
+      runReportingFailure(next.work);
     }
   }
 
@@ -98,9 +130,9 @@ public final class Trampoline {
    * A task that fails is handled as in a pool: the thread's uncaught exception handler gets the
    * exception. The other tasks still run.
    */
-  private static void run(Task task) {
+  private static void runReportingFailure(Runnable task) {
     try {
-      task.work.run();
+      task.run();
     } catch (Throwable e) {
       Thread thread = Thread.currentThread();
       thread.getUncaughtExceptionHandler().uncaughtException(thread, e);

@@ -123,7 +123,13 @@ public final class GroupCommit {
     Throwable failure;
   }
 
+  /** Writes the group, and completes its tasks. */
   public void commit(List<Task> tasks) {
+    write(tasks).run();
+  }
+
+  /** Writes the group, and returns the action that completes its tasks. */
+  Runnable write(List<Task> tasks) {
     Map<SegmentLog, Written> group = new LinkedHashMap<>();
     IdentityHashMap<Task, Throwable> refused = new IdentityHashMap<>();
     for (Task task : tasks) {
@@ -144,10 +150,12 @@ public final class GroupCommit {
             attempt(written, () -> log.acknowledge(written.lastSequenceNr));
           }
         });
-    for (Task task : tasks) {
-      recycle(task);
-      complete(task, group, refused);
-    }
+    return () -> {
+      for (Task task : tasks) {
+        recycle(task);
+        complete(task, group, refused);
+      }
+    };
   }
 
   private void count(Collection<Written> group, long forceNanos) {

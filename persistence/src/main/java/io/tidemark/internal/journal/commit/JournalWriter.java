@@ -53,6 +53,7 @@ public final class JournalWriter {
 
   private final Deque<Task> queue = new ArrayDeque<>();
   private final Deque<Task> overflow = new ArrayDeque<>();
+  private final Runnable wakeUp = this::wakeUp;
   private int queuedEntries;
   private long queuedBytes;
   private boolean closed;
@@ -95,6 +96,8 @@ public final class JournalWriter {
       }
       busy = true;
     }
+    // A hanging disk must not hold back the messages that this thread has yet to send.
+    Trampoline.runDeferred();
     commit.progress().stepBegins();
     try {
       commit.now(entries);
@@ -158,6 +161,15 @@ public final class JournalWriter {
     queue.add(task);
     queuedEntries += task.entries().size();
     queuedBytes += task.bytes();
+    if (task.isSmall()) {
+      // The caller's thread may be about to queue writes to other logs, which can share the flush.
+      Trampoline.defer(wakeUp);
+    } else {
+      notifyAll();
+    }
+  }
+
+  private synchronized void wakeUp() {
     notifyAll();
   }
 
@@ -188,43 +200,54 @@ public final class JournalWriter {
 
   private void run() {
     for (Round round = take(); !round.isEmpty(); round = take()) {
-      Round next = round;
-      if (round.small.size() == 1 && round.last == null) {
-        // With only one small write to commit, this thread also runs the actors that pass on the
-        // acknowledgement, which saves waking another thread.
-        Trampoline.run(() -> run(next));
+      if (round.last == null) {
+        Runnable acknowledge = writeGroup(round.small);
+        // This thread also runs the actors that pass on the acknowledgements. That saves waking
+        // another thread, and their messages share one write to each socket.
+        Trampoline.run(
+            () -> {
+              acknowledge.run();
+              endRound();
+            });
       } else {
-        run(next);
+        run(round);
+        endRound();
       }
     }
   }
 
   private void run(Round round) {
     if (!round.small.isEmpty()) {
-      commit(round.small);
+      writeGroup(round.small).run();
     }
-    if (round.last != null && round.last.action() != null) {
+    if (round.last.action() != null) {
       commit.progress().stepBegins();
       act(round.last);
-    } else if (round.last != null) {
-      commit(List.of(round.last));
+    } else {
+      writeGroup(List.of(round.last)).run();
     }
+  }
+
+  private void endRound() {
     commit.progress().idle();
     synchronized (this) {
       busy = false;
     }
   }
 
-  /** Catches every error, so that the writer keeps running and every task completes. */
-  private void commit(List<Task> writes) {
+  /**
+   * Writes a group, and returns the action that completes its tasks. Catches every error, so that
+   * the writer keeps running and every task completes.
+   */
+  private Runnable writeGroup(List<Task> writes) {
     try {
-      commit.commit(writes);
+      return commit.write(writes);
     } catch (RuntimeException | Error e) {
       LOG.error(
           "Group commit of {} writes failed, and it is unknown which of them are on disk; their persistent actors stop and must recover",
           writes.size(),
           e);
-      writes.forEach(it -> it.done().completeExceptionally(e));
+      return () -> writes.forEach(it -> it.done().completeExceptionally(e));
     }
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.internal.channel.socket;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
+import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -50,6 +51,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** Kept small, because an unauthenticated peer can make each connection buffer one such read. */
   private static final int UNFRAMED_BYTES = 32 << 10;
 
+  /** With this many bytes waiting, a shared system call would save less than the delay costs. */
+  private static final int MAX_DEFERRED_BYTES = 64 << 10;
+
   /** Receives the frames, on the loop's thread. An exception closes the connection. */
   public interface Handler {
     void received(byte kind, ByteBuffer body);
@@ -83,6 +87,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private final SocketWriteQueue writeQueue;
   private final FrameReader frameReader;
   private final CompletableFuture<String> closed = new CompletableFuture<>();
+  private final Runnable flush = this::flush;
   private volatile Handler handler;
   private volatile SelectorLoop loop;
 
@@ -218,6 +223,15 @@ public final class FramedConnection implements SelectorLoop.Selectable {
       faults.accept("the other side does not read its data, so messages to it are dropped");
       return;
     }
+    if (servingLoop != null && writeQueue.bufferedBytes() < MAX_DEFERRED_BYTES) {
+      // The frames of several partitions then share one system call, and one wake-up of the peer.
+      Trampoline.defer(flush);
+    } else {
+      flush();
+    }
+  }
+
+  private void flush() {
     try {
       if (!writeQueue.flush()) {
         changeInterest(SelectionKey.OP_WRITE, 0);
@@ -341,10 +355,23 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   @Override
   public void close(String reason) {
+    flushBeforeClosing();
     writeQueue.discard();
     SelectorLoop.closeQuietly(socket);
     if (closed.complete(reason) && loop != null) {
       loop.wakeUp();
+    }
+  }
+
+  /** Writes deferred frames, such as a last response, as far as the socket accepts them now. */
+  private void flushBeforeClosing() {
+    try {
+      if (servingLoop != null) {
+        writeQueue.flush();
+      }
+    } catch (IOException | RuntimeException connectionIsBroken) {
+      // The frames are lost, like all others that are in transit when a connection fails.
+      return;
     }
   }
 
