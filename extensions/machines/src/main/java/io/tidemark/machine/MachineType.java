@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MachineType<E, S> extends ReceiverType<S> {
   /** The number of partitions of a state machine type or map that does not choose its own. */
-  public static final int DEFAULT_PARTITIONS = 12;
+  public static final int DEFAULT_PARTITIONS = 3;
 
   private static final int MAX_NAME_LENGTH = 200;
 
@@ -219,7 +219,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * <p>The number is fixed when the type first starts in a cluster. If you change it later, {@link
    * Machines#init} throws or, if the node has not yet joined the cluster, its requests fail.
    *
-   * @param partitions from 1 to 1,000; the default is 12
+   * @param partitions from 1 to 1,000; the default is 3
    * @throws IllegalArgumentException if the number is out of range
    */
   public MachineType<E, S> withPartitions(int partitions) {

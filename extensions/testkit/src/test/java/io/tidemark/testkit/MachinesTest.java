@@ -159,7 +159,7 @@ class MachinesTest {
     await(map.remove("b/3"));
 
     assertEquals(List.of("b/", "b/10", "b/2"), all(map.keys("b/")));
-    assertEquals(12, await(TIDEMARK.client().describeTopic(map.topic())).partitions().size());
+    assertEquals(3, await(TIDEMARK.client().describeTopic(map.topic())).partitions().size());
   }
 
   @Test
