@@ -28,7 +28,9 @@ import java.util.List;
 public final class JRaftNode implements RpcProcessor<Append> {
   private static final int REQUESTS_BYTES = 64 << 20;
 
-  private static final int ELECTION_MILLIS = 2_000;
+  /** With a shorter timeout, the leader steps down while cold JVMs saturate a small host. */
+  private static final int ELECTION_MILLIS = 8_000;
+
   private static final int TIMER_MILLIS = 20;
 
   private final List<Node> groups = new ArrayList<>();
