@@ -15,7 +15,8 @@ import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
 /**
  * Serves consumers' fetches from a follower, which may be closer to them than the leader (KIP-392).
  * Consumers get only records below the high watermark that the follower knows. A fetch that finds
- * none waits here until more are committed or its maximum wait has passed.
+ * none waits here until more are committed and its minimum size is reached, or until its maximum
+ * wait has passed.
  */
 final class DelayedFollowerReads {
   private final DelayedFetches delayed = new DelayedFetches();
@@ -47,7 +48,8 @@ final class DelayedFollowerReads {
     for (DelayedFetch<Fetcher.Consumer> fetch :
         delayed.takeConsumers(
             waiting ->
-                waiting.request().fetchOffset() < limitOf(waiting.fetcher(), emptyResponse)
+                (waiting.request().fetchOffset() < limitOf(waiting.fetcher(), emptyResponse)
+                        && waiting.hasMinBytes(log))
                     || waiting.isExpired(step.now()))) {
       answer(fetch, emptyResponse, log, step);
     }
@@ -96,6 +98,14 @@ final class DelayedFollowerReads {
 
   void end(FetchResponse failed, ReplicaStep step) {
     delayed.takeConsumers(waiting -> true).forEach(waiting -> step.answer(waiting.token(), failed));
+  }
+
+  boolean isEmpty() {
+    return !delayed.hasConsumers();
+  }
+
+  boolean awaitNextRecord() {
+    return delayed.hasConsumerOfNextRecord();
   }
 
   long nextDeadline() {

@@ -18,6 +18,7 @@ import io.tidemark.internal.replication.follower.FollowerCore;
 import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -30,6 +31,15 @@ import java.util.function.Supplier;
  */
 final class PartitionFollowerCore implements ReplicaRole.Active {
   private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;
+
+  /**
+   * How long a client counts as waiting after its last fetch. Idle clients fetch again within half
+   * a second, busy ones less often.
+   */
+  private static final long CLIENT_PRESENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Bridges the moment between the response to a waiting fetch and the next fetch. */
+  private static final long REFETCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final FollowerCore follower;
   private final LogWriter writer;
@@ -62,9 +72,12 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     follower.start(step);
   }
 
-  void read(long token, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
-    follower.readerAsked(step.now());
-    readers.fetch(token, request, consumer, emptyResponse(), writer.log(), step);
+  void read(
+      ReplicaInput.Asked ask, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
+    if (!ask.internal()) {
+      follower.consumersWaitUntil(step.now() + CLIENT_PRESENCE_NANOS, step);
+    }
+    readers.fetch(ask.token(), request, consumer, emptyResponse(), writer.log(), step);
   }
 
   void wakeUp(ReplicaStep step) {
@@ -73,7 +86,20 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   /** Answers the readers for whom the high watermark has advanced, or whose time is up. */
   void answerReaders(ReplicaStep step) {
-    readers.answer(emptyResponse(), writer.log(), step);
+    if (!readers.isEmpty()) {
+      reportWaitingReaders(step);
+      readers.answer(emptyResponse(), writer.log(), step);
+    }
+  }
+
+  /**
+   * Asks for prompt high watermarks while a fetch waits for the next record. Each of them costs two
+   * messages, so a standby that applies records in batches does without them.
+   */
+  private void reportWaitingReaders(ReplicaStep step) {
+    if (readers.awaitNextRecord()) {
+      follower.consumersWaitUntil(step.now() + REFETCH_NANOS, step);
+    }
   }
 
   private FetchResponse emptyResponse() {
@@ -117,6 +143,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   @Override
   public void persisted(LogEvent event, ReplicaStep step) {
+    reportWaitingReaders(step);
     follower.persisted(step);
   }
 

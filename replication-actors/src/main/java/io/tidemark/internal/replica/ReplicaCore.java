@@ -440,7 +440,7 @@ public class ReplicaCore {
       if (role instanceof PartitionFollowerCore following
           && request instanceof FetchRequest fetch
           && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
-        following.read(ask.token(), fetch, consumer, step);
+        following.read(ask, fetch, consumer, step);
         return;
       }
       error = ErrorCode.NOT_LEADER_OR_FOLLOWER;

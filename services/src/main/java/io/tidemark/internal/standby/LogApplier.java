@@ -66,6 +66,7 @@ final class LogApplier
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
 
   final StandbyRuntimeRecords runtime = new StandbyRuntimeRecords();
+  final ApplyBatching batching = new ApplyBatching();
   final ReplicatedState state;
   final MemoryAccount sessionMemory;
   final StateExceptionGuard guarded;
@@ -100,7 +101,12 @@ final class LogApplier
    */
   private CheckpointLoader loader;
 
-  private boolean fetching;
+  /** The outstanding fetch from the local log; null if there is none. */
+  private FetchRequest pendingFetch;
+
+  /** Counts the fetches, so that the response to a superseded one can be ignored. */
+  private long fetchCount;
+
   private long fetchAt;
   private boolean unreadable;
   private boolean caughtUp;
@@ -231,20 +237,45 @@ final class LogApplier
     caughtUpAt = sender.now;
   }
 
+  /** Continues loading the checkpoint, or fetches the next records from the local log. */
   void follow() {
     if (loader != null) {
       loader.advance();
-    } else if (!fetching && !leads && sender.now >= fetchAt) {
-      fetching = true;
-      fetchedInSync = sender.image.partition(partition).isr().contains(sender.self);
-      int idleWaitMs = hasCaughtUpInSync ? FETCH_WAIT_MS : JOINING_FETCH_WAIT_MS;
-      int waitMs = caughtUp ? idleWaitMs : 0;
-      // Use small fetches when memory is short, because all of the node's partitions load at once
-      // after a start.
-      int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
-      fetchMemory.set(caughtUp ? 0 : bytes);
-      askLog(FetchRequest.reader(partition, -1, applied, waitMs, bytes), this::fetched);
+      return;
     }
+    boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
+    boolean needsFetch = pendingFetch == null || (awaitsBatch && !batching.isActive(sender.now));
+    if (needsFetch && !leads && sender.now >= fetchAt) {
+      fetch();
+    }
+  }
+
+  private void fetch() {
+    fetchedInSync = sender.image.partition(partition).isr().contains(sender.self);
+    // Use small fetches when memory is short, because all of the node's partitions load at once
+    // after a start.
+    int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
+    fetchMemory.set(caughtUp ? 0 : bytes);
+    if (batching.isActive(sender.now)) {
+      pendingFetch =
+          FetchRequest.reader(partition, -1, applied, ApplyBatching.MAX_WAIT_MS, bytes)
+              .withMinBytes(ApplyBatching.MIN_BYTES);
+    } else {
+      int idleWaitMs = hasCaughtUpInSync ? FETCH_WAIT_MS : JOINING_FETCH_WAIT_MS;
+      pendingFetch = FetchRequest.reader(partition, -1, applied, caughtUp ? idleWaitMs : 0, bytes);
+    }
+    long number = ++fetchCount;
+    askLog(
+        pendingFetch,
+        response -> {
+          if (number == fetchCount) {
+            fetched(response);
+          }
+        });
+  }
+
+  private boolean isFollower() {
+    return sender.image.partition(partition).leader() != sender.self;
   }
 
   void imageChanged() {
@@ -253,6 +284,9 @@ final class LogApplier
     maxBytes = sender.maxBatchBytes(partition) / 4 * 3;
     if (sender.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
       discard("an unclean election may have removed records that it had applied");
+    }
+    if (!isFollower()) {
+      batching.setBusy(false);
     }
     retryNow();
   }
@@ -263,15 +297,17 @@ final class LogApplier
   }
 
   private void fetched(FetchResponse response) {
-    fetching = false;
+    pendingFetch = null;
+    batching.setBusy(false);
     fetchMemory.set(0);
     ErrorCode error = response.error();
     if (leads) {
       return;
     }
     if (error == ErrorCode.NONE) {
+      long before = applied;
       applyFetched(response);
-
+      batching.setBusy(applied > before && isLoaded() && isFollower());
     } else if (error.isRetriable() || error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       // OFFSET_OUT_OF_RANGE is temporary while the replica copies its leader's log again.
       caughtUp &= error.isRetriable();

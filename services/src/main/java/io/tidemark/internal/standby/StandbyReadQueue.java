@@ -112,6 +112,7 @@ final class StandbyReadQueue {
   private final Set<Read> changed = new LinkedHashSet<>();
   private List<Read> unconfirmed = new ArrayList<>();
   private final RoundPacer pacer;
+  private final LocalReadBarrier barrier;
 
   /**
    * Whether a local read waits for an offset that is not applied yet. A round helps, because it
@@ -125,6 +126,7 @@ final class StandbyReadQueue {
     this.pacer = new RoundPacer(pacing);
     this.applier = applier;
     this.sender = sender;
+    this.barrier = new LocalReadBarrier(applier, sender);
     this.timeSlice = new TimeSlice(sender, () -> {});
   }
 
@@ -159,6 +161,9 @@ final class StandbyReadQueue {
       String reason = "%s reads already wait on broker %s".formatted(open.size(), sender.self);
       answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
     } else {
+      if (read.acceptsStaleData()) {
+        barrier.localReadArrived();
+      }
       open.add(read);
       openBytes += request.payload().remaining();
       boolean isLocal = read.acceptsStaleData() || request instanceof QueryPeer;
@@ -171,6 +176,9 @@ final class StandbyReadQueue {
    * Runs after each input to start a round if one is needed, and to run the queries that are ready.
    */
   void advance() {
+    if (!open.isEmpty()) {
+      applier.batching.queryWaits(sender.now);
+    }
     if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, sender.now)) {
       List<Read> round = unconfirmed;
       unconfirmed = new ArrayList<>();
@@ -194,6 +202,7 @@ final class StandbyReadQueue {
 
   private boolean hasWork() {
     return applier.isComplete()
+        && barrier.isOpen()
         && (!changed.isEmpty() || !behind.isEmpty() && behind.peek().offset <= applier.applied());
   }
 
@@ -210,7 +219,7 @@ final class StandbyReadQueue {
   }
 
   long nextDeadline() {
-    return pacer.nextDeadline(sender.now);
+    return Math.min(pacer.nextDeadline(sender.now), barrier.nextDeadline());
   }
 
   private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {

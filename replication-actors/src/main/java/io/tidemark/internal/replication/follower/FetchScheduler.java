@@ -51,12 +51,6 @@ final class FetchScheduler {
     FENCED
   }
 
-  /**
-   * How long a reader counts as present after its last fetch. Idle readers fetch again within half
-   * a second, busy ones less often.
-   */
-  private static final long READERS_STAY_NANOS = 5_000_000_000L;
-
   private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
 
   private final FollowerIdentity who;
@@ -66,7 +60,11 @@ final class FetchScheduler {
   private final PushedRecordBuffer pushed;
   private final RetryState request;
   private Phase phase = Phase.BACKING_OFF;
-  private long readersStayUntil;
+  private long consumersWaitUntil;
+
+  /** Whether the last fetch has told the leader that consumers are waiting here. */
+  private boolean hasReportedConsumers;
+
   private int waitMs;
   private boolean takesPushes;
   private boolean leaderForgotProducers;
@@ -130,8 +128,17 @@ final class FetchScheduler {
     takesPushes = takes;
   }
 
-  void readerAsked(long now) {
-    readersStayUntil = now + READERS_STAY_NANOS;
+  /** Asks the leader for prompt updates of the high watermark until the given time. */
+  void consumersWaitUntil(long until, ReplicaStep step) {
+    consumersWaitUntil = Math.max(consumersWaitUntil, until);
+    // The outstanding fetch has allowed the leader to postpone an update that is now awaited.
+    if (phase == Phase.FETCHING
+        && catchUp == null
+        && !fetchingAhead
+        && !hasReportedConsumers
+        && highWatermark.local() < writer.log().endOffset()) {
+      fetch(step);
+    }
   }
 
   void setInSync(boolean inSync, ReplicationThrottle throttle, long now) {
@@ -149,7 +156,7 @@ final class FetchScheduler {
   }
 
   void start(ReplicaStep step) {
-    readersStayUntil = step.now();
+    consumersWaitUntil = step.now();
     fetch(step);
   }
 
@@ -355,7 +362,8 @@ final class FetchScheduler {
 
   private void send(LogState withInFlight, int maxWaitMs, boolean parked, ReplicaStep step) {
     throttled = false;
-    boolean hasWaitingConsumers = readersStayUntil - step.now() > 0;
+    boolean hasWaitingConsumers = consumersWaitUntil - step.now() > 0;
+    hasReportedConsumers = hasWaitingConsumers;
     // Waiting for more bytes would delay those consumers, or a small write for minutes.
     int minBytes = parked || hasWaitingConsumers ? 1 : settings.fetchMinBytes();
     var follower =

@@ -326,9 +326,9 @@ public final class FollowerCore {
     fetcher.wakeUp(step);
   }
 
-  /** A consumer has fetched from this replica, and will probably do so again soon. */
-  public void readerAsked(long now) {
-    fetcher.readerAsked(now);
+  /** Asks the leader for prompt updates of the high watermark until the given time. */
+  public void consumersWaitUntil(long until, ReplicaStep step) {
+    fetcher.consumersWaitUntil(until, step);
   }
 
   /** Gives up this replica's turn to catch up, so that another replica can have it. */

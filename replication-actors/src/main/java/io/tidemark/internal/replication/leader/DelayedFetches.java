@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import java.util.ArrayList;
@@ -27,6 +28,15 @@ public final class DelayedFetches {
       long token, FetchRequest request, F fetcher, long deadlineNanos, long bytesAtStart) {
     public boolean isExpired(long now) {
       return deadlineNanos - now <= 0;
+    }
+
+    /**
+     * Returns whether enough bytes were appended while the fetch waited. Records that were already
+     * in the log are sent whatever their size.
+     */
+    public boolean hasMinBytes(LogState log) {
+      long appended = log.bytes() - bytesAtStart;
+      return appended == 0 || appended >= request.minBytes();
     }
   }
 
@@ -82,8 +92,18 @@ public final class DelayedFetches {
     return taken;
   }
 
-  boolean hasConsumers() {
+  public boolean hasConsumers() {
     return !readers.isEmpty();
+  }
+
+  /** Returns whether a consumer waits for the very next record, and not for a larger batch. */
+  public boolean hasConsumerOfNextRecord() {
+    for (DelayedFetch<?> delayed : readers.values()) {
+      if (delayed.request().minBytes() <= 1) {
+        return true;
+      }
+    }
+    return false;
   }
 
   Iterable<DelayedFetch<Fetcher.Follower>> ofReplicas() {

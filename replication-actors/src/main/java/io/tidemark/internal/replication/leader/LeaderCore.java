@@ -430,7 +430,7 @@ public final class LeaderCore {
       return true;
     }
     if (maySendRecords(fetch, now)) {
-      return hasMinBytes(fetch);
+      return fetch.hasMinBytes(writer.withInFlight());
     }
     if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()) {
       return true;
@@ -440,16 +440,7 @@ public final class LeaderCore {
 
   private boolean isReadyForConsumer(DelayedFetch<Consumer> fetch) {
     return fetch.request().fetchOffset() < readableUpTo(fetch.fetcher().isolation())
-        && hasMinBytes(fetch);
-  }
-
-  /**
-   * Returns whether enough bytes were appended while the fetch waited. Records that were already in
-   * the log are sent whatever their size.
-   */
-  private boolean hasMinBytes(DelayedFetch<?> fetch) {
-    long appended = writer.withInFlight().bytes() - fetch.bytesAtStart();
-    return appended == 0 || appended >= fetch.request().minBytes();
+        && fetch.hasMinBytes(writer.withInFlight());
   }
 
   /**

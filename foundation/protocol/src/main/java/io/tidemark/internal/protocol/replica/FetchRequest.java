@@ -65,6 +65,11 @@ public record FetchRequest(
         fetcher, partition, leaderEpoch, fetchOffset, epoch, maxWaitMs, minBytes, maxBytes);
   }
 
+  public FetchRequest withMinBytes(int bytes) {
+    return new FetchRequest(
+        fetcher, partition, leaderEpoch, fetchOffset, lastFetchedEpoch, maxWaitMs, bytes, maxBytes);
+  }
+
   public FetchRequest withFetcher(Fetcher sender) {
     return new FetchRequest(
         sender,

@@ -1,0 +1,57 @@
+package io.tidemark.internal.standby;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides whether a follower applies each commit at once, or several commits together.
+ *
+ * <p>Applying a commit at once costs an extra exchange with the leader for the high watermark, and
+ * a wake-up of the standby. That is wasted while nobody reads the follower's state. A busy follower
+ * without readers therefore lets its fetch from the local log wait for {@link #MIN_BYTES}, which
+ * also bounds what it has left to apply when a query arrives or it becomes the leader.
+ */
+final class ApplyBatching {
+  static final int MIN_BYTES = 64 << 10;
+  static final int MAX_WAIT_MS = 250;
+
+  /** How long a follower is given to catch up after the batching has ended. */
+  static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** Keeps a steady stream of queries from switching between the two modes for each query. */
+  private static final long AFTER_QUERY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Much longer, because a local read is fast only if the state is already up to date. */
+  static final long AFTER_LOCAL_READ_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private long promptUntil = Long.MIN_VALUE;
+  private boolean isBusy;
+
+  /** Until when the state may still be catching up after a query has ended the batching. */
+  private long mayLagUntil = Long.MIN_VALUE;
+
+  void queryWaits(long now) {
+    if (isActive(now)) {
+      mayLagUntil = now + CATCH_UP_NANOS;
+    }
+    promptUntil = Math.max(promptUntil, now + AFTER_QUERY_NANOS);
+  }
+
+  void localReadArrived(long now) {
+    promptUntil = now + AFTER_LOCAL_READ_NANOS;
+    mayLagUntil = Long.MIN_VALUE;
+  }
+
+  /** Sets whether this replica is an in-sync follower whose last fetch has brought records. */
+  void setBusy(boolean busy) {
+    isBusy = busy;
+  }
+
+  boolean isActive(long now) {
+    return isBusy && now >= promptUntil;
+  }
+
+  /** Returns whether batching may have left committed records unapplied. */
+  boolean mayLag(long now) {
+    return isActive(now) || now < mayLagUntil;
+  }
+}

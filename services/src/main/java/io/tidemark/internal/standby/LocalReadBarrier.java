@@ -1,0 +1,50 @@
+package io.tidemark.internal.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.coordinator.CoordinatorRequestSender;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+
+/**
+ * Holds back the first local reads on a follower that has been applying records in batches ({@link
+ * ApplyBatching}), so that they are no staler than on a follower that applies each commit at once.
+ *
+ * <p>The barrier opens when the follower has applied the leader's latest offset. Local reads must
+ * work without a leader, so it also opens after {@link ApplyBatching#CATCH_UP_NANOS}.
+ */
+final class LocalReadBarrier {
+
+  private final LogApplier applier;
+  private final CoordinatorRequestSender sender;
+  private long opensAtOffset;
+  private long opensAt;
+
+  LocalReadBarrier(LogApplier applier, CoordinatorRequestSender sender) {
+    this.applier = applier;
+    this.sender = sender;
+  }
+
+  /** Ends the batching, and closes the barrier if the state may have fallen behind. */
+  void localReadArrived() {
+    if (applier.batching.mayLag(sender.now)) {
+      opensAtOffset = Long.MAX_VALUE;
+      opensAt = sender.now + ApplyBatching.CATCH_UP_NANOS;
+      sender.ask(
+          new ListOffsetsRequest(applier.partition(), -1, Position.LATEST, -1),
+          response -> {
+            if (response.error() == ErrorCode.NONE) {
+              opensAtOffset = response.offset();
+            }
+          });
+    }
+    applier.batching.localReadArrived(sender.now);
+  }
+
+  boolean isOpen() {
+    return applier.applied() >= opensAtOffset || sender.now >= opensAt;
+  }
+
+  long nextDeadline() {
+    return isOpen() ? Long.MAX_VALUE : opensAt;
+  }
+}
