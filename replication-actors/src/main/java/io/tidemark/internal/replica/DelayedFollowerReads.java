@@ -11,6 +11,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.DelayedFetches;
 import io.tidemark.internal.replication.leader.DelayedFetches.DelayedFetch;
+import java.util.function.Supplier;
 
 /**
  * Serves consumers' fetches from a follower, which may be closer to them than the leader (KIP-392).
@@ -44,14 +45,16 @@ final class DelayedFollowerReads {
     }
   }
 
-  void answer(FetchResponse emptyResponse, LogState log, ReplicaStep step) {
+  /** Answers the fetches that are ready. This runs after every input, and usually finds none. */
+  void answer(Supplier<FetchResponse> emptyResponse, LogState log, ReplicaStep step) {
     for (DelayedFetch<Fetcher.Consumer> fetch :
         delayed.takeConsumers(
             waiting ->
-                (waiting.request().fetchOffset() < limitOf(waiting.fetcher(), emptyResponse)
-                        && waiting.hasMinBytes(log))
-                    || waiting.isExpired(step.now()))) {
-      answer(fetch, emptyResponse, log, step);
+                waiting.isExpired(step.now())
+                    || (waiting.hasMinBytes(log)
+                        && waiting.request().fetchOffset()
+                            < limitOf(waiting.fetcher(), emptyResponse.get())))) {
+      answer(fetch, emptyResponse.get(), log, step);
     }
   }
 

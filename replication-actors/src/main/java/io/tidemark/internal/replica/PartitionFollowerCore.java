@@ -88,7 +88,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   void answerReaders(ReplicaStep step) {
     if (!readers.isEmpty()) {
       reportWaitingReaders(step);
-      readers.answer(emptyResponse(), writer.log(), step);
+      readers.answer(this::emptyResponse, writer.log(), step);
     }
   }
 

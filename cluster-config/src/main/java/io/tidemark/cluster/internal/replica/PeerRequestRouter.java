@@ -9,6 +9,8 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.replica.ReplicaCore;
 import io.tidemark.internal.replica.actor.LocalReplicas;
 import io.tidemark.internal.replica.actor.RemoteReplicas;
@@ -16,6 +18,7 @@ import io.tidemark.internal.security.RequestGate;
 import io.tidemark.internal.wire.CallerResolver;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -46,18 +49,25 @@ public record PeerRequestRouter(
   }
 
   /**
-   * Passes a peer's request to the local replica, or rejects it if the replica is not running. A
-   * request never starts a replica; only the broker does.
+   * Passes a peer's request to the local replica or its standby, or rejects it if the replica is
+   * not running. A request never starts a replica; only the broker does.
    */
   public void received(Ask ask) {
     if (isOfOtherBroker(ask.request(), ask.replyTo().path().address(), image.get())) {
       return;
     }
     ActorRef<ReplicaMessage> replica = running.find(ask.request().partition());
-    if (replica != null) {
-      replica.tell(ask);
-    } else {
+    if (replica == null) {
       refuse(ask, ask.request());
+    } else if (ask.request() instanceof SessionRequest request) {
+      // The replica's actor would only pass it on.
+      passGate(
+          ask,
+          request,
+          answer ->
+              running.askStandby(request, response -> answer.accept((SessionResponse) response)));
+    } else {
+      replica.tell(ask);
     }
   }
 
@@ -77,11 +87,16 @@ public record PeerRequestRouter(
   }
 
   private <A extends ReplicaResponse> void refuse(Ask ask, ReplicaRequest<A> request) {
+    passGate(ask, request, answer -> answer.accept(ReplicaCore.refusedWithoutReplica(request)));
+  }
+
+  private <A extends ReplicaResponse> void passGate(
+      Ask ask, ReplicaRequest<A> request, Consumer<Consumer<A>> next) {
     gate.pass(
         CallerResolver.of(ask.replyTo()),
         request,
         response ->
             channels.tell(ask.replyTo(), new ReplicaMessage.Reply(ask.requestId(), response)),
-        answer -> answer.accept(ReplicaCore.refusedWithoutReplica(request)));
+        next);
   }
 }

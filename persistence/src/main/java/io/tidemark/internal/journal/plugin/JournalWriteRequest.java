@@ -32,11 +32,16 @@ final class JournalWriteRequest {
   private final Object answering;
 
   private final List<PersistentEnvelope> messages;
+  private final boolean confirmsBatch;
 
   /**
    * @param answering the lock that all requests to one journal share
+   * @param confirmsBatch whether to send {@code WriteMessagesSuccessful}, which a classic
+   *     persistent actor needs, but a typed one ignores
    */
-  JournalWriteRequest(WriteMessages request, ActorRef journal, Object answering) {
+  JournalWriteRequest(
+      WriteMessages request, ActorRef journal, Object answering, boolean confirmsBatch) {
+    this.confirmsBatch = confirmsBatch;
     this.request = request;
     this.journal = journal;
     this.answering = answering;
@@ -60,7 +65,9 @@ final class JournalWriteRequest {
    */
   void succeeded(List<Throwable> rejections) {
     synchronized (answering) {
-      tell(WriteMessagesSuccessful$.MODULE$, journal);
+      if (confirmsBatch) {
+        tell(WriteMessagesSuccessful$.MODULE$, journal);
+      }
       int write = 0;
       for (PersistentEnvelope message : messages) {
         if (message instanceof AtomicWrite atomic) {

@@ -77,12 +77,14 @@ public final class SegmentJournal extends AsyncWriteJournal {
    */
   private final boolean storesReplicatedLogs;
 
+  private final boolean storesPartitions;
+
   /** Akka calls this; {@code path} is the path of this instance's configuration. */
   public SegmentJournal(Config config, String path) {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
     this.path = path;
-    storesReplicatedLogs =
-        path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
+    storesPartitions = path.startsWith(PluginSettings.LOG_JOURNALS);
+    storesReplicatedLogs = storesPartitions || path.equals(PluginSettings.QUORUM);
     if (storesReplicatedLogs) {
       // Watch before anything can throw, because Akka does not retry a failed constructor.
       FatalFailureMonitor.get(system).watch(self());
@@ -122,7 +124,10 @@ public final class SegmentJournal extends AsyncWriteJournal {
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     if (message instanceof WriteMessages request) {
-      JournalWriteRequest write = new JournalWriteRequest(request, self(), replyLock);
+      // Only Tidemark's typed actors write to the partitions' journals.
+      JournalWriteRequest write =
+          new JournalWriteRequest(
+              request, self(), replyLock, /* confirmsBatch= */ !storesPartitions);
       if (isRefused(request.persistentActor())) {
         write.failed(refusal(request.persistentActor()));
       } else if (storesReplicatedLogs || write.writes().isEmpty()) {

@@ -97,7 +97,7 @@ public final class LocalReplicas {
   private volatile Supplier<List<PartitionId>> loaded = List::of;
   private volatile Supplier<List<PartitionId>> calling = List::of;
 
-  /** From now on, the partition's replica passes session requests to this standby. */
+  /** From now on, the partition's session requests go to this standby. */
   public void attach(
       PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
     standbys.put(partition, standby);
@@ -125,7 +125,8 @@ public final class LocalReplicas {
     return loaded.get();
   }
 
-  void askStandby(SessionRequest request, Consumer<Response> answer) {
+  /** Passes a command or query to the partition's standby, or rejects it if there is none. */
+  public void askStandby(SessionRequest request, Consumer<Response> answer) {
     BiConsumer<SessionRequest, Consumer<Response>> standby = standbys.get(request.partition());
     if (standby == null) {
       String reason = "the node of this replica has not started this type; call init on each node";
