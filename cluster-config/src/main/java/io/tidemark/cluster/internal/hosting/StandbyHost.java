@@ -9,14 +9,18 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.internal.coordinator.actor.StandbyInbox;
+import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.replica.actor.PartitionReplica;
 import io.tidemark.internal.standby.InitialLoadTracker;
@@ -42,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -56,6 +61,9 @@ import java.util.function.Function;
 public final class StandbyHost implements NodeObserver {
 
   private static final long CHECKPOINT_INTERVAL_BYTES = 16 << 20;
+
+  /** Larger appends are left to another thread, so that the standby can run further commands. */
+  private static final int MAX_INLINE_APPEND_BYTES = 8 << 10;
 
   /**
    * How long a shutdown waits for checkpoints. They are only a cache, so a blocked handler or a
@@ -192,7 +200,7 @@ public final class StandbyHost implements NodeObserver {
         new CoordinatorRuntimeActor.Setup(
             node.self(),
             firstRequestId -> new Standby(core, firstRequestId, System::nanoTime),
-            (request, answer) -> node.replicas().ask(request, true, answer::accept),
+            this::askLocalReplica,
             node.remote(),
             (request, answer) -> {
               throw new IllegalArgumentException("a standby does not ask the controller");
@@ -211,6 +219,24 @@ public final class StandbyHost implements NodeObserver {
         .attach(
             partition, (request, answer) -> instance.inbox.offer(request, answer, instance.actor));
     return instance;
+  }
+
+  /**
+   * Sends a standby's request to its replica. Unless it is a large append, the replica handles it
+   * on the standby's thread, because waking another thread would cost more. The trampoline ends
+   * before the next handler runs, so a blocking handler cannot hold up the replica.
+   */
+  private void askLocalReplica(ReplicaRequest<?> request, Consumer<Response> answer) {
+    Runnable ask = () -> node.replicas().ask(request, /* internal= */ true, answer::accept);
+    boolean isLarge =
+        request instanceof ProduceRequest produce
+            && produce.batches().remaining() > MAX_INLINE_APPEND_BYTES;
+    // An interrupt that a handler has left behind would close the log's file during a write.
+    if (isLarge || Thread.currentThread().isInterrupted()) {
+      ask.run();
+    } else {
+      Trampoline.run(ask);
+    }
   }
 
   private synchronized void reported(Running instance, StandbyStatus status) {

@@ -47,6 +47,11 @@ public final class Trampoline {
    */
   static void run(Runnable first, LongSupplier nanos) {
     Trampoline here = OF_THREAD.get();
+    if (here.open) {
+      // The enclosing call runs the submitted tasks.
+      first.run();
+      return;
+    }
     here.open = true;
     here.nanos = nanos;
     here.openUntil = nanos.getAsLong() + MAX_NANOS;
