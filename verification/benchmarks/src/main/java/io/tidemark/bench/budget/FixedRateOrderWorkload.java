@@ -8,6 +8,7 @@ import io.tidemark.bench.callers.CallerLoad;
 import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.bench.machines.ShopService;
 import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * The workload {@code order} of the performance regression check {@code bench budget}, which counts
  * the fixed cost of an append as an embedding application pays it. Callers on the three nodes place
- * 500 orders a second. Their state machine type has twelve partitions instead of the default, so
- * that nearly every order needs its own append, however fast the host is.
+ * 125 orders a second, which gives each of three partitions as many as 500 a second give each of
+ * twelve. A higher rate would saturate a slow host, whose larger batches would then hide the cost.
  */
 public final class FixedRateOrderWorkload implements BudgetWorkload {
   private static final String PORT = "bench.budget.callers-port";
@@ -27,9 +28,9 @@ public final class FixedRateOrderWorkload implements BudgetWorkload {
       new CallerLoad(
           /* orders= */ true,
           /* types= */ 1,
-          /* partitions= */ 12,
+          MachineType.DEFAULT_PARTITIONS,
           /* inFlight= */ 256,
-          /* rate= */ 500);
+          /* rate= */ 125);
 
   /** Lets the benchmark start callers on a node. */
   public static final class OnNode extends AbstractExtensionId<Extension> {
@@ -68,12 +69,6 @@ public final class FixedRateOrderWorkload implements BudgetWorkload {
         CostMetric.FLUSHES,
         CostMetric.WAKE_UPS,
         CostMetric.ALLOCATED_BYTES);
-  }
-
-  /** Subtracts nothing, because the orders' timers keep firing after the last order. */
-  @Override
-  public boolean subtractsBackground() {
-    return false;
   }
 
   /** Places the first orders, which wait until the type's topic has been created. */
