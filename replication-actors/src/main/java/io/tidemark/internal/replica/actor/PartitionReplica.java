@@ -25,7 +25,6 @@ import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.replica.NewRecordWaiters;
 import io.tidemark.internal.replica.PendingRequests;
 import io.tidemark.internal.replica.ReplicaCore;
@@ -292,11 +291,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private <A extends ReplicaResponse> Behavior<ReplicaMessage> ask(
       ReplicaRequest<?> request, boolean internal, Consumer<A> answer) {
     long token = pendingRequests.remember(answer);
-    if (request instanceof SessionRequest call) {
-      Consumer<ReplicaResponse> caller = pendingRequests.take(token)::accept;
-      node.running().askStandby(call, response -> caller.accept((ReplicaResponse) response));
-      return this;
-    }
+
     return run(new ReplicaInput.Asked(token, request, internal, clock.stampMs()));
   }
 
