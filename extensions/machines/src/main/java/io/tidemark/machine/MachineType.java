@@ -240,6 +240,10 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    * requires a higher {@linkplain #withVersion version} and takes effect once all nodes have
    * started with it, so that a rollback cannot delete events by accident.
    *
+   * <p>The retention also delays erasure. A deleted state machine's data leaves the disk within the
+   * retention plus six days, or within seven days if that is longer, unless you set the topic's
+   * {@code max.compaction.lag.ms}.
+   *
    * @throws IllegalArgumentException if the retention is negative
    */
   public MachineType<E, S> withEventRetention(Duration retention) {

@@ -54,8 +54,9 @@ public final class Machines implements Extension {
   private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(10);
 
   /**
-   * The maximum compaction lag. Without it, the records of one deleted state machine among many
-   * live ones could stay on disk and in backups indefinitely.
+   * The maximum compaction lag, unless the event retention raises it. Without a maximum lag, the
+   * records of one deleted state machine among many live ones could stay on disk and in backups
+   * indefinitely.
    */
   private static final Duration ERASED_WITHIN = Duration.ofDays(7);
 

@@ -52,9 +52,12 @@ public record TopicImage(
     return withDefaults(configs);
   }
 
+  /** Returns the settings that would apply with these explicit ones, including derived values. */
   public Map<String, String> withDefaults(Map<String, String> own) {
     Map<String, String> all = new TreeMap<>(defaults);
     all.putAll(own);
+    StateCompactionLag.raisedMaxMs(name, own, defaults)
+        .ifPresent(ms -> all.put(TopicConfig.MAX_COMPACTION_LAG, String.valueOf(ms)));
     return all;
   }
 

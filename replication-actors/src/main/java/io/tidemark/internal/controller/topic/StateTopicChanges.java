@@ -128,9 +128,6 @@ public final class StateTopicChanges {
   private static void keepEvents(TopicImage topic, long ms, MetadataBatchBuilder changes) {
     Map<String, String> configs = new TreeMap<>(topic.configs());
     configs.put(TopicConfig.MIN_COMPACTION_LAG, String.valueOf(ms));
-    if (topic.config().compaction().maxLagMs() < ms) {
-      configs.put(TopicConfig.MAX_COMPACTION_LAG, String.valueOf(ms));
-    }
     if (!configs.equals(topic.configs())) {
       changes.add(new MetadataRecord.TopicConfigured(topic.id(), configs));
     }

@@ -92,7 +92,10 @@ public final class TopicChanges {
     Map<String, String> configs = new HashMap<>(topic.configs());
     request.reset().forEach(configs::remove);
     configs.putAll(request.set());
-    String problem = TopicConfig.problemOf(topic.withDefaults(configs));
+    Map<String, String> requested = topic.withDefaults(configs);
+    // A derived value must not hide a requested erasure deadline that cannot be kept.
+    requested.putAll(request.set());
+    String problem = TopicConfig.problemOf(requested);
     if (problem == null) {
       problem = TopicConfig.sizeProblemOf(request.set(), changes.image().maxBatchBytes());
     }

@@ -31,6 +31,9 @@ import org.junit.jupiter.api.Test;
 
 class StateTopicChangesTest {
   private static final String TOPIC = TopicName.MACHINES + "cart";
+  private static final String MIN_LAG = "min.compaction.lag.ms";
+  private static final String MAX_LAG = "max.compaction.lag.ms";
+  private static final long DAY_MS = 86_400_000;
 
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3, 4, 5);
   private int incarnations = 1;
@@ -38,7 +41,8 @@ class StateTopicChangesTest {
   private HostState host(int node, String topic, DeclaredRetention retention) {
     HostState request =
         new HostState(
-            new CreateTopic(cluster.topicId(), topic, 10, 3, Map.of("min.compaction.lag.ms", "50")),
+            new CreateTopic(
+                cluster.topicId(), topic, 10, 3, Map.of(MIN_LAG, "50", MAX_LAG, "" + 7 * DAY_MS)),
             new StateMachineHosts.Host(
                 node, cluster.image.brokers().get(node).incarnation(), retention));
     assertEquals(ErrorCode.NONE, cluster.error(request));
@@ -136,6 +140,54 @@ class StateTopicChangesTest {
     assertEquals(30, deploy(1, 2, 7));
     assertEquals(7, deploy(2, 2, 7));
     assertEquals(30, deploy(2, 1, 30));
+  }
+
+  @Test
+  void the_maximum_compaction_lag_rises_and_falls_with_the_event_retention() {
+    deploy(1, 1, 7 * DAY_MS);
+    assertMaxLag(13 * DAY_MS, TOPIC);
+    deploy(1, 2, Long.MAX_VALUE - 1);
+    assertMaxLag(Long.MAX_VALUE, TOPIC);
+    deploy(1, 3, 30 * DAY_MS);
+    assertMaxLag(36 * DAY_MS, TOPIC);
+    deploy(1, 4, DAY_MS / 2);
+    assertMaxLag(7 * DAY_MS, TOPIC);
+  }
+
+  @Test
+  void an_operators_erasure_deadline_is_exceeded_only_while_the_event_retention_is_longer() {
+    deploy(1, 1, 0);
+    cluster.ask(set(TOPIC, MAX_LAG, "" + 7 * DAY_MS));
+
+    deploy(1, 2, 5 * DAY_MS);
+    assertMaxLag(7 * DAY_MS, TOPIC);
+    deploy(1, 3, 30 * DAY_MS);
+    assertMaxLag(30 * DAY_MS, TOPIC);
+    deploy(1, 4, 5 * DAY_MS);
+    assertMaxLag(7 * DAY_MS, TOPIC);
+    cluster.ask(new AlterTopicConfigs(TOPIC, Map.of(), List.of(MAX_LAG), false));
+    assertMaxLag(11 * DAY_MS, TOPIC);
+  }
+
+  @Test
+  void the_maximum_compaction_lag_of_a_journal_follows_its_minimum_until_an_operator_sets_it() {
+    String journal = TopicName.JOURNAL;
+    host(1, journal, DeclaredRetention.NONE);
+
+    cluster.ask(set(journal, MIN_LAG, "" + 7 * DAY_MS));
+    assertMaxLag(13 * DAY_MS, journal);
+    cluster.ask(set(journal, MIN_LAG, "" + DAY_MS));
+    assertMaxLag(7 * DAY_MS, journal);
+    refuses(set(journal, MIN_LAG, "a week"));
+
+    cluster.ask(set(journal, MAX_LAG, "" + 3 * DAY_MS));
+    refuses(set(journal, MIN_LAG, "" + 4 * DAY_MS));
+    assertMaxLag(3 * DAY_MS, journal);
+  }
+
+  private void assertMaxLag(long expectedMs, String name) {
+    assertEquals(expectedMs, topic(name).config().compaction().maxLagMs());
+    assertEquals("" + expectedMs, topic(name).allConfigs().get(MAX_LAG));
   }
 
   @Test

@@ -1,0 +1,62 @@
+package io.tidemark.internal.metadata;
+
+import static io.tidemark.internal.metadata.TopicConfig.MAX_COMPACTION_LAG;
+import static io.tidemark.internal.metadata.TopicConfig.MIN_COMPACTION_LAG;
+
+import io.tidemark.internal.protocol.TopicName;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Derives the maximum compaction lag of a state machine or journal topic from its retention, which
+ * is stored as the minimum compaction lag.
+ *
+ * <p>Erasing deleted data rewrites the whole log, and a replica can collect deletions only for the
+ * time between the two lags. With a fixed maximum of a week, a log with a week of history would be
+ * rewritten several times a day.
+ *
+ * <p>Invariant: the derived lag is never stored. It therefore falls again with the retention, and
+ * cannot be mistaken for an erasure deadline that an operator has set.
+ */
+final class StateCompactionLag {
+  private static final long TIME_FOR_ERASURE_MS = TimeUnit.DAYS.toMillis(6);
+
+  private StateCompactionLag() {}
+
+  /**
+   * Returns the maximum lag that replaces the stored one, if the retention requires a longer lag.
+   *
+   * @param own the topic's explicit settings, which need not be valid
+   */
+  static OptionalLong raisedMaxMs(
+      String topic, Map<String, String> own, Map<String, String> defaults) {
+    if (!TopicName.hasStandbys(topic)) {
+      return OptionalLong.empty();
+    }
+    boolean isSetByOperator = own.containsKey(MAX_COMPACTION_LAG);
+    long retentionMs = millis(own.get(MIN_COMPACTION_LAG));
+    long storedMs = millis((isSetByOperator ? own : defaults).get(MAX_COMPACTION_LAG));
+    if (retentionMs <= 0 || storedMs <= 0) {
+      return OptionalLong.empty();
+    }
+    long neededMs = storedMs;
+    if (!isSetByOperator) {
+      neededMs = retentionMs + Math.min(TIME_FOR_ERASURE_MS, Long.MAX_VALUE - retentionMs);
+    } else if (TopicName.isOfMachines(topic)) {
+      // A deployment may declare a retention beyond the operator's deadline. For a journal, the
+      // operator sets both lags, so such a conflict is rejected instead.
+      neededMs = retentionMs;
+    }
+    return neededMs > storedMs ? OptionalLong.of(neededMs) : OptionalLong.empty();
+  }
+
+  /** Returns 0 for a missing value, and for a malformed one, which {@link TopicConfig} reports. */
+  private static long millis(String value) {
+    try {
+      return value == null ? 0 : Long.parseLong(value);
+    } catch (NumberFormatException e) {
+      return 0;
+    }
+  }
+}
