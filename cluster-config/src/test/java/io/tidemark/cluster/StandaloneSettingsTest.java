@@ -27,8 +27,7 @@ class StandaloneSettingsTest {
       List.of(
           "akka.actor.default-dispatcher.fork-join-executor.parallelism-min",
           "akka.remote.artery.advanced.buffer-pool-size",
-          "akka.remote.artery.advanced.maximum-frame-size",
-          "akka.remote.artery.advanced.maximum-large-frame-size");
+          "akka.remote.artery.advanced.maximum-frame-size");
 
   private static final List<String> SHORTENED_WAITS =
       List.of(

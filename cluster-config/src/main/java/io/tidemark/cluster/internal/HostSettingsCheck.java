@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
+import io.tidemark.internal.channel.ArterySettings;
 import io.tidemark.internal.memory.DirectMemory;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +78,7 @@ public final class HostSettingsCheck {
           "this member's role promises fast failover, and its entities could otherwise run twice");
     }
     checkRecordBinding(config);
+    ArterySettings.checkHeaderCompression(config);
     AutoStartPolicy.mode(config);
     checkDirectMemory(config, DirectMemory.LIMIT);
   }
@@ -130,12 +132,14 @@ public final class HostSettingsCheck {
 
   /**
    * Checks that the JVM's direct memory suffices for the connections between voters. Each of
-   * Artery's three streams to a peer may hold a direct buffer of a whole frame.
+   * Artery's streams to a peer may hold a direct buffer of a whole frame.
    */
   static void checkDirectMemory(Config config, long limit) {
     Config artery = config.getConfig("akka.remote.artery.advanced");
-    long perPeer =
-        2 * artery.getBytes("maximum-frame-size") + artery.getBytes("maximum-large-frame-size");
+    long perPeer = 2 * artery.getBytes("maximum-frame-size");
+    if (ArterySettings.hasLargeStream(config)) {
+      perPeer += artery.getBytes("maximum-large-frame-size");
+    }
     int voters = config.getStringList("tidemark.controller.voters").size();
     long needed = (voters - 1) * perPeer + OTHER_DIRECT_BYTES;
     if (limit < needed) {
@@ -154,20 +158,6 @@ public final class HostSettingsCheck {
               + " cluster, restarted nodes cannot start their replicas. Down dead members yourself,"
               + " or enable the split brain resolver");
     }
-    List<String> destinations =
-        config.getStringList("akka.remote.artery.large-message-destinations");
-    if (!destinations.contains("/system/tidemark-replicas")) {
-      warnings.add(
-          "akka.remote.artery.large-message-destinations lacks Tidemark's paths, so records can"
-              + " delay other messages. Add your own paths with += instead of replacing the list");
-    }
-    String largeFrame = "akka.remote.artery.advanced.maximum-large-frame-size";
-    if ("tidemark-node.conf".equals(config.getValue(largeFrame).origin().resource())
-        && destinations.stream().anyMatch(it -> !it.contains("/tidemark-replica"))) {
-      warnings.add(
-          "%s is %s in tidemark-node.conf, so Akka drops larger messages to your own large-message-destinations. Set it yourself, for example to Akka's default of 2 MiB"
-              .formatted(largeFrame, config.getString(largeFrame)));
-    }
     long neededRestarts = restartsWhileAPeerIsDown(config);
     if (config.getInt(MAX_RESTARTS) < neededRestarts) {
       warnings.add(
@@ -185,8 +175,9 @@ public final class HostSettingsCheck {
 
   /**
    * Returns how often Artery can restart its streams to a peer that refuses connections, within the
-   * period in which it counts restarts. The ordinary and the large-message stream each restart
-   * after three retries, which take one, two and four times the backoff.
+   * period in which it counts restarts. The ordinary stream, and the large-message stream that the
+   * application may enable, each restart after three retries, which take one, two and four times
+   * the backoff.
    */
   private static long restartsWhileAPeerIsDown(Config config) {
     Config artery = config.getConfig("akka.remote.artery.advanced");

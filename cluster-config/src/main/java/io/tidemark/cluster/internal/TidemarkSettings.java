@@ -51,9 +51,7 @@ import java.util.UUID;
  * @param reassignmentRate the limit, in bytes per second, on copying replicas that are being moved
  *     to this node; 0 for no limit
  * @param maxDiskUsagePercent the disk usage above which no replica is moved to this node
- * @param maxMessageBytes the smaller of the two maximum frame sizes (ordinary and large) of Artery,
- *     Akka's remoting transport
- * @param compressesHeaders whether Artery compresses actor references or manifests
+ * @param maxMessageBytes the maximum frame size of Artery, Akka's remoting transport
  * @param archive the settings for copying records to the object store, or null if no object store
  *     is configured
  * @param retiredMachineTypes the state machine types that this node may have run before, but that
@@ -74,15 +72,12 @@ public record TidemarkSettings(
     long reassignmentRate,
     int maxDiskUsagePercent,
     int maxMessageBytes,
-    boolean compressesHeaders,
     ArchiveSettings archive,
     BackupSettings backup,
     RestoreOrder restore,
     Set<String> retiredMachineTypes) {
 
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
-  private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
-  private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
   private static final int PREFERRED_FRAME_BYTES = (1 << 20) + (64 << 10);
   private static final int LAG_TIME_WARNING_MS = 5_000;
   private static final String RANDOM_PORT = ":0";
@@ -151,10 +146,7 @@ public record TidemarkSettings(
           voters,
           "fixed ports. Port 0 is only for a single voter with akka.remote.artery.canonical.port = 0");
     }
-    int frame =
-        (int)
-            Math.min(
-                read.bytes(FRAME, 32 << 10, 1 << 30), read.bytes(LARGE_FRAME, 32 << 10, 1 << 30));
+    int frame = (int) read.bytes(FRAME, 32 << 10, 1 << 30);
     return new TidemarkSettings(
         brokerId,
         hasStorage,
@@ -191,8 +183,6 @@ public record TidemarkSettings(
         read.bytes("tidemark.healing.reassignment-rate", 0, 1L << 40),
         read.number("tidemark.healing.max-disk-usage-percent", 1, 100),
         frame,
-        !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
-            || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
         archive(read, MemoryBudgetExtension.bytesIn(config)),
         backup(read, MemoryBudgetExtension.bytesIn(config)),
         restore(read),
@@ -381,13 +371,8 @@ public record TidemarkSettings(
     List<String> warnings = new ArrayList<>();
     if (maxMessageBytes < PREFERRED_FRAME_BYTES) {
       warnings.add(
-          "%s and %s allow %s bytes, so records above that are refused; set both to at least 1088 KiB for records of 1 MiB"
-              .formatted(FRAME, LARGE_FRAME, maxMessageBytes));
-    }
-    if (compressesHeaders && voters.size() > 1) {
-      warnings.add(
-          "Artery's compression is on, so a restarted node may lose the messages of its peers; set %1$s.actor-refs.max and %1$s.manifests.max to off"
-              .formatted(COMPRESSION));
+          "%s allows %s bytes, so records above that are refused; set it to at least 1088 KiB for records of 1 MiB"
+              .formatted(FRAME, maxMessageBytes));
     }
     if (replication.lagTimeMaxMs() < LAG_TIME_WARNING_MS) {
       warnings.add(

@@ -23,7 +23,6 @@ class HostSettingsCheckTest {
   @ParameterizedTest
   @CsvSource({
     "akka.cluster.downing-provider-class, '\"\"'",
-    "akka.remote.artery.large-message-destinations, []",
     "akka.remote.artery.advanced.outbound-max-restarts, 5",
     "akka.version, 0.9.1"
   })
@@ -52,20 +51,22 @@ class HostSettingsCheckTest {
     assertThat(HostSettingsCheck.warnings(included("akka.version = " + version))).isEmpty();
   }
 
-  @Test
-  void an_application_with_large_messages_is_warned_until_it_chooses_their_size() {
+  @ParameterizedTest
+  @CsvSource({"256, 256", "off, 256", "256, off"})
+  void large_message_destinations_are_rejected_until_header_compression_is_disabled(
+      String actorRefs, String manifests) {
     String own =
         """
-        include required(classpath("tidemark-node.conf"))
-        akka.remote.artery.large-message-destinations += /user/images
-        """;
-    String size = "akka.remote.artery.advanced.maximum-large-frame-size";
+        tidemark.controller.voters = [a, b, c]
+        akka.remote.artery.large-message-destinations = [/user/images]
+        akka.remote.artery.advanced.compression { actor-refs.max = %s, manifests.max = %s }
+        """
+            .formatted(actorRefs, manifests);
+    String remedy =
+        "akka.remote.artery.advanced.compression { actor-refs.max = off, manifests.max = off }";
 
-    assertThat(HostSettingsCheck.warnings(included(own).resolve()))
-        .singleElement()
-        .asString()
-        .startsWith(size);
-    assertThat(HostSettingsCheck.warnings(included(own + size + " = 2 MiB").resolve())).isEmpty();
+    assertThatThrownBy(() -> HostSettingsCheck.check(included(own))).hasMessageEndingWith(remedy);
+    HostSettingsCheck.check(included(own + remedy));
   }
 
   @Test
@@ -75,6 +76,6 @@ class HostSettingsCheckTest {
 
     HostSettingsCheck.checkDirectMemory(three, 10 << 20);
     assertThatThrownBy(() -> HostSettingsCheck.checkDirectMemory(five, 10 << 20))
-        .hasMessageContaining("-XX:MaxDirectMemorySize=16M");
+        .hasMessageContaining("-XX:MaxDirectMemorySize=12M");
   }
 }

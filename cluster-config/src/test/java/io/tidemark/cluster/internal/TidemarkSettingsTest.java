@@ -19,8 +19,6 @@ class TidemarkSettingsTest {
       tidemark.broker.id = 7
       tidemark.controller.voters = ["a:1", "2@b:2", "c:3"]
       akka.remote.artery.advanced.maximum-frame-size = 2 MiB
-      akka.remote.artery.advanced.maximum-large-frame-size = 2 MiB
-      akka.remote.artery.advanced.compression { actor-refs.max = off, manifests.max = off }
       """;
 
   @Test
@@ -97,9 +95,7 @@ class TidemarkSettingsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "akka.remote.artery.advanced.maximum-large-frame-size = 256 KiB",
-        "akka.remote.artery.advanced.compression.actor-refs.max = 256",
-        "akka.remote.artery.advanced.compression.manifests.max = 256",
+        "akka.remote.artery.advanced.maximum-frame-size = 256 KiB",
         "tidemark.replication.replica-lag-time-max = 4s",
         "tidemark.controller.voters = [\"a:1\", \"b:2\"]"
       })

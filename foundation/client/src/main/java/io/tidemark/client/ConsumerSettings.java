@@ -4,8 +4,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.internal.consumer.ConsumerConfig;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.channel.DataChannels;
-import io.tidemark.internal.wire.WireSerializer;
 import io.tidemark.serialization.Deserializer;
 import java.time.Duration;
 import java.util.Locale;
@@ -279,8 +277,7 @@ public final class ConsumerSettings<K, V> {
    * Returns at most the maximum frame size of remoting, because a larger answer would never arrive.
    */
   int fetchMaxBytes() {
-    int frame = DataChannels.largestMessage(client.config());
-    return Math.min(checked.fetchMaxBytes(), frame - WireSerializer.OVERHEAD_BYTES);
+    return Math.min(checked.fetchMaxBytes(), client.maxBatchBytes());
   }
 
   int prefetch() {

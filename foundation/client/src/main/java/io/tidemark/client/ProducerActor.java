@@ -23,7 +23,6 @@ import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import io.tidemark.client.internal.producer.SendQueue;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.dispatch.PreciseTimer;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
@@ -32,7 +31,6 @@ import io.tidemark.internal.wire.BrokerMessage.AskController;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
-import io.tidemark.internal.wire.WireSerializer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -139,9 +137,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     int firstPartition = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
     this.core = new ProducerCore(topic, setup.settings(), firstPartition);
 
-    this.ownMaxBatchBytes =
-        DataChannels.largestMessage(context.getSystem().settings().config())
-            - WireSerializer.OVERHEAD_BYTES;
+    this.ownMaxBatchBytes = setup.maxBatchBytes();
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.ids = context.messageAdapter(ControllerAnswered.class, IdAnswered::new);
     this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Produced::new);
@@ -151,6 +147,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   record Setup(
       ProducerCoreSettings settings,
       ClusterNodes nodes,
+      int maxBatchBytes,
       ProducerMemoryLimiter memory,
       SendResultDispatcher results) {}
 

@@ -25,6 +25,7 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.channel.ArterySettings;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.channel.artery.ArteryConnectionMonitor;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
@@ -36,6 +37,7 @@ import io.tidemark.internal.settings.SettingNameValidator;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.LateShutdownTasks;
+import io.tidemark.internal.wire.WireSerializer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +68,7 @@ public final class TidemarkClient {
 
   private final ActorSystem<?> system;
   private final ClusterNodes nodes;
+  private final int maxBatchBytes;
   private final Duration apiTimeout;
   private final RequestRetrier retrier;
   private final ActorSpawner spawner;
@@ -77,7 +80,7 @@ public final class TidemarkClient {
   private final Runnable cancelLateShutdownTask;
   private @Nullable CompletionStage<Done> stopped;
 
-  private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
+  private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes, int frameBytes) {
     Config config = Objects.requireNonNull(system, "system").settings().config();
 
     checkSettings(config);
@@ -87,6 +90,7 @@ public final class TidemarkClient {
     this.system = system;
     this.pool = ApplicationDispatcher.pool(system);
     this.nodes = nodes;
+    this.maxBatchBytes = frameBytes - WireSerializer.OVERHEAD_BYTES;
     this.retrier = new RequestRetrier(nodes, apiTimeout);
     this.spawner = new ActorSpawner(system, CLIENTS + "-" + UUID.randomUUID());
     this.metadata = new MetadataClient(retrier);
@@ -106,7 +110,8 @@ public final class TidemarkClient {
    */
   public static TidemarkClient connect(ClassicActorSystemProvider system, List<String> bootstrap) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
-    return new TidemarkClient(typed, ClusterNodes.ofClientPorts(typed, bootstrap));
+    int frameBytes = ArterySettings.acceptedFrameBytes(typed.settings().config());
+    return new TidemarkClient(typed, ClusterNodes.ofClientPorts(typed, bootstrap), frameBytes);
   }
 
   /**
@@ -115,14 +120,20 @@ public final class TidemarkClient {
    * elsewhere. An actor system can reach only one cluster in this way: the cluster of its own node
    * or, without a node, the cluster of its newest client.
    *
+   * <p>A batch of records must fit into this actor system's {@code
+   * akka.remote.artery.advanced.maximum-frame-size}, so give it the same value as the nodes.
+   *
    * @param bootstrap the remoting {@code host:port} of one or more brokers
    * @throws IllegalArgumentException if the list is empty or a setting is invalid
    */
   public static TidemarkClient connectByRemoting(
       ClassicActorSystemProvider system, List<String> bootstrap) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    Config config = typed.settings().config();
+    ArterySettings.checkHeaderCompression(config);
     ArteryConnectionMonitor.start(typed);
-    return new TidemarkClient(typed, new ClusterNodes(typed, bootstrap));
+    return new TidemarkClient(
+        typed, new ClusterNodes(typed, bootstrap), ArterySettings.frameBytes(config));
   }
 
   /**
@@ -159,6 +170,11 @@ public final class TidemarkClient {
     return system.settings().config();
   }
 
+  /** Returns how many bytes of records fit into one message of this client's transport. */
+  int maxBatchBytes() {
+    return maxBatchBytes;
+  }
+
   ClientShutdown atShutdown() {
     return shutdown;
   }
@@ -172,7 +188,9 @@ public final class TidemarkClient {
     return system.systemActorOf(
         ActorFailurePolicy.OWNER_DECIDES.supervise(
             ProducerActor.create(
-                topic, sends, new ProducerActor.Setup(settings, nodes, memory, results))),
+                topic,
+                sends,
+                new ProducerActor.Setup(settings, nodes, maxBatchBytes, memory, results))),
         "tidemark-producer-" + UUID.randomUUID(),
         Props.empty());
   }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.serialization.Serializer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -18,12 +19,8 @@ class ClientFrameTest {
 
   @Test
   void a_record_too_large_for_the_client_transport_is_rejected_at_once() {
-    String akkasOwn =
-        """
-        tidemark.data-connections = off
-        akka.remote.artery.large-message-destinations = []
-        akka.remote.artery.advanced.maximum-frame-size = 256 KiB
-        """;
+    // A data connection could carry the record, but its fallback to Artery could not.
+    String akkasOwn = "akka.remote.artery.advanced.maximum-frame-size = 256 KiB";
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(akkasOwn));
     try {
       FakeBroker broker = new FakeBroker(kit.system(), 1);
@@ -41,6 +38,21 @@ class ClientFrameTest {
       ProducerException failure = assertInstanceOf(ProducerException.class, refused.getCause());
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
       assertTrue(failure.getMessage().contains("maximum-frame-size"), failure.getMessage());
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  @Test
+  void a_client_of_the_client_ports_does_not_depend_on_the_settings_of_artery() {
+    String largeStream = "akka.remote.artery.large-message-destinations = [/user/images]";
+    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(largeStream));
+    List<String> brokers = List.of("127.0.0.1:1");
+    try {
+      assertTrue(TidemarkClient.connect(kit.system(), brokers).maxBatchBytes() > 1 << 20);
+      assertThrows(
+          IllegalArgumentException.class,
+          () -> TidemarkClient.connectByRemoting(kit.system(), brokers));
     } finally {
       kit.shutdownTestKit();
     }

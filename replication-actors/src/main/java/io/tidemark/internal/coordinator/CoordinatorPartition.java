@@ -152,7 +152,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
         sender.report(
             true,
             "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
-                + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to 2 MiB",
+                + " akka.remote.artery.advanced.maximum-frame-size to 2 MiB",
             kind.topic(),
             id.partition(),
             sender.maxBatchBytes(id));

@@ -358,7 +358,7 @@ public record TopicConfig(
       return null;
     }
     return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
-            + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to at least %s MiB")
+            + " akka.remote.artery.advanced.maximum-frame-size to at least %s MiB")
         .formatted(
             MAX_MESSAGE_BYTES,
             asked,

@@ -5,9 +5,9 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.ClientPort;
 import io.tidemark.internal.broker.access.ResponseDispatchingBroker;
+import io.tidemark.internal.channel.ArterySettings;
 import io.tidemark.internal.channel.ClientRequestHandler;
 import io.tidemark.internal.channel.ConnectionsExtension;
-import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -77,7 +77,7 @@ final class ClientPorts {
    * @param ready the ports start accepting connections when this stage completes
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
-    int maxFetchBytes = DataChannels.largestMessage(config);
+    int maxFetchBytes = ArterySettings.frameBytes(config);
     Function<Executor, ClientRequestHandler> requests =
         thread ->
             new ClientPortRequestHandler(

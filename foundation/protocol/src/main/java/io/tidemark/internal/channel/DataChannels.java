@@ -147,18 +147,6 @@ public final class DataChannels implements Extension {
   }
 
   /**
-   * Maximum size of a message from an actor system to a replica. The transport drops larger
-   * messages without an error for the sender.
-   */
-  public static int largestMessage(Config config) {
-    boolean hasLargeStream =
-        !config.getStringList("akka.remote.artery.large-message-destinations").isEmpty();
-    return isEnabled(config) || hasLargeStream
-        ? ArterySettings.frameBytes(config)
-        : (int) Math.min(Integer.MAX_VALUE, config.getBytes(ArterySettings.FRAME));
-  }
-
-  /**
    * Starts to accept requests and connections. Only nodes with replicas call it, once.
    *
    * @param requests gets each request for this node's replicas, on a thread that it must not block

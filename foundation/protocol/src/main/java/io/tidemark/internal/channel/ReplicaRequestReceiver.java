@@ -11,10 +11,6 @@ import java.util.function.Consumer;
  * such connection is open.
  */
 final class ReplicaRequestReceiver {
-  /**
-   * The actor's name, which must match the path that the configuration lists as a destination of
-   * large messages.
-   */
   static final String NAME = "tidemark-replicas";
 
   private ReplicaRequestReceiver() {}
