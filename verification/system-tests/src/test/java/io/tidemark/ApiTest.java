@@ -75,17 +75,17 @@ class ApiTest {
   }
 
   @Test
-  void signatures_of_the_api_show_no_other_types_of_tidemark() {
+  void public_api_signatures_expose_no_internal_types() {
     assertEquals(List.of(), api.stream().flatMap(ApiTest::leaks).toList());
   }
 
   @Test
-  void the_check_finds_a_type_in_each_part_of_a_signature() {
+  void the_api_leak_check_finds_an_internal_type_in_each_part_of_a_signature() {
     assertEquals(9, leaks(Leaky.class).filter(it -> it.contains("$Hidden is")).count());
   }
 
   @Test
-  void exceptions_of_the_api_share_one_base_and_their_names_end_in_exception() {
+  void api_exceptions_extend_tidemark_exception_and_their_names_end_in_exception() {
     List<Class<?>> exceptions = api.stream().filter(Throwable.class::isAssignableFrom).toList();
 
     assertThat(exceptions.size()).isGreaterThan(1);
@@ -108,7 +108,7 @@ class ApiTest {
   }
 
   @Test
-  void stages_without_a_result_complete_with_done() {
+  void no_api_signature_uses_a_completion_stage_or_future_of_void() {
     assertThat(
             api.stream()
                 .flatMap(ApiTest::signatures)
@@ -117,7 +117,7 @@ class ApiTest {
   }
 
   @Test
-  void only_the_listed_types_are_records() {
+  void only_allowlisted_api_types_are_java_records() {
     assertThat(
             api.stream()
                 .filter(Class::isRecord)
@@ -140,7 +140,7 @@ class ApiTest {
   }
 
   @Test
-  void comments_name_no_internal_class() throws IOException {
+  void public_javadoc_mentions_no_internal_class() throws IOException {
     Set<String> internal = new HashSet<>();
     for (Path source : ProjectTree.publishedFiles(".java")) {
       internal.add(source.getFileName().toString().replace(".java", ""));

@@ -142,7 +142,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void api_packages_have_no_public_plumbing() {
+  void api_packages_have_no_public_actors_mailboxes_dispatchers_or_plugins() {
     List<JavaClass> plumbing = classes.stream().filter(ArchitectureTest::isPlumbing).toList();
 
     assertThat(plumbing)
@@ -154,7 +154,7 @@ class ArchitectureTest {
 
   /** The reference is exempt, because it lists default settings, some of which name classes. */
   @Test
-  void examples_and_guides_name_nothing_internal() {
+  void examples_and_guides_mention_no_internal_package() {
     Pattern internal = Pattern.compile("io\\.tidemark(\\.\\w+)*\\.internal\\b");
 
     assertThat(
@@ -176,7 +176,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void the_servers_cores_do_not_use_its_actors() {
+  void server_classes_outside_actor_packages_do_not_depend_on_actor_packages() {
     assertEquals(
         Set.of(), uses(server(), (from, to) -> !isInActorPackage(from) && isInActorPackage(to)));
   }
@@ -193,7 +193,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void the_coordinator_runtime_does_not_use_any_kind_of_coordinator() {
+  void the_generic_coordinator_runtime_does_not_depend_on_a_specific_coordinator() {
     Set<String> runtime = Set.of("internal.coordinator", "internal.coordinator.actor");
 
     assertEquals(
@@ -204,7 +204,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void the_cores_of_the_other_modules_are_pure_except_where_they_meet_the_disk() {
+  void core_packages_outside_the_server_use_no_actors_clocks_threads_or_io_except_in_allowlisted_classes() {
     Set<String> impure =
         classes.stream()
             .filter(it -> OTHER_CORES.stream().anyMatch(core -> isBelow(it, core)))
@@ -218,7 +218,7 @@ class ArchitectureTest {
 
   /** Its callers chain futures, which the simulator completes on its one thread. */
   @Test
-  void the_cores_of_the_replicated_journal_are_pure_except_for_futures() {
+  void the_replicated_journals_core_uses_no_actors_clocks_io_or_concurrency_except_for_futures() {
     Set<String> found =
         impurities(classes.stream().filter(it -> isBelow(it, "internal.entityjournal")));
     found.removeIf(
@@ -236,7 +236,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void recipes_use_only_the_public_api_of_machines() {
+  void recipes_use_only_the_public_state_machine_api() {
     assertEquals(
         Set.of(),
         uses(
@@ -248,7 +248,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void records_do_not_use_akka() {
+  void the_record_format_package_does_not_use_akka() {
     assertEquals(
         List.of(),
         classes.stream()
@@ -258,14 +258,14 @@ class ArchitectureTest {
   }
 
   @Test
-  void each_kind_of_impurity_is_detected() {
+  void each_detector_of_actor_clock_thread_or_io_use_matches_at_least_one_class() {
     for (Impurity impurity : Impurity.values()) {
       assertTrue(classes.stream().flatMap(impurity::in).findAny().isPresent(), impurity::name);
     }
   }
 
   @Test
-  void a_synchronized_method_and_a_volatile_field_count_as_threads() {
+  void a_synchronized_method_and_a_volatile_field_are_detected_as_use_of_threads() {
     class Shared {
       volatile int count;
 
@@ -278,7 +278,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void stages_from_akka_are_detached_from_the_common_pool() {
+  void completion_stages_from_akka_are_wrapped_to_keep_callbacks_off_the_common_pool() {
     assertThat(
             classes.stream()
                 // These programs have a JVM of their own.
@@ -293,7 +293,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void each_way_to_get_a_stage_from_akka_is_detected() {
+  void the_common_pool_check_detects_three_ways_to_get_a_completion_stage_from_akka() {
     class Careless {
       void run() {
         Source.empty().watchTermination((notUsed, end) -> Sink.seq()).run((Materializer) null);

@@ -26,7 +26,7 @@ class BomTest {
   }
 
   @Test
-  void the_bom_has_each_module_for_applications() {
+  void the_bom_lists_every_published_module_except_the_command_line_tools() {
     Set<String> modules = new TreeSet<>();
     ProjectTree.publishedModules().forEach(module -> modules.add(module.name()));
     // The command line is a program, on which no application depends.
@@ -58,7 +58,7 @@ class BomTest {
    */
   @ParameterizedTest
   @CsvSource({"lz4.version, lz4-java", "snappy.version, snappy-java", "zstd.version, zstd-jni"})
-  void an_old_kafka_client_cannot_downgrade_a_compression_library(
+  void the_bom_pins_the_compression_libraries_to_the_versions_of_the_main_pom(
       String property, String artifact) {
     assertBomHasVersion(property, artifact);
   }

@@ -58,7 +58,7 @@ class DefaultLocaleTest {
       Pattern.compile("%(\\d+\\$|<)?[-+,(.\\d]*[df]|%,?\\.\"");
 
   @Test
-  void no_source_file_depends_on_the_default_locale() throws IOException {
+  void no_source_file_formats_a_number_in_the_default_locale() throws IOException {
     List<String> found = new ArrayList<>();
     List<Path> files = ProjectTree.allFiles(".java");
     for (Path file : files) {
@@ -80,12 +80,12 @@ class DefaultLocaleTest {
         "(\"%,.\" + decimals + \"f\").formatted(value);",
         "out.printf(\"%.1f s\", seconds);"
       })
-  void a_use_of_the_default_locale_is_found(String code) {
+  void the_check_detects_a_number_format_without_a_locale(String code) {
     assertEquals(1, usesOfDefaultLocale(code).size());
   }
 
   @Test
-  void a_format_with_a_locale_and_a_comment_are_accepted() {
+  void the_check_ignores_number_formats_with_locale_root_or_in_comments() {
     String code = "/* %d */ String.format(Locale.ROOT, \"%,d; %.1f\", count, seconds);";
 
     assertTrue(usesOfDefaultLocale(code).isEmpty());

@@ -318,7 +318,7 @@ class DispatchTest {
           .importPackages("io.tidemark");
 
   @Test
-  void every_dispatch_on_a_sealed_type_covers_all_subtypes() {
+  void every_instanceof_chain_on_a_sealed_type_covers_all_subtypes_that_are_not_exempt() {
     Set<Class<?>> sealed =
         classes.stream()
             .filter(JavaClass::isInterface)

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** The documentation shows only dependencies that CI builds, in projects without our parent POM. */
 class DocDependenciesTest {
   @Test
-  void each_dependency_block_stands_in_one_project() throws IOException {
+  void each_maven_dependency_snippet_in_the_docs_appears_in_the_pom_of_an_example_or_test_application() throws IOException {
     List<List<String>> projects = new ArrayList<>();
     for (Path pom : projects()) {
       projects.add(dependencies(Files.readString(pom)));
@@ -44,7 +44,7 @@ class DocDependenciesTest {
   }
 
   @Test
-  void no_project_inherits_from_tidemark() throws IOException {
+  void no_example_or_test_application_inherits_from_tidemarks_parent_pom() throws IOException {
     for (Path pom : projects()) {
       for (String parent : find("(?s)<parent>.*</parent>", Files.readString(pom))) {
         assertFalse(parent.contains("tidemark"), pom + " has " + parent);
@@ -53,7 +53,7 @@ class DocDependenciesTest {
   }
 
   @Test
-  void pages_and_projects_name_the_version_of_the_build() throws IOException {
+  void snapshot_versions_in_docs_and_example_poms_match_the_build_version() throws IOException {
     List<String> version = find("(?<=-Drevision=)\\S+", ProjectTree.read(".mvn/maven.config"));
 
     for (Path file : Stream.concat(pages().stream(), projects().stream()).toList()) {

@@ -99,7 +99,7 @@ class FailingActorsTest {
   }
 
   @Test
-  void the_lists_have_each_actor_of_a_node() {
+  void every_actor_of_a_node_is_listed_as_restarted_replaced_or_vital() {
     assertWorks(KIT.node(1));
     String listed =
         String.join(
@@ -112,7 +112,7 @@ class FailingActorsTest {
 
   @ParameterizedTest
   @MethodSource("restarted")
-  void after_an_exception_it_restarts(String path) {
+  void a_restartable_actor_survives_an_exception_and_the_node_keeps_working(String path) {
     ActorSystem<Void> node = KIT.node(1);
 
     List<ActorRef> actors =
@@ -124,7 +124,7 @@ class FailingActorsTest {
 
   @ParameterizedTest
   @MethodSource("replaced")
-  void its_owner_starts_another_one(String path) {
+  void a_killed_controller_or_replica_actor_is_replaced_and_the_node_keeps_working(String path) {
     ActorSystem<Void> node = KIT.node(1);
     assertWorks(node);
 
@@ -136,7 +136,7 @@ class FailingActorsTest {
 
   @ParameterizedTest
   @MethodSource("vital")
-  void the_node_fails_and_ends(String path) {
+  void killing_a_vital_actor_fails_the_node_and_terminates_its_actor_system(String path) {
     ActorSystem<Void> system = KIT.node(1);
     Tidemark node = Tidemark.get(system);
     CompletionStage<Boolean> looksWell =
@@ -153,7 +153,7 @@ class FailingActorsTest {
   }
 
   @Test
-  void without_its_streams_actor_an_outbox_fails_the_node() {
+  void killing_the_stream_actor_of_an_outbox_fails_the_node() {
     ActorSystem<Void> system = KIT.node(1);
     Tidemark node = Tidemark.get(system);
     var producer = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());

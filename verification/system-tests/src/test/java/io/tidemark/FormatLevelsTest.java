@@ -103,7 +103,7 @@ class FormatLevelsTest {
           NodeReport.class);
 
   @Test
-  void each_control_message_is_listed_and_has_a_name_of_its_own() {
+  void each_control_message_is_registered_in_the_configuration_and_has_a_unique_name() {
     Collection<Object> owners =
         ConfigFactory.defaultReference()
             .getObject("tidemark.control-messages")
@@ -129,7 +129,7 @@ class FormatLevelsTest {
   }
 
   @Test
-  void no_format_changes_without_a_new_feature_level() throws IOException {
+  void wire_and_storage_formats_change_only_with_a_new_feature_level() throws IOException {
     List<Part> current = currentParts();
     if ("write".equals(System.getProperty("tidemark.formats"))) {
       Files.write(FILE, current.stream().map(Part::toString).toList());
@@ -197,7 +197,7 @@ class FormatLevelsTest {
       @SinceFeatureLevel(3) int early) {}
 
   @Test
-  void each_kind_of_change_is_detected_and_a_part_with_a_new_level_passes() {
+  void the_check_reports_added_retyped_and_removed_fields_but_accepts_a_field_with_a_new_feature_level() {
     String name = "FormatLevelsTest$Grown";
     List<Part> frozen =
         Stream.of(" record", ".retyped int", ".removed int")

@@ -26,7 +26,7 @@ class ModuleDependenciesTest {
       Pattern.compile("(?s)<dependency>.*?<artifactId>([^<]+)<.*?</dependency>");
 
   @Test
-  void main_code_depends_only_on_its_own_folder_and_those_below_it() {
+  void no_module_has_a_non_test_dependency_on_a_higher_layer() {
     for (Module module : ProjectTree.modules()) {
       assertThat(layerOf(module)).as("the layer of " + module.folder()).isNotNegative();
       assertThat(mainDependenciesOf(module))
@@ -37,7 +37,7 @@ class ModuleDependenciesTest {
   }
 
   @Test
-  void main_dependencies_are_read_from_a_pom_without_those_of_the_tests() {
+  void test_scoped_dependencies_are_ignored_when_reading_a_pom() {
     assertThat(mainDependenciesOf(ProjectTree.module("cluster-config")))
         .extracting(Module::name)
         .containsExactlyInAnyOrder("services", "client");

@@ -98,7 +98,7 @@ class SourcesTest {
   }
 
   @Test
-  void packages_have_no_cycle() {
+  void packages_have_no_dependency_cycle() {
     Map<String, Set<String>> uses = new HashMap<>();
     for (Source source : SOURCES) {
       source.uses().stream()
@@ -111,7 +111,7 @@ class SourcesTest {
   }
 
   @Test
-  void files_have_no_cycle() {
+  void source_files_have_no_dependency_cycle() {
     Map<String, Set<String>> uses = new HashMap<>();
     SOURCES.forEach(source -> uses.put(source.name(), source.uses()));
 
@@ -119,7 +119,7 @@ class SourcesTest {
   }
 
   @Test
-  void a_cycle_of_three_is_detected() {
+  void the_cycle_check_detects_a_dependency_cycle_of_length_three() {
     Map<String, Set<String>> uses =
         Map.of("a", Set.of("b"), "b", Set.of("c"), "c", Set.of("a", "d"), "e", Set.of("a"));
 
@@ -127,7 +127,7 @@ class SourcesTest {
   }
 
   @Test
-  void each_package_is_in_one_module_and_has_a_description() {
+  void each_package_is_in_one_module_and_has_a_package_info() {
     Set<String> names = SOURCES.stream().map(Source::name).collect(toSet());
     Map<String, Set<String>> modules =
         SOURCES.stream().collect(groupingBy(Source::pkg, mapping(Source::module, toSet())));
@@ -140,7 +140,7 @@ class SourcesTest {
   }
 
   @Test
-  void each_actor_starts_with_a_choice_for_its_failure() {
+  void every_actor_is_spawned_with_an_explicit_failure_policy_unless_allowlisted() {
     String spawns =
         "(\\.(spawn|spawnAnonymous|systemActorOf|actorOf)|\\b(Entity|SingletonActor)\\.of)\\(";
     assertEquals(
@@ -170,7 +170,7 @@ class SourcesTest {
   }
 
   @Test
-  void no_thread_and_no_schedule_ends_unnoticed() {
+  void only_allowlisted_classes_start_threads_or_periodic_tasks_without_failure_monitoring() {
     assertEquals(
         Set.of(
             "internal.supervision.FatalFailureMonitor",
@@ -189,7 +189,7 @@ class SourcesTest {
   }
 
   @Test
-  void every_logger_escapes_its_lines() {
+  void only_allowlisted_classes_log_without_the_escaping_logger() {
     assertEquals(
         Set.of(
             "internal.text.EscapingLogger",
@@ -205,7 +205,7 @@ class SourcesTest {
   }
 
   @Test
-  void the_command_line_escapes_its_output() {
+  void the_command_line_prints_through_the_escaping_printer_instead_of_system_out() {
     Pattern print = Pattern.compile("System\\.(out|err)\\s*(\\.|::)(print|format)");
     assertEquals(
         // It clears the screen, and escapes the text that follows.
@@ -219,7 +219,7 @@ class SourcesTest {
   }
 
   @Test
-  void the_apis_javadoc_cites_no_rule_without_a_link() {
+  void public_javadoc_cites_no_protocol_rule_or_adr_number_without_a_link() {
     List<String> api = ProjectFiles.javaApiPackages();
     Pattern rule =
         Pattern.compile(
@@ -234,7 +234,7 @@ class SourcesTest {
 
   /** Messages are reworded freely, so code must decide by an enum, a flag or an exception type. */
   @Test
-  void no_decision_depends_on_the_wording_of_a_message() {
+  void only_allowlisted_classes_branch_on_the_text_of_an_error_message() {
     assertEquals(
         Set.of(
             // Akka, the JDK and the AWS SDK report these cases only as text.
@@ -256,7 +256,7 @@ class SourcesTest {
   }
 
   @Test
-  void the_dashboard_does_not_depend_on_the_wording_of_a_message() throws IOException {
+  void dashboard_scripts_do_not_branch_on_the_text_of_a_message() throws IOException {
     assertThat(ProjectTree.module("management").files("src/main/resources", ".js"))
         .isNotEmpty()
         .allSatisfy(
@@ -268,7 +268,7 @@ class SourcesTest {
   }
 
   @Test
-  void a_test_of_wording_is_detected() {
+  void the_message_text_check_detects_string_comparisons_in_java_and_javascript() {
     assertThat(
             List.of(
                 "step.contains(BECAUSE)",

@@ -12,14 +12,14 @@ class InSyncReplicaTrackerTest {
   private final InSyncReplicaTracker seen = new InSyncReplicaTracker();
 
   @Test
-  void a_partition_has_recovered_when_each_replica_was_in_sync_once() {
+  void a_partition_counts_as_recovered_when_each_replica_has_been_seen_in_the_isr_at_some_time() {
     assertFalse(seen.hasRecovered("a-0", REPLICAS, List.of(1, 2)));
     assertFalse(seen.hasRecovered("a-1", REPLICAS, List.of(1, 3)));
     assertTrue(seen.hasRecovered("a-0", REPLICAS, List.of(1, 3)));
   }
 
   @Test
-  void a_replica_must_return_again_after_the_next_fault() {
+  void after_a_reset_earlier_isr_membership_does_not_count_towards_recovery() {
     seen.hasRecovered("a-0", REPLICAS, REPLICAS);
     seen.forget();
 

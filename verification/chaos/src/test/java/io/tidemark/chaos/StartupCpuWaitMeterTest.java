@@ -13,7 +13,7 @@ class StartupCpuWaitMeterTest {
   @TempDir private Path proc;
 
   @Test
-  void only_the_main_threads_wait_in_this_recovery_counts() throws IOException {
+  void only_the_main_threads_cpu_wait_since_the_first_reading_is_counted() throws IOException {
     StartupCpuWaitMeter starts = new StartupCpuWaitMeter(proc);
     waited("10/task/11", 500);
     waited("20/task/21", 1);

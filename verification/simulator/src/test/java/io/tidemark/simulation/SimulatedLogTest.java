@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class SimulatedLogTest {
   /** The records that come back are not those that were compared with the committed ones. */
   @Test
-  void a_power_loss_that_undoes_a_truncation_leaves_nothing_verified_after_it() {
+  void a_power_loss_that_undoes_a_truncation_marks_the_restored_records_as_unverified() {
     int takenBack = 0;
     for (int seed = 0; seed < 20; seed++) {
       SimulatedLog log = new SimulatedLog(new PartitionId(new UUID(0, 1), 0));

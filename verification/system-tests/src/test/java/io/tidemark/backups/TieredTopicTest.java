@@ -54,7 +54,7 @@ class TieredTopicTest {
   private final List<Path> mounted = new ArrayList<>();
 
   @Test
-  void a_native_and_a_kafka_consumer_read_all_of_it() throws Exception {
+  void native_and_kafka_consumers_read_every_record_of_a_tiered_topic_five_times_the_disk_size() throws Exception {
     new Random(1).nextBytes(random);
     List<String> options =
         List.of(

@@ -90,7 +90,7 @@ class BuildToolsTest {
 
   /** Tidemark comes first, which is the order in which its versions win a tie. */
   @Test
-  void maven_keeps_the_versions_of_an_application_that_adds_tidemark_without_a_bom()
+  void maven_keeps_an_applications_dependency_versions_when_tidemark_is_added_without_a_bom()
       throws Exception {
     Path root = work.resolve("versions-maven");
     StringBuilder modules = new StringBuilder();
@@ -122,7 +122,7 @@ class BuildToolsTest {
   }
 
   @Test
-  void gradle_keeps_the_versions_of_an_application_that_adds_tidemark_without_a_bom()
+  void gradle_keeps_an_applications_dependency_versions_when_tidemark_is_added_without_a_bom()
       throws Exception {
     Path root = work.resolve("versions-gradle");
     for (TestedVersion tested : TestedVersion.all()) {

@@ -23,7 +23,7 @@ class PekkoEditionTest {
   @TempDir private Path dir;
 
   @Test
-  void all_texts_of_these_sources_translate() throws Exception {
+  void the_generator_translates_the_whole_source_tree_without_errors() throws Exception {
     Path target = dir.resolve("pekko");
 
     Outcome outcome = translate(ROOT, target);

@@ -58,7 +58,7 @@ class TestedVersionsTest {
 
   @ParameterizedTest
   @MethodSource(VERSIONS)
-  void sbt_keeps_the_versions_of_an_application_that_adds_tidemark(TestedVersion tested) {
+  void sbt_keeps_an_applications_dependency_versions_when_tidemark_is_added(TestedVersion tested) {
     assertNotMixed(work.resolve("versions-sbt"), tested);
   }
 

@@ -170,7 +170,7 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void a_node_on_port_0_starts_with_its_system_and_is_ready_only_after_joining() {
+  void a_node_on_port_0_starts_with_its_actor_system_and_is_ready_only_after_joining_the_cluster() {
     ActorSystem<Void> system = start(singleNode());
     assertThat(directory).isNotEmptyDirectory();
 
@@ -185,7 +185,7 @@ class EmbeddedNodeTest {
 
   @Test
   @Tag("long")
-  void the_start_fails_with_the_line_to_add_if_the_application_drops_the_role() {
+  void startup_fails_and_suggests_the_missing_setting_if_the_application_overrides_the_cluster_roles() {
     String settings = singleNode() + "akka.cluster.roles = [backend]\n";
     String line = "akka.cluster.roles += tidemark, akka.cluster.roles += tidemark-internal";
 
@@ -195,7 +195,7 @@ class EmbeddedNodeTest {
 
   @Test
   @Tag("long")
-  void a_shard_type_with_the_role_of_the_nodes_remembers_its_entities_durably() {
+  void remember_entities_uses_the_durable_store_for_an_entity_type_with_the_tidemark_role() {
     String store = "akka.cluster.sharding.distributed-data.durable.store-actor-class = \"%s\"";
     ActorSystem<Void> system =
         start(singleNode() + store.formatted(RecordingStore.class.getName()));
@@ -233,7 +233,7 @@ class EmbeddedNodeTest {
         "akka.actor.serialize-messages = on"
       })
   @Tag("long")
-  void an_entity_on_the_replicated_journal_finds_its_snapshot_despite_test_settings(String own) {
+  void an_entity_recovers_its_snapshot_even_with_an_in_memory_default_journal_or_serialize_messages(String own) {
     ActorSystem<Void> system = start(singleNode() + own);
     Cluster.get(system).join(system.address());
     assertPersists(system);
@@ -245,7 +245,7 @@ class EmbeddedNodeTest {
 
   @Test
   @Tag("long")
-  void a_system_that_was_taken_for_a_unit_test_warns_when_it_joins_others() {
+  void an_actor_system_that_skipped_auto_start_as_a_presumed_unit_test_warns_when_it_joins_a_cluster() {
     var log = new ListAppender<ILoggingEvent>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();
@@ -290,7 +290,7 @@ class EmbeddedNodeTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
   @Tag("long")
-  void replicas_run_beside_an_older_member_without_tidemark(String downingProvider) {
+  void an_entity_can_persist_when_the_oldest_cluster_member_does_not_run_tidemark(String downingProvider) {
     List<Integer> ports = FreePorts.find(2);
     int older = ports.get(0);
     String own =
@@ -310,7 +310,7 @@ class EmbeddedNodeTest {
   /** The coordinator keeps the crashed node's shard region for as long as that node is a member. */
   @Test
   @Tag("long")
-  void replicas_stop_without_waiting_for_a_crashed_node() {
+  void coordinated_shutdown_stops_the_replicas_without_waiting_for_a_crashed_node() {
     List<Integer> ports = FreePorts.find(3);
     String patient =
         """

@@ -98,7 +98,7 @@ class SettingsValidationTest {
   }
 
   @Test
-  void an_additional_journal_is_validated() {
+  void an_invalid_partition_count_of_an_additional_journal_is_rejected() {
     Config config =
         configWith(
             "tenants.first = ${tidemark.entities.journal} { journal-name = first, partitions = 5 }");
@@ -108,7 +108,7 @@ class SettingsValidationTest {
   }
 
   @Test
-  void plugins_that_disagree_about_their_journal_are_rejected() {
+  void persistence_plugins_with_conflicting_partition_counts_or_journal_names_are_rejected() {
     Config partitions = configWith("copy = ${tidemark.entities.journal} { partitions = 1 }");
     Config adapters = configWith("copy = ${tidemark.entities.query} { journal-name = other }");
 
@@ -119,7 +119,7 @@ class SettingsValidationTest {
   }
 
   @Test
-  void the_settings_that_fast_failover_needs_are_validated() {
+  void overriding_the_sharding_guardian_name_is_rejected_when_fast_failover_is_enabled() {
     Config config =
         configWith(
             """

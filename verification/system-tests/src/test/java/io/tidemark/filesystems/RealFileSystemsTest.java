@@ -61,7 +61,7 @@ class RealFileSystemsTest {
   }
 
   @Test
-  void a_timer_that_fires_on_a_frozen_disk_does_not_stop_the_jvm() throws IOException {
+  void a_timer_that_fires_on_a_frozen_file_system_does_not_block_garbage_collection() throws IOException {
     AtomicBoolean hasRung = new AtomicBoolean();
     try (var cluster = new LoopDiskCluster(FLUSHED, EXT4)) {
       LoopDisk disk = cluster.disks.get(0);

@@ -98,7 +98,7 @@ class DecodersTest {
 
   @Test
   @Tag("long")
-  void samples_with_changed_or_missing_bytes_are_read_or_rejected() {
+  void corrupted_or_truncated_samples_are_decoded_or_rejected_without_an_unexpected_exception() {
     Random random = new Random();
     byte[] extremes = {0, 1, 0x7f, -0x80, -1};
     for (byte[] sample : SAMPLES) {
@@ -113,7 +113,7 @@ class DecodersTest {
   }
 
   @Test
-  void inputs_that_once_failed_are_read_or_rejected() throws IOException {
+  void earlier_fuzzer_findings_are_decoded_or_rejected_without_an_unexpected_exception() throws IOException {
     Files.readAllLines(Path.of("src/test/resources/fuzz/findings.txt")).stream()
         .filter(line -> !line.startsWith("#"))
         .forEach(line -> assertHandled(HexFormat.of().parseHex(line)));

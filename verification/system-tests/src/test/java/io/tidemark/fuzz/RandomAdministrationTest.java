@@ -101,7 +101,7 @@ class RandomAdministrationTest {
       };
 
   @Test
-  void random_requests_fail_no_actor_and_stay_within_the_memory(@TempDir Path store)
+  void concurrent_random_requests_crash_no_actor_and_keep_the_heap_within_the_memory_budget(@TempDir Path store)
       throws Exception {
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     try (TidemarkTestKit kit = cluster(store).start()) {

@@ -182,7 +182,7 @@ class RandomDecisionsTest {
   }
 
   @Test
-  void the_controller_decides_each_request_and_other_nodes_can_apply_the_result() {
+  void the_controller_handles_random_requests_without_an_exception_and_writes_replayable_metadata() {
     start(3);
 
     requests(ControllerRequest.class)
@@ -214,7 +214,7 @@ class RandomDecisionsTest {
   }
 
   @Test
-  void the_coordinators_decide_each_request() {
+  void group_and_transaction_coordinators_handle_random_requests_without_an_exception() {
     start(1);
     effects.addAll(coordinators.imageChanged(image));
     PartitionId log = image.partitionsOf(TopicName.TRANSACTIONS).get(0);

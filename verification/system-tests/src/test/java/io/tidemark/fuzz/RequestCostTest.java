@@ -175,7 +175,7 @@ class RequestCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void requests_to_the_kafka_port_are_cheap(boolean hasRights) throws IOException {
+  void fuzzed_requests_to_the_kafka_port_stay_within_the_cpu_and_memory_budget(boolean hasRights) throws IOException {
     prepare(hasRights);
     for (var offered : offeredApis().data().apiKeys()) {
       ApiKeys api = ApiKeys.forId(offered.apiKey());
@@ -204,7 +204,7 @@ class RequestCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void requests_to_the_client_port_are_cheap(boolean hasRights) {
+  void fuzzed_requests_to_the_client_port_stay_within_the_cpu_and_memory_budget(boolean hasRights) {
     prepare(hasRights);
     long before = Cost.of("tidemark-data").bytes();
     mutateAll(BrokerMessage.AskController.class, ControllerRequest.class);
@@ -280,7 +280,7 @@ class RequestCostTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void compressed_batches_are_cheap_to_write_and_to_read(Compression codec) throws IOException {
+  void producing_and_browsing_malicious_compressed_batches_stays_within_the_cpu_and_memory_budget(Compression codec) throws IOException {
     prepare(true);
     String topic = codec.name();
     KIT.createTopic(topic, PARTITIONS);
@@ -304,7 +304,7 @@ class RequestCostTest {
   }
 
   @Test
-  void requests_to_the_dashboard_are_cheap() {
+  void malicious_http_requests_to_the_dashboard_stay_within_the_cpu_and_memory_budget() {
     prepare(true);
     List<String> queries =
         List.of(

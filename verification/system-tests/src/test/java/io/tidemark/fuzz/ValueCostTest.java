@@ -130,7 +130,7 @@ class ValueCostTest {
 
   @Test
   @Tag("long")
-  void colliding_records_are_rejected_but_colliding_strings_are_read() {
+  void java_records_with_colliding_hash_codes_are_rejected_as_keys_but_colliding_strings_are_decoded() {
     String seats =
         "[" + joined(ELEMENTS, i -> "{\"row\":" + i + ",\"number\":" + -31 * i + "}") + "]";
     String names = "{" + joined(ELEMENTS, i -> '"' + collidingText(i) + "\":1") + "}";
@@ -142,7 +142,7 @@ class ValueCostTest {
   }
 
   @Test
-  void ordinary_values_come_back() {
+  void large_harmless_values_round_trip_through_the_codec() {
     Set<Seat> hall =
         IntStream.range(0, 10_000)
             .mapToObj(i -> new Seat(i / 200, i % 200))
@@ -159,7 +159,7 @@ class ValueCostTest {
   }
 
   @Test
-  void the_limits_apply_to_the_sender_of_a_command_but_not_to_events() {
+  void the_hash_collision_limit_applies_when_encoding_a_command_but_not_to_events() {
     Seats colliding =
         new Seats(
             IntStream.range(0, 200)
@@ -182,7 +182,7 @@ class ValueCostTest {
   /** The first factor makes the sums of the lists collide, and the second their hash codes. */
   @ParameterizedTest
   @ValueSource(ints = {-1, -31})
-  void a_retried_command_with_another_order_is_compared_in_linear_time(int factor) {
+  void equal_sets_with_colliding_hash_codes_and_different_iteration_order_are_compared_in_linear_time(int factor) {
     Comparator<List<Integer>> ascending = Comparator.comparing(it -> it.get(0));
     List<Integer> ranks = new ArrayList<>(IntStream.range(0, ELEMENTS).boxed().toList());
     Collections.shuffle(ranks, random);
@@ -200,7 +200,7 @@ class ValueCostTest {
 
   @Test
   @Tag("long")
-  void every_container_is_cheap_with_distinct_equal_and_colliding_elements() {
+  void decoding_cost_is_linear_for_every_collection_type_with_distinct_equal_or_hash_colliding_elements() {
     for (String type : CONTAINERS) {
       rejectionOf(Any.class, container(type, ELEMENTS, i -> tagged("Integer", "" + (i << 16))));
       rejectionOf(Any.class, container(type, ELEMENTS, i -> "null"));
@@ -209,7 +209,7 @@ class ValueCostTest {
   }
 
   @Test
-  void colliding_sets_of_colliding_numbers_are_rejected() {
+  void nested_sets_whose_hash_codes_collide_at_both_levels_are_rejected() {
     String sets = nested("HashSet", "HashSet", /* depth= */ 2, /* width= */ 100, /* variant= */ 0);
 
     assertThat(rejectionOf(Any.class, sets)).contains("hash codes collide");
@@ -217,7 +217,7 @@ class ValueCostTest {
 
   @Test
   @Tag("long")
-  void randomly_nested_collisions_are_cheap() {
+  void decoding_cost_is_linear_for_randomly_nested_collections_with_colliding_hash_codes() {
     List<String> keyed =
         CONTAINERS.stream()
             .filter(it -> it.matches("(?!.*(Tree|Navigable|Enum)).*(Set|Map|Bag)"))
@@ -248,7 +248,7 @@ class ValueCostTest {
 
   @Test
   @Tag("long")
-  void every_scalar_is_cheap_with_huge_numbers_and_lengths() {
+  void decoding_cost_is_linear_and_errors_are_short_for_every_scalar_type_with_huge_input() {
     String digits = "9".repeat(random.nextInt(200_000, 700_000));
     List<String> texts =
         List.of(digits, "PT" + digits + "S", "1E-999999999", "en-" + "abcde-".repeat(50_000));

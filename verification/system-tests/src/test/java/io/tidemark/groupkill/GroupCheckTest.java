@@ -48,7 +48,7 @@ class GroupCheckTest {
     commit(first, committed);
   }
 
-  /** The second one goes on to the end, and leaves in order. */
+  /** The second member reads to the end, and leaves gracefully. */
   private void readBySecond(int from) {
     report(second, Kind.ASSIGNED);
     consume(second, from, 9);
@@ -69,7 +69,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void a_partition_is_handed_over_in_order() {
+  void a_graceful_partition_handover_between_members_is_not_a_violation() {
     readByFirst(5);
     report(first, Kind.REVOKED);
     leave(first);
@@ -88,7 +88,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void a_commit_after_a_partition_is_lost_does_not_count() {
+  void records_committed_by_a_member_after_it_lost_the_partition_may_be_read_again() {
     readByFirst(3);
     report(first, Kind.LOST);
     commit(first, 5);

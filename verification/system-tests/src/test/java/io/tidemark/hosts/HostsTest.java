@@ -33,12 +33,12 @@ class HostsTest {
     "play, 2.14",
     "spring-boot, 2.21"
   })
-  void a_node_writes_restarts_and_reads(String host, String jackson) throws Exception {
+  void a_node_reads_its_writes_after_a_restart_in_each_framework_and_jvm_configuration(String host, String jackson) throws Exception {
     assertThat(run(host)).contains("with Jackson " + jackson);
   }
 
   @Test
-  void a_node_writes_restarts_and_reads_with_a_jdk_for_windows() throws Exception {
+  void a_node_reads_its_writes_after_a_restart_on_a_windows_jdk_under_wine() throws Exception {
     assumeTrue(
         isInstalled("wine")
             && (isInstalled("micromamba") || System.getenv("WINDOWS_JAVA_HOME") != null),

@@ -138,7 +138,7 @@ class ClientsTest {
 
   /** All run at once, because they must all be at the log's end before it grows. */
   @Test
-  void every_client_reads_to_the_end_of_a_cleaned_log_and_continues_there() throws Exception {
+  void every_kafka_client_reads_a_compacted_log_to_the_end_and_then_receives_a_new_record() throws Exception {
     List<String> survivors = CleanedTopic.create(brokers, "cleaned");
     String where = brokers.bootstrap() + " cleaned";
     Map<String, Program> clients = new TreeMap<>();
@@ -180,7 +180,7 @@ class ClientsTest {
   }
 
   @Test
-  void the_oldest_java_client_has_transactions() throws Exception {
+  void transactions_of_kafkas_java_client_2_1_are_visible_only_if_committed() throws Exception {
     brokers.createTopic("old", 1);
     Program.java(
             Program.SMALL,
@@ -191,7 +191,7 @@ class ClientsTest {
   }
 
   @Test
-  void librdkafka_has_transactions() throws Exception {
+  void transactions_of_librdkafka_are_visible_only_if_committed() throws Exception {
     brokers.createTopic("python", 1);
     Program.start("/usr/bin/python3 kafka/programs/transactions.py %s python", brokers.bootstrap())
         .result();
@@ -232,7 +232,7 @@ class ClientsTest {
   }
 
   @Test
-  void three_kinds_of_consumers_share_a_group_and_survive_the_death_of_one() throws Exception {
+  void native_java_and_kcat_consumers_share_a_group_and_read_every_record_once_after_kcat_is_killed() throws Exception {
     brokers.createTopic("shared", 6);
     Queue<String> natively = new ConcurrentLinkedQueue<>();
     Consumer.committableSource(reading().withGroupId("shared"), Subscriptions.topics("shared"))

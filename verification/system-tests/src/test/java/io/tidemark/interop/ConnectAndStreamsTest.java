@@ -60,7 +60,7 @@ class ConnectAndStreamsTest {
   }
 
   @Test
-  void both_survive_the_loss_of_their_coordinators_node_and_restart_from_cleaned_topics()
+  void kafka_connect_and_streams_survive_a_group_coordinator_crash_and_restart_from_compacted_topics()
       throws Exception {
     try (Program one = worker(restPorts.get(0));
         Program two = worker(restPorts.get(1));

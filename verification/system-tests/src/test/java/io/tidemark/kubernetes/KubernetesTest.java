@@ -57,7 +57,7 @@ class KubernetesTest {
   @Test
   @Order(1)
   @Tag("share-pods")
-  void a_restart_of_each_sidecar_ends_no_node() throws Exception {
+  void restarting_each_pods_sidecar_shuts_down_no_node_and_fails_no_request() throws Exception {
     deploy(true);
 
     underLoad(
@@ -151,7 +151,7 @@ class KubernetesTest {
   @Test
   @Order(5)
   @Tag("share-operations")
-  void a_front_end_with_only_an_ip_address_joins_sells_tickets_and_leaves() throws Exception {
+  void a_front_end_pod_without_a_dns_name_joins_serves_requests_and_leaves() throws Exception {
     deploy(false);
     JsonNode variables = Manifests.parse(Guide.blockBelow("Front ends")).get(0);
 

@@ -41,7 +41,7 @@ class ControllerExit {
 
   @Test
   @Order(1)
-  void a_new_controller_moves_leaderships_and_changes_in_sync_replicas() throws Exception {
+  void after_the_controller_exits_its_successor_elects_new_leaders_and_shrinks_the_isrs() throws Exception {
     cluster.conduct(
         "the controller is replaced",
         () -> {

@@ -62,7 +62,7 @@ class CutOffLeader {
 
   @Test
   @Order(1)
-  void an_isolated_leader_acknowledges_nothing_and_another_takes_over() throws Exception {
+  void an_isolated_leader_acknowledges_no_write_and_a_follower_is_elected() throws Exception {
     cluster.conduct(
         "the first leader is cut off",
         () -> {
@@ -93,7 +93,7 @@ class CutOffLeader {
 
   @Test
   @Order(2)
-  void the_healed_cluster_is_whole_again_by_itself() throws Exception {
+  void all_replicas_rejoin_the_isr_with_all_records_after_the_network_partition_heals() throws Exception {
     cluster.conduct(
         "the first cut is healed",
         () -> {

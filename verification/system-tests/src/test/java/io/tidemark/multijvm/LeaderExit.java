@@ -38,7 +38,7 @@ class LeaderExit {
 
   @Test
   @Order(1)
-  void a_replicated_topic_takes_records() throws Exception {
+  void a_replicated_topic_accepts_writes() throws Exception {
     cluster.conduct(
         "records are written",
         () -> {

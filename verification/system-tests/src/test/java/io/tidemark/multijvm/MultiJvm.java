@@ -23,7 +23,7 @@ abstract class MultiJvm {
   }
 
   @TestFactory
-  Stream<DynamicTest> loses_nothing() throws Exception {
+  Stream<DynamicTest> the_spec_passes_in_every_jvm() throws Exception {
     Path dir =
         Files.createTempDirectory(
             Files.createDirectories(Path.of("target/multi-jvm")), spec.getSimpleName());

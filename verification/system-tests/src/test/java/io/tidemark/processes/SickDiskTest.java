@@ -191,26 +191,26 @@ class SickDiskTest {
 
   @ParameterizedTest
   @EnumSource
-  void writes_continue_without_a_node_whose_disk_is_sick(Fault fault) throws Exception {
+  void a_node_with_a_hung_slow_or_full_disk_leaves_the_isr_and_writes_continue(Fault fault) throws Exception {
     strike(fault, false);
   }
 
   @Test
-  void writes_continue_without_a_controller_whose_disk_hangs() throws Exception {
+  void a_controller_node_with_a_hung_disk_leaves_the_isr_and_writes_continue() throws Exception {
     strike(Fault.HANGS, true);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"SLOW", "FULL"})
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
-  void writes_continue_without_a_controller_whose_disk_is_slow_or_full(Fault fault)
+  void a_controller_node_with_a_slow_or_full_disk_leaves_the_isr_and_writes_continue(Fault fault)
       throws Exception {
     strike(fault, true);
   }
 
   @Test
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
-  void writes_continue_within_3_s_after_all_disks_were_full() throws Exception {
+  void writes_resume_within_3_s_after_space_is_freed_on_all_full_disks() throws Exception {
     write();
     Brokers.IDS.forEach(id -> cluster.faults(id).fillDisk());
     Thread.sleep(10_000);
@@ -224,7 +224,7 @@ class SickDiskTest {
 
   @Test
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
-  void the_isr_stays_when_all_disks_are_slow() throws Exception {
+  void the_isr_does_not_change_when_all_disks_are_equally_slow() throws Exception {
     TopicDescription before = write();
     Brokers.IDS.forEach(id -> cluster.faults(id).slowDisk(Duration.ofMillis(500)));
     Thread.sleep(15_000);
@@ -233,7 +233,7 @@ class SickDiskTest {
 
   @Test
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
-  void the_isr_stays_through_short_pauses_and_changes_seldom_with_long_ones() throws Exception {
+  void short_process_pauses_never_change_the_isr_and_longer_pauses_rarely_do() throws Exception {
     TopicDescription before = write();
     for (int i = 0; i < 30; i++) {
       pause(i % 3 + 1, 400, 250);

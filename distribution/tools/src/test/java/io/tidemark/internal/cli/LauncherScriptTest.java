@@ -95,7 +95,7 @@ class LauncherScriptTest {
   }
 
   @Test
-  void one_build_of_the_chaos_tests_also_serves_the_benchmarks_and_the_completion()
+  void after_a_build_for_chaos_the_bench_and_completion_commands_need_no_rebuild()
       throws Exception {
     assertEquals(0, launch("chaos", BUILD_BENCHMARKS + BUILD_CHAOS).exitCode());
 
@@ -107,7 +107,7 @@ class LauncherScriptTest {
   }
 
   @Test
-  void what_an_interrupted_build_has_left_is_not_used_by_any_command() throws Exception {
+  void a_partial_jar_from_an_interrupted_build_is_rebuilt_by_the_next_command() throws Exception {
     assertNotEquals(0, launch("bench", "echo half >" + TOOLS_JAR + "; kill -KILL $$").exitCode());
 
     assertEquals(0, launch("status", "").exitCode());
@@ -149,7 +149,7 @@ class LauncherScriptTest {
   }
 
   @Test
-  void the_copy_of_a_deleted_resource_is_deleted_too() throws Exception {
+  void deleting_a_resource_also_deletes_its_stale_copy_in_target_classes() throws Exception {
     launch("status", "");
     Path resources = home.resolve("distribution/tools/src/main/resources");
     Files.delete(resources.resolve("a"));

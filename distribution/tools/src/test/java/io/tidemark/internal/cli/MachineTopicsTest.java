@@ -129,7 +129,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void an_operator_skips_only_the_event_of_the_journal_that_fails() {
+  void skip_event_command_accepts_only_the_journal_event_on_which_the_outbox_failed() {
     SkippedEventStore skips =
         new SkippedEventStore(Node.of(TIDEMARK.node(1)).journal(), "outbox/o");
     ScannedRecord write =
@@ -143,7 +143,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void an_operator_skips_only_the_event_of_a_machine_that_fails() {
+  void skip_event_command_accepts_only_the_state_machine_event_on_which_the_outbox_failed() {
     var type = MachineType.of("published", 0).withPartitions(1);
     var outbox =
         new OutboxClient(
@@ -157,7 +157,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void later_retentions_keep_events_and_keys_also_after_a_roll_back() {
+  void increased_retention_of_events_and_idempotency_keys_stays_in_effect_after_a_code_rollback() {
     var older = counter("kept").withIdempotencyRetention(Duration.ofMillis(1));
     join(machines().init(older).refFor("m").ask(new Add()));
     restart();
@@ -172,7 +172,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void a_reader_learns_of_compacted_events() {
+  void decoding_events_after_compaction_fails_with_offset_out_of_range_unless_gaps_are_ignored() {
     var type = counter("compacted");
     MachineSet<?, Long> set = addAndCompact(type);
     await()
@@ -196,7 +196,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void other_partitions_are_refused() {
+  void restarting_a_state_machine_type_with_a_different_partition_count_is_rejected() {
     join(machines().init(counter("split")).refFor("m").ask(new Add()));
     restart();
 
@@ -221,7 +221,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void a_removed_map_starts_empty_and_repeats_no_revision() {
+  void a_removed_and_recreated_replicated_map_starts_empty_and_continues_with_higher_revisions() {
     var map = ReplicatedMap.of(machines(), "owners", String.class);
     join(map.put("k", "Ann"));
     long revision = join(map.put("k", "Ben"));
@@ -279,7 +279,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void a_type_is_removed_only_after_its_senders_have_their_results() {
+  void removing_a_state_machine_type_is_rejected_while_it_runs_or_has_parked_messages_or_undelivered_results() {
     var sender = forwarderTo(receiver(false));
     machines().init(receiver(true));
     var senders = machines().init(sender);
@@ -306,7 +306,7 @@ class MachineTopicsTest {
   }
 
   @Test
-  void an_operator_frees_a_lock() {
+  void release_lock_command_releases_a_held_lock_and_fails_for_a_free_lock() {
     FencedLock lock =
         join(Locks.get(TIDEMARK.node(1)).tryAcquire("a & b", Duration.ofSeconds(10))).orElseThrow();
 

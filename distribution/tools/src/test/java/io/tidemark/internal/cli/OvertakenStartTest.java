@@ -25,7 +25,7 @@ public class OvertakenStartTest {
 
   @TempDir private Path dir;
 
-  /** Akka Management makes it during the start. It ends the first system as a recovery does. */
+  /** A health check that downs the first actor system during startup, as a recovery does. */
   public static final class SlowCheck implements Supplier<CompletionStage<Boolean>> {
     public SlowCheck(akka.actor.ActorSystem system) {
       SYSTEMS.add(system);
@@ -43,7 +43,7 @@ public class OvertakenStartTest {
   }
 
   @Test
-  void a_node_that_must_restart_before_its_start_is_complete_starts_again() throws IOException {
+  void node_command_starts_a_new_actor_system_if_the_first_is_downed_during_startup() throws IOException {
     List<Integer> ports = FreePorts.find(2);
     Path config =
         Files.writeString(

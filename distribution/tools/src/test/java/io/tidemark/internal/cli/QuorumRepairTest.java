@@ -48,7 +48,7 @@ class QuorumRepairTest {
   }
 
   @Test
-  void a_damaged_epoch_is_replaced_once_and_a_sound_one_stays() {
+  void repair_replaces_a_corrupt_quorum_epoch_and_a_second_repair_changes_nothing() {
     assertEquals(0, repair(), commandOutput);
     assertTrue(
         commandOutput.contains("replaced the damaged quorum epoch 2147483646 by 1048583"),
@@ -61,7 +61,7 @@ class QuorumRepairTest {
   }
 
   @Test
-  void nothing_is_repaired_while_a_node_uses_the_directory() throws Exception {
+  void repair_is_rejected_while_a_node_uses_the_storage_directory() throws Exception {
     try (StorageDirectory node = StorageDirectory.open(directory, OptionalInt.of(1))) {
       assertEquals(Main.USAGE, repair(), node + commandOutput);
       assertTrue(commandOutput.contains("in use; stop its node first"), commandOutput);

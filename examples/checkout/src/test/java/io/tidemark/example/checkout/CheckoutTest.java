@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class CheckoutTest {
   @Test
-  void each_order_ends_and_is_published_once_although_a_node_is_killed() {
+  void each_order_is_paid_or_cancelled_and_published_once_although_a_node_is_killed() {
     try (TidemarkTestKit nodes = TidemarkTestKit.threeNodes().start()) {
       FakePaymentGateway gateway = new FakePaymentGateway();
 

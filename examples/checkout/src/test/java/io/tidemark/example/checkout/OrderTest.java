@@ -57,7 +57,7 @@ class OrderTest {
   }
 
   @Test
-  void money_stock_and_cards_agree_with_the_paid_orders_despite_faults() {
+  void balances_stock_and_card_charges_match_the_paid_orders_under_simulated_faults() {
     simulate(FakePaymentGateway::new);
   }
 

@@ -9,12 +9,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** Each rule of the ledger can fail. */
+/** Tests that the ledger, which records all writes, detects each kind of violation. */
 class LedgerTest {
   private final Ledger ledger = new Ledger();
 
   @Test
-  void an_acknowledged_write_must_be_there_once() {
+  void the_check_fails_if_an_acknowledged_write_is_missing_or_duplicated() {
     String line = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
     assertFails("Lost", () -> check());
     assertFails("Doubled", () -> check(line, line));
@@ -22,7 +22,7 @@ class LedgerTest {
   }
 
   @Test
-  void a_write_with_an_unknown_outcome_may_be_missing_until_it_was_seen() {
+  void a_write_with_an_unknown_outcome_may_be_missing_only_until_a_check_has_seen_it() {
     String line = "noted " + ledger.begin(WriteKind.NOTE);
     check();
     check(line);
@@ -30,7 +30,7 @@ class LedgerTest {
   }
 
   @Test
-  void a_refused_write_and_an_early_timer_must_not_be_there() {
+  void the_check_fails_if_a_rejected_write_took_effect_or_a_timer_fired_early() {
     long id = ledger.begin(WriteKind.TRANSFER);
     assertFails("Refused", () -> check("idle " + id));
     ledger.refuse(id);
@@ -38,7 +38,7 @@ class LedgerTest {
   }
 
   @Test
-  void any_line_of_a_write_demands_all_others() {
+  void a_published_write_is_also_expected_to_be_stored_and_projected() {
     long id = ledger.begin(WriteKind.NOTE);
     assertEquals(
         Set.of("noted " + id, "projected " + id, "published " + id),
@@ -46,7 +46,7 @@ class LedgerTest {
   }
 
   @Test
-  void fencing_tokens_must_grow_also_across_a_restore() {
+  void the_check_fails_if_a_fencing_token_decreases_after_a_restore() {
     acknowledged(WriteKind.LOCK, "7");
     ledger.restore(List.of(), 0, ledger.now());
     acknowledged(WriteKind.LOCK, "6");
@@ -54,7 +54,7 @@ class LedgerTest {
   }
 
   @Test
-  void a_restore_may_lose_only_the_writes_after_one_instant_and_for_good() {
+  void a_restore_may_lose_only_a_suffix_of_the_writes_after_the_backup_and_lost_writes_must_not_reappear() {
     String first = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
     long backup = ledger.now();
     String second = "noted " + acknowledged(WriteKind.NOTE, "Done");

@@ -23,7 +23,7 @@ class CostBudgetTest {
   }
 
   @Test
-  void the_usual_counts_of_each_work_pass() {
+  void the_baseline_costs_of_each_workload_are_within_the_budget() {
     for (BudgetWorkload work : BudgetWorkloads.all()) {
       for (CostMetric count : work.counts()) {
         assertEquals(Optional.empty(), checkWithExtra(work.name(), count, 0));
@@ -32,7 +32,7 @@ class CostBudgetTest {
   }
 
   @Test
-  void one_more_copy_of_each_record_in_one_process_fails() {
+  void an_extra_allocation_per_record_exceeds_the_budget() {
     for (String work : new String[] {"batches", "backlog"}) {
       assertTrue(
           checkWithExtra(work, CostMetric.ALLOCATED_BYTES, ProduceWorkload.RECORD_BYTES)
@@ -44,13 +44,13 @@ class CostBudgetTest {
   }
 
   @Test
-  void one_more_message_or_flush_for_a_lone_record_fails() {
+  void an_extra_message_or_flush_for_an_unbatched_record_exceeds_the_budget() {
     assertTrue(checkWithExtra("lone", CostMetric.MESSAGES, 1).isPresent());
     assertTrue(checkWithExtra("lone", CostMetric.FLUSHES, 1).isPresent());
   }
 
   @Test
-  void half_as_many_commands_in_a_flush_fail() {
+  void halving_the_commands_per_flush_violates_the_budget() {
     double usual = budget.lineOf("commands", CostMetric.OPERATIONS_PER_FLUSH).usual();
     assertTrue(checkWithExtra("commands", CostMetric.OPERATIONS_PER_FLUSH, -usual / 2).isPresent());
   }
@@ -65,7 +65,7 @@ class CostBudgetTest {
     "recovery, READ_BYTES, 75000, a recovery reads a tenth of its partition",
     "recovery, FLUSHES, 0.75, a recovery flushes once for each MB of its partition"
   })
-  void a_cost_that_grows_with_the_stored_events_fails(
+  void a_cost_that_grows_with_the_amount_of_stored_data_exceeds_the_budget(
       String work, CostMetric metric, double extra, String regression) {
     var cost = new StoredSizeCosts.Cost(work, metric);
     double usual = budget.lineOf(work, metric).usual();
@@ -77,12 +77,12 @@ class CostBudgetTest {
   }
 
   @Test
-  void a_work_without_a_budget_fails() {
+  void a_workload_without_a_budget_fails_the_check() {
     assertThat(budget.check("new", CostMetric.MESSAGES, 0).orElseThrow()).contains("has no budget");
   }
 
   @Test
-  void a_line_without_a_limit_is_rejected() {
+  void a_budget_file_line_without_a_limit_is_rejected() {
     assertThrows(IllegalArgumentException.class, () -> new CostBudget("lone messages 20"));
   }
 

@@ -29,7 +29,7 @@ class BenchmarkReportTest {
   }
 
   @Test
-  void one_run_has_one_column_and_no_extremes() throws Exception {
+  void a_single_run_is_reported_without_minimum_and_maximum() throws Exception {
     BenchmarkReport report = reportOf(1_234.6);
 
     assertEquals(
@@ -44,7 +44,7 @@ class BenchmarkReportTest {
   }
 
   @Test
-  void several_runs_have_their_median_and_extremes() throws Exception {
+  void several_runs_are_reported_as_median_minimum_and_maximum() throws Exception {
     BenchmarkReport report = reportOf(30, 10, 20);
 
     assertTrue(lines(report).anyMatch(line -> line.matches("records/s +20 +10 +30")));
@@ -56,7 +56,7 @@ class BenchmarkReportTest {
   }
 
   @Test
-  void an_unknown_value_is_not_shown_as_a_number() throws Exception {
+  void nan_is_reported_as_unknown_in_text_and_as_null_in_json() throws Exception {
     BenchmarkReport report = reportOf(Double.NaN);
 
     assertTrue(lines(report).anyMatch(line -> line.matches("records/s +unknown")));

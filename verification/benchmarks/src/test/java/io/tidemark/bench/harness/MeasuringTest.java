@@ -34,7 +34,7 @@ class MeasuringTest {
   }
 
   @Test
-  void counts_survive_the_file_and_are_subtracted_and_added() {
+  void counters_round_trip_through_text_and_can_be_subtracted_and_added() {
     Counts before = new Counts(1, 2, 3, 4, 5, 6);
     Counts after = Counts.parse(new Counts(11, 22, 33, 44, 55, 66).text() + "\n");
 
@@ -50,7 +50,7 @@ class MeasuringTest {
   }
 
   @Test
-  void a_time_in_which_nothing_was_acknowledged_has_no_latencies_and_is_a_fault() {
+  void a_measurement_window_without_acknowledgements_reports_unknown_latency_and_a_fault() {
     AckRecorder tally = new AckRecorder(1);
     RunResults none = new RunResults();
     MeasurementWindow.addLatencies(none, "", " (during)", tally.takeLatencies());
@@ -67,7 +67,7 @@ class MeasuringTest {
   }
 
   @Test
-  void an_open_loop_schedules_each_record_independently_of_earlier_delays() throws Exception {
+  void fixed_rate_load_schedules_each_record_independently_of_earlier_delays() throws Exception {
     long start = System.nanoTime() - 1_000_000_000;
     SendSchedule pace = SendSchedule.atRate(new InFlightLimit(1_000, 100), 1_000, start);
 
@@ -77,7 +77,7 @@ class MeasuringTest {
   }
 
   @Test
-  void an_open_loop_skips_records_when_the_buffer_is_full() throws Exception {
+  void fixed_rate_load_skips_records_while_the_in_flight_limit_is_reached() throws Exception {
     InFlightLimit inFlight = new InFlightLimit(400, 100);
     SendSchedule pace = SendSchedule.atRate(inFlight, 1_000, System.nanoTime());
 
@@ -90,7 +90,7 @@ class MeasuringTest {
   }
 
   @Test
-  void a_tally_counts_by_partition_and_keeps_the_first_failure() {
+  void ack_recorder_counts_acknowledgements_per_partition_and_keeps_the_first_failure() {
     AckRecorder tally = new AckRecorder(2);
 
     tally.acknowledged(0, 1_000, 3_000);

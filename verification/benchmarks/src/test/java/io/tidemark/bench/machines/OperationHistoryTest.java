@@ -15,7 +15,7 @@ class OperationHistoryTest {
   private final OperationHistory history = new OperationHistory();
 
   @Test
-  void a_read_may_miss_a_concurrent_write_but_not_an_earlier_one() {
+  void a_read_that_misses_a_write_is_linearizable_only_if_the_write_is_concurrent() {
     for (String key : Set.of("concurrent", "stale")) {
       history.add(key, new Put(1), 0, 10);
       history.add(key, new Put(2), 20, 30);
@@ -41,7 +41,7 @@ class OperationHistoryTest {
   }
 
   @Test
-  void exactly_one_of_two_concurrent_compare_and_sets_succeeds() {
+  void two_competing_compare_and_sets_are_linearizable_only_if_exactly_one_succeeds() {
     history.add("one", new CompareAndSet(0, 1, Optional.of(false)), 0, 10);
     history.add("one", new CompareAndSet(0, 2, Optional.empty()), 0, OperationHistory.NEVER);
     history.add("both", new CompareAndSet(0, 1, Optional.of(true)), 0, 10);
@@ -53,7 +53,7 @@ class OperationHistoryTest {
   }
 
   @Test
-  void holders_of_a_lock_must_not_overlap_and_their_tokens_must_rise() {
+  void overlapping_lock_holders_and_decreasing_fencing_tokens_are_violations() {
     for (String lock : Set.of("expired", "overlap", "falling")) {
       history.add(lock, new Acquire(5), 0, 10);
       history.add(lock, new Release(5), 20, OperationHistory.NEVER);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class AckGapTrackerTest {
 
   @Test
-  void the_longest_gap_of_any_partition_includes_open_gaps() {
+  void the_longest_gap_between_acknowledgements_includes_the_time_since_a_partitions_last_acknowledgement() {
     AckGapTracker gaps = new AckGapTracker(2, 100);
 
     gaps.acknowledged(0, 110);
@@ -22,7 +22,7 @@ class AckGapTrackerTest {
   }
 
   @Test
-  void a_reset_drops_old_gaps_but_keeps_the_start_of_an_open_one() {
+  void a_reset_discards_finished_gaps_but_keeps_the_start_of_the_ongoing_gap() {
     AckGapTracker gaps = new AckGapTracker(1, 0);
     gaps.acknowledged(0, 500);
 

@@ -17,13 +17,13 @@ class FaultScheduleTest {
   private final long seed = new Random().nextLong();
 
   @Test
-  void a_seed_decides_the_episodes() {
+  void the_fault_schedule_is_determined_by_the_seed() {
     assertEquals(episodes(seed, 50), episodes(seed, 50), "seed " + seed);
     assertNotEquals(episodes(seed, 50), episodes(seed + 1, 50), "seed " + seed);
   }
 
   @Test
-  void each_kind_comes_once_before_any_comes_again() {
+  void each_fault_kind_is_scheduled_once_before_any_kind_repeats() {
     assertEquals(
         Set.copyOf(ALL),
         episodes(seed, ALL.size()).stream().map(it -> it.faults().get(0).kind()).collect(toSet()),
@@ -31,7 +31,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void a_second_fault_lies_within_the_first_and_hits_another_part_or_node() {
+  void a_second_fault_ends_no_later_than_the_first_and_targets_another_component_or_node() {
     List<FaultEpisode> pairs =
         episodes(seed, 1_000).stream().filter(it -> it.faults().size() > 1).toList();
 
@@ -51,7 +51,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void a_cut_link_may_end_one_of_its_nodes() {
+  void a_network_partition_between_two_nodes_justifies_the_shutdown_of_only_one_of_them() {
     FaultEpisode cut = alone(FaultKind.CUT);
 
     assertEquals(0, cut.healthyAmong(Set.of(1)));
@@ -61,7 +61,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void a_pause_may_end_its_node_and_a_blocked_dispatcher_may_not() {
+  void a_process_pause_justifies_the_nodes_shutdown_but_a_blocked_dispatcher_does_not() {
     assertEquals(1, alone(FaultKind.PAUSE).healthyAmong(Set.of(1, 2)));
     assertEquals(1, alone(FaultKind.BLOCKED_DISPATCHER).healthyAmong(Set.of(1)));
   }

@@ -29,14 +29,14 @@ class KeyHistoryTest {
   }
 
   @Test
-  void an_overwritten_value_and_a_deleted_key_are_stale() {
+  void reading_an_overwritten_value_or_a_deleted_key_is_reported_as_stale() {
     history.check(Map.of("a", "old", "b", "old"), "table", findings);
 
     assertEquals(2, findings.count(ViolationKind.STALE));
   }
 
   @Test
-  void a_missing_key_is_lost() {
+  void a_missing_key_with_an_acknowledged_value_is_reported_as_lost() {
     history.check(Map.of(), "table", findings);
 
     assertEquals(1, findings.count(ViolationKind.LOST));

@@ -11,7 +11,7 @@ class OperationTimelineTest {
   private final OperationTimeline timeline = new OperationTimeline(() -> now, 100);
 
   @Test
-  void a_pause_between_operations_is_no_stall() {
+  void idle_time_between_operations_does_not_count_as_a_stall() {
     succeed(0, 0, 2);
     succeed(0, 500, 503);
 
@@ -19,7 +19,7 @@ class OperationTimelineTest {
   }
 
   @Test
-  void a_lane_stalls_although_another_one_works() {
+  void a_stall_in_one_stream_of_operations_is_measured_although_another_stream_makes_progress() {
     succeed(0, 0, 1);
     succeed(1, 300, 301);
     succeed(0, 10, 400);
@@ -29,7 +29,7 @@ class OperationTimelineTest {
   }
 
   @Test
-  void a_load_has_recovered_only_when_each_lane_has_worked() {
+  void a_workload_counts_as_recovered_only_when_each_stream_of_operations_has_succeeded_again() {
     assertFalse(timeline.hasWorkedSince(0));
     succeed(0, 0, 1);
     succeed(1, 10, 20);

@@ -19,7 +19,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void records_with_an_unknown_result_may_be_stored_or_not_and_delivered_again() {
+  void redelivered_records_and_missing_unacknowledged_records_are_not_violations() {
     history.acknowledged(0, 0);
     history.delivered(0, 0);
     storeAndDeliver(0, 2);
@@ -28,7 +28,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void an_acknowledged_record_that_is_not_in_the_log_is_lost() {
+  void an_acknowledged_record_that_is_not_in_the_log_is_reported_as_lost() {
     history.acknowledged(1, 1);
     storeAndDeliver(0, 2);
 
@@ -36,7 +36,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void a_second_copy_is_a_duplicate() {
+  void a_record_stored_twice_is_reported_as_a_duplicate() {
     storeAndDeliver(0, 1);
     history.stored(1, 2);
 
@@ -44,14 +44,14 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void an_earlier_record_behind_a_later_one_is_reordered() {
+  void records_stored_out_of_send_order_are_reported_as_reordered() {
     storeAndDeliver(1, 0);
 
     assertEquals(Set.of(ViolationKind.REORDERED), failedChecks());
   }
 
   @Test
-  void a_consumer_that_is_never_restarted_must_not_go_back() {
+  void redelivery_to_a_consumer_that_never_restarts_is_reported_as_reordered() {
     storeAndDeliver(0);
     history.deliveredOnce(0, 0);
     assertEquals(Set.of(), failedChecks());
@@ -62,7 +62,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void a_delivered_record_that_was_truncated_is_unexpected() {
+  void a_consumed_record_that_was_truncated_is_reported_as_unexpected() {
     history.delivered(1, 1);
     storeAndDeliver(0, 2);
 
@@ -70,7 +70,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void a_record_at_another_offset_than_acknowledged_is_unexpected() {
+  void a_record_stored_at_a_different_offset_than_acknowledged_is_reported_as_unexpected() {
     history.acknowledged(0, 5);
     storeAndDeliver(0);
 
@@ -78,7 +78,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void an_aborted_record_in_the_log_is_unexpected() {
+  void a_visible_record_of_an_aborted_transaction_is_reported_as_unexpected() {
     history.aborted(0);
     storeAndDeliver(0);
 
@@ -86,14 +86,14 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void a_record_that_was_never_sent_is_unexpected() {
+  void a_stored_record_that_was_never_sent_is_reported_as_unexpected() {
     storeAndDeliver(3);
 
     assertEquals(Set.of(ViolationKind.UNEXPECTED), failedChecks());
   }
 
   @Test
-  void a_stored_record_without_a_delivery_is_missed() {
+  void a_stored_record_that_was_never_consumed_is_reported_as_missed() {
     history.stored(0, 0);
 
     assertEquals(Set.of(ViolationKind.MISSED), failedChecks());

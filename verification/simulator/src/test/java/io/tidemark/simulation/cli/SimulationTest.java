@@ -34,7 +34,7 @@ class SimulationTest {
   private static final int HOSTILE_SEEDS = Integer.getInteger("simulation.seeds", 150);
 
   @Test
-  void hostile_seeds_violate_nothing_and_meet_every_fault() {
+  void the_hostile_profile_violates_no_invariant_and_injects_every_kind_of_fault() {
     CoverageCounters coverage = new CoverageCounters();
     coverage.expect(ExpectedCoverage.of(SimulationProfile.HOSTILE));
     for (long seed = 1; seed <= HOSTILE_SEEDS; seed++) {
@@ -50,23 +50,23 @@ class SimulationTest {
 
   @Test
   @Tag("share-simulation")
-  void mixed_seeds_violate_nothing_and_meet_restores_recoveries_and_endless_faults() {
+  void the_mixed_profile_violates_no_invariant_and_covers_restores_recoveries_and_permanent_faults() {
     isWellAndCovers(SimulationProfile.MIXED, ExpectedCoverage.of(SimulationProfile.MIXED));
   }
 
   @Test
-  void nodes_that_come_and_go_violate_nothing() {
+  void adding_and_removing_nodes_violates_no_invariant() {
     isWellAndCovers(SimulationProfile.OPERATIONS, NodeLifecycleFaults.COVERAGE);
   }
 
   @Test
-  void nodes_of_two_levels_violate_nothing() {
+  void rolling_upgrades_between_two_feature_levels_violate_no_invariant() {
     isWellAndCovers(SimulationProfile.UPGRADES, RollingUpgradeWorkload.COVERAGE);
   }
 
   @Test
   @Tag("share-simulation")
-  void transfers_violate_nothing_and_meet_poison_deadlines_and_deletions() {
+  void the_transfers_profile_violates_no_invariant_and_covers_poison_messages_deadlines_and_deletions() {
     isWellAndCovers(SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
   }
 
@@ -83,7 +83,7 @@ class SimulationTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> milder_worlds_violate_nothing() {
+  Stream<DynamicTest> five_seeds_of_each_specialized_profile_violate_no_invariant() {
     return Stream.of(
             SimulationProfile.CALM,
             SimulationProfile.LOSSY,
@@ -133,7 +133,7 @@ class SimulationTest {
   }
 
   @Test
-  void a_violation_is_shrunk_to_the_faults_that_it_needs() {
+  void shrinking_a_failing_run_reproduces_the_violation_with_fewer_faults() {
     SimulationResult found = firstViolation(Mutant.HW_TRUNCATION);
     SimulatorOptions options = options(SimulationProfile.HOSTILE, Mutant.HW_TRUNCATION);
 
@@ -241,7 +241,7 @@ class SimulationTest {
   }
 
   @Test
-  void groups_have_runs_of_their_own() {
+  void the_groups_subcommand_passes_correct_code_detects_an_injected_bug_and_rejects_invalid_options() {
     String well = output(0, "groups", "--seeds", "1-20", "--json");
     String found = output(1, "groups", "--seeds", "1-500", "--mutant", "stale-generation-commit");
 

@@ -44,7 +44,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t01_a_commit_shows_the_records_of_three_partitions() {
+  void t01_records_in_three_partitions_become_visible_only_after_the_commit() {
     s.write(a, 1, "a2");
     s.write(a, 2, "a3");
     assertEquals("", s.read(0) + s.read(1) + s.read(2));
@@ -55,7 +55,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t02_an_abort_hides_records_and_offsets() {
+  void t02_an_abort_hides_the_transactions_records_and_discards_its_consumer_offsets() {
     s.write(a, 1, "a2");
     s.ask(s.plain(-1, "plain"));
     s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
@@ -67,7 +67,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t08_the_next_coordinator_completes_a_prepared_commit_however_late() {
+  void t08_a_new_coordinator_completes_a_prepared_commit_even_after_the_transaction_timeout() {
     s.write(a, 1, "a2");
     s.holdMarkers();
     s.commit(a);
@@ -80,7 +80,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t09_a_second_instance_fences_the_first_and_the_error_identifies_it() {
+  void t09_a_second_producer_with_the_same_transactional_id_fences_the_first_and_is_named_in_the_error() {
     TransactionalProducer second = s.init("a");
     s.write(second, 0, "second");
     s.commit(second);
@@ -98,7 +98,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t11_a_transaction_times_out_and_its_producer_continues() {
+  void t11_after_a_transaction_timeout_the_commit_fails_but_the_producer_can_abort_and_continue() {
     s.ask(s.plain(-1, "plain"));
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
 
@@ -110,7 +110,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t12_a_new_member_gets_a_partition_when_its_pending_offset_is_decided() {
+  void t12_a_partition_with_a_pending_transactional_offset_is_assigned_to_a_new_member_only_after_the_commit() {
     long version = s.join("first").version();
     assertEquals(
         ErrorCode.NONE,
@@ -127,7 +127,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t18_a_repeated_end_gets_the_same_answer_from_the_next_coordinator() {
+  void t18_a_commit_retried_after_a_coordinator_failover_gets_the_same_response() {
     TransactionalProducer next = s.commit(a);
 
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
@@ -138,7 +138,7 @@ class CoordinatedTransactionsTest {
 
   @Test
   @Tag("long")
-  void t19_the_last_epoch_ends_with_a_new_producer_id() {
+  void t19_a_commit_at_the_maximum_producer_epoch_returns_a_new_producer_id() {
     a = s.init("a");
     SimulatedCoordinatorRuntime coordinator =
         s.coordinator(TopicName.TRANSACTIONS).broker().coordinators;
@@ -170,7 +170,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t20_a_copier_that_is_killed_after_each_step_copies_each_record_once() {
+  void t20_a_consume_transform_produce_loop_that_crashes_after_any_step_copies_each_record_once() {
     for (int steps : List.of(1, 2, 3, 2, 1, 3, 3)) {
       a = s.init("a");
       long next = s.committedOffsets().stream().findFirst().orElse(0L);
@@ -187,7 +187,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t25_a_late_end_does_not_end_the_next_transaction() {
+  void t25_a_delayed_duplicate_commit_request_does_not_commit_the_next_transaction() {
     s.write(s.commit(a), 0, "a2");
 
     assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, true)).error());
@@ -195,7 +195,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t26_pending_offsets_survive_a_rewrite_and_a_failover() {
+  void t26_pending_transactional_offsets_survive_a_log_rewrite_and_a_failover_of_the_group_coordinator() {
     s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
     for (int i = 0; i < 100; i++) {
       s.ask(s.offset("other", "", 0, i));
@@ -212,7 +212,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void a_later_commit_outside_of_the_transaction_wins() {
+  void a_later_non_transactional_offset_commit_overrides_a_pending_transactional_offset() {
     s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
     s.ask(s.offset(GROUP, "", 0, 3));
     s.failOver(s.coordinator(TopicName.GROUPS));
@@ -223,7 +223,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void an_id_is_forgotten_after_seven_days() {
+  void an_idle_transactional_id_expires_after_seven_days() {
     a = s.commit(a);
     s.settle();
 
@@ -236,7 +236,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void a_timeout_above_fifteen_minutes_is_refused() {
+  void a_transaction_timeout_above_fifteen_minutes_is_rejected() {
     assertEquals(
         ErrorCode.INVALID_TRANSACTION_TIMEOUT,
         s.ask(new InitProducer(a, 900_001, new UUID(1, 1), "")).error());

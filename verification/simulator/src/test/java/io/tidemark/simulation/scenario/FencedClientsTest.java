@@ -56,7 +56,7 @@ class FencedClientsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void the_member_and_the_transaction_of_a_fenced_node_block_nobody(int node) {
+  void fencing_a_node_removes_its_consumer_from_the_group_and_aborts_its_open_transaction(int node) {
     String member = instanceOn(node).toString();
     TransactionalProducer dead = producerOn(node);
     TransactionalProducer living = producerOn(node % 3 + 1);
@@ -74,7 +74,7 @@ class FencedClientsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void clients_that_outlive_the_fencing_commit_nothing_old_and_then_work_undisturbed(int node) {
+  void clients_that_survive_their_nodes_fencing_cannot_commit_old_work_but_can_run_a_new_transaction(int node) {
     String member = instanceOn(node).toString();
     TransactionalProducer producer = producerOn(node);
     long before = s.join(member).version();
@@ -95,7 +95,7 @@ class FencedClientsTest {
   }
 
   @Test
-  void a_late_write_of_a_fenced_node_leaves_no_open_transaction() {
+  void a_delayed_transactional_write_from_a_fenced_node_does_not_block_read_committed_consumers() {
     TransactionalProducer dead = producerOn(1);
     fence(1);
 
@@ -106,7 +106,7 @@ class FencedClientsTest {
   }
 
   @Test
-  void a_decided_commit_and_the_members_of_other_nodes_stay() {
+  void fencing_a_node_keeps_its_prepared_commit_and_the_group_members_of_other_nodes() {
     int node = s.coordinator(TopicName.GROUPS).id;
     s.join(instanceOn(node % 3 + 1).toString());
     TransactionalProducer producer = producerOn(node);

@@ -32,7 +32,7 @@ class IndexSearchTest {
   }
 
   @Test
-  void only_the_current_batch_counts_after_a_truncation() {
+  void offset_search_skips_a_truncated_batch_and_matches_its_replacement() {
     append();
     append();
 

@@ -154,7 +154,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j01_only_one_of_two_incarnations_writes_a_number() {
+  void j01_when_two_entity_instances_write_the_same_sequence_number_exactly_one_is_rejected() {
     run(Mutant.STALE_WRITER_ACCEPTED, this::twoIncarnationsWriteTheSameNumber);
   }
 
@@ -163,7 +163,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j02_a_write_that_has_timed_out_in_the_network_does_not_land_after_a_recovery_elsewhere() {
+  void j02_a_timed_out_write_delayed_in_the_network_is_not_stored_after_the_entity_recovers_elsewhere() {
     run(
         Mutant.RECOVERY_ONLY_READS,
         () -> {
@@ -181,7 +181,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j02_a_recovery_waits_for_a_write_that_has_timed_out_in_the_leaders_log() {
+  void j02_entity_recovery_waits_for_a_timed_out_write_that_is_appended_but_not_yet_committed() {
     run(
         () -> {
           await(user.recover(ID));
@@ -198,7 +198,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_recovery_writes_nothing_to_the_log() {
+  void entity_recovery_appends_nothing_to_the_log() {
     run(
         () -> {
           long end = sim.journal.history(EVENTS).end();
@@ -210,7 +210,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j02_a_recovery_waits_for_a_write_that_the_leader_has_accepted_but_not_yet_appended() {
+  void j02_entity_recovery_waits_for_a_write_that_the_leader_has_accepted_but_not_yet_appended() {
     run(
         Mutant.RECOVERY_IGNORES_UNCOMMITTED,
         () -> {
@@ -228,7 +228,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j02_a_failed_write_without_a_deadline_does_not_land_after_a_recovery_on_its_node() {
+  void j02_a_timed_out_write_without_a_deadline_is_not_stored_after_the_entity_recovers_on_the_same_node() {
     run(
         Mutant.RECOVERY_IGNORES_FAILED_COMMAND,
         () -> {
@@ -246,7 +246,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_write_that_misses_its_deadline_is_sent_again_while_its_caller_waits() {
+  void a_write_that_reaches_the_leader_after_its_deadline_is_retried_if_the_caller_has_not_timed_out() {
     run(
         () -> {
           await(user.recover(ID));
@@ -267,7 +267,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_gap_is_accepted_unless_another_writer_has_written_into_it() {
+  void a_sequence_number_gap_is_accepted_unless_another_writer_has_written_into_the_gap() {
     run(
         () -> {
           await(user.reject(ID, 3));
@@ -284,7 +284,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void an_entity_that_outlives_its_purge_stores_nothing_even_when_its_numbers_fit_again() {
+  void an_entity_instance_from_before_a_purge_cannot_write_even_when_its_sequence_number_matches_again() {
     run(
         () -> {
           await(other.purge(ID));
@@ -302,7 +302,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_large_write_counts_only_as_a_whole_and_outlasts_a_deletion_between_its_parts() {
+  void a_multi_part_write_is_invisible_until_complete_and_survives_a_deletion_and_a_failover_between_parts() {
     run(
         () -> {
           long before = sim.journal.history(EVENTS).last(EVENTS).from();
@@ -324,7 +324,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j03_a_write_succeeds_once_when_its_reply_is_lost_and_the_leader_dies() {
+  void j03_a_write_is_stored_once_when_its_reply_is_lost_and_the_leader_crashes() {
     run(
         () -> {
           sim.network.hold(SessionResponse.class::isInstance);
@@ -341,7 +341,7 @@ class JournalScenariosTest {
 
   @Test
   @Tag("long")
-  void j04_wiped_replicas_know_the_highest_number_of_an_entity_without_events() {
+  void j04_the_highest_sequence_number_survives_deletion_of_all_events_compaction_and_wiping_each_replica() {
     run(
         Mutant.HIGHEST_CLEANED,
         () -> {
@@ -359,7 +359,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j05_a_deletion_that_ends_inside_an_atomic_write_keeps_its_rest() {
+  void j05_deleting_part_of_an_atomic_write_keeps_its_remaining_events_through_compaction() {
     run(
         Mutant.KEEP_FROM_INSIDE_WRITE,
         () -> {
@@ -371,7 +371,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j07_a_walk_starts_again_when_the_cleaner_has_removed_its_next_record() {
+  void j07_entity_recovery_restarts_its_read_when_compaction_has_removed_the_next_record() {
     run(
         () -> {
           sim.journal.pageBytes = 0;
@@ -392,7 +392,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_replay_does_not_continue_in_the_history_after_a_purge() {
+  void a_replay_fails_with_events_deleted_if_the_entity_is_purged_and_rewritten_meanwhile() {
     run(
         () -> {
           sim.journal.pageBytes = 0;
@@ -413,7 +413,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void an_entity_recovers_although_each_page_comes_after_its_request_was_repeated() {
+  void an_entity_recovers_although_each_read_response_arrives_after_its_request_was_retried() {
     run(
         Mutant.NEW_ID_FOR_EACH_ATTEMPT,
         () -> {
@@ -433,7 +433,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j08_a_snapshot_counts_only_with_its_last_part_also_across_a_fail_over() {
+  void j08_a_multi_part_snapshot_interrupted_by_a_failover_is_invisible_until_its_last_part_is_stored() {
     StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
     run(
         Mutant.HALF_SNAPSHOT_LOADED,
@@ -451,7 +451,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_snapshot_that_lands_late_does_not_hide_a_newer_one() {
+  void saving_a_snapshot_with_a_lower_sequence_number_does_not_hide_the_newer_snapshot() {
     run(
         () -> {
           await(user.save(ID, 3, 0));
@@ -463,7 +463,7 @@ class JournalScenariosTest {
 
   @Test
   @Tag("long")
-  void j10_the_cleaner_keeps_deleted_events_for_a_stopped_outbox_also_after_restarts() {
+  void j10_compaction_keeps_deleted_events_that_the_outbox_has_not_read_even_after_restarts() {
     run(
         Mutant.CLEANER_PASSES_OUTBOX,
         () -> {
@@ -481,7 +481,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_full_disk_refuses_writes_with_the_entitys_name_but_not_recoveries_or_deletions() {
+  void a_full_disk_rejects_writes_with_an_error_naming_the_entity_but_allows_recovery_and_deletion() {
     run(
         () -> {
           sim.journal.diskFull = "Disk full: 0 bytes free";
@@ -505,7 +505,7 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j11_a_replica_with_a_damaged_checkpoint_reads_its_log() {
+  void j11_a_replica_with_a_corrupt_checkpoint_rebuilds_its_state_from_the_log() {
     run(
         () -> {
           SimulatedNode node = follower();

@@ -43,7 +43,7 @@ class LateMessagesTest {
   /** The client does everything right. The coordinator repeats its marker after 1 s. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_marker_that_its_own_repetition_has_overtaken_does_not_end_the_next_transaction(
+  void a_commit_marker_that_arrives_after_its_own_retry_does_not_commit_the_next_transaction(
       boolean legacy) {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
     begin(a, 0, "committed");
@@ -65,7 +65,7 @@ class LateMessagesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_late_marker_does_not_commit_the_offsets_of_the_next_transaction(boolean legacy) {
+  void a_delayed_commit_marker_does_not_commit_the_consumer_offsets_of_the_next_transaction(boolean legacy) {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
     sendOffset(a, 1);
     AtomicBoolean first = new AtomicBoolean(true);
@@ -88,7 +88,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void the_next_leader_recognises_a_late_marker() {
+  void a_duplicate_commit_marker_after_a_leader_failover_does_not_commit_the_next_transaction() {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, true));
     List<WriteMarkerRequest> sent = new ArrayList<>();
     s.sim.network.hold(
@@ -107,7 +107,7 @@ class LateMessagesTest {
 
   /** KIP-890, part 1. */
   @Test
-  void a_late_batch_of_a_legacy_producer_opens_no_transaction() {
+  void a_legacy_producers_batch_that_arrives_after_the_abort_is_rejected_and_opens_no_transaction() {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, true));
     s.abort(begin(a, 0, "aborted"));
     s.settle();
@@ -120,7 +120,7 @@ class LateMessagesTest {
   /** KAFKA-17754. The second case is the documented exception. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_late_commit_ends_the_next_transaction_of_legacy_producers_only(boolean legacy) {
+  void a_delayed_duplicate_commit_request_commits_the_next_transaction_only_for_legacy_producers(boolean legacy) {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
     TransactionalProducer next = s.commit(begin(a, 0, "first"));
     begin(next, legacy ? 1 : 0, "second");
@@ -150,7 +150,7 @@ class LateMessagesTest {
 
   /** KAFKA-20090. */
   @Test
-  void a_time_out_in_the_last_epoch_leads_to_a_new_producer_id() {
+  void a_transaction_timeout_at_the_maximum_producer_epoch_leads_to_a_new_producer_id() {
     TransactionalProducer a = begin(inLastEpoch(), 0, "timed out");
     s.sim.wallClockJumpMs = TransactionScenario.TIMEOUT_MS;
     s.settle();
@@ -165,7 +165,7 @@ class LateMessagesTest {
 
   /** KAFKA-19367. */
   @Test
-  void a_take_over_in_the_last_epoch_leads_to_a_new_producer_id() {
+  void a_new_producer_instance_fences_a_producer_at_the_maximum_epoch_and_can_commit() {
     TransactionalProducer a = begin(inLastEpoch(), 0, "fenced");
 
     TransactionalProducer next = s.init("a");
@@ -177,7 +177,7 @@ class LateMessagesTest {
 
   /** KAFKA-19999. */
   @Test
-  void a_marker_that_is_repeated_by_the_next_coordinator_is_confirmed() {
+  void a_commit_marker_resent_after_a_coordinator_failover_does_not_block_the_next_transaction() {
     TransactionalProducer a = begin(s.init("a"), 0, "first");
     s.sim.network.hold(
         it -> it instanceof WriteMarkerRequest marker && marker.partition().equals(s.partition(1)));

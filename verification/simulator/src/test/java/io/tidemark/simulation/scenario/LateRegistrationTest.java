@@ -32,12 +32,12 @@ class LateRegistrationTest {
   }
 
   @Test
-  void the_successor_keeps_its_lease() {
+  void a_restarted_broker_keeps_its_lease_when_a_registration_of_its_previous_process_arrives_late() {
     assertDoesNotThrow(() -> registerLate(Mutant.NONE));
   }
 
   @Test
-  void the_successor_loses_its_lease_if_the_controller_accepts_the_request() {
+  void the_simulator_detects_a_controller_that_accepts_a_stale_broker_registration() {
     InvariantViolation found =
         assertThrows(
             InvariantViolation.class, () -> registerLate(Mutant.LATE_REGISTRATION_ACCEPTED));

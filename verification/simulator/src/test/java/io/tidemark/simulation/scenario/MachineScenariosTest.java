@@ -188,7 +188,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_position_and_a_session_from_a_lost_future_hold_nothing_up() {
+  void a_read_position_beyond_the_log_end_does_not_block_and_a_session_id_beyond_it_is_rejected_as_expired() {
     start();
     for (OperationKind kind :
         List.of(OperationKind.READ, OperationKind.READ_LOCAL, OperationKind.WATCH)) {
@@ -205,7 +205,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m01_a_command_runs_once_when_its_reply_is_lost_and_the_leader_dies() {
+  void m01_a_command_runs_once_when_its_reply_is_lost_and_the_leader_crashes() {
     start();
     loseReplies();
     Call call = caller.command(ID, "add", "");
@@ -219,7 +219,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m02_lost_replies_outlast_a_snapshot_a_cleaning_and_a_restart_of_each_node() {
+  void m02_retried_commands_get_their_stored_replies_after_a_snapshot_compaction_and_a_rolling_restart() {
     assertCaught(
         Mutant.REPLIES_COMPACTED,
         mutant -> {
@@ -242,7 +242,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void an_append_is_not_written_before_an_earlier_one_that_was_refused() {
+  void pipelined_commands_stay_in_order_when_one_append_is_rejected_for_too_few_in_sync_replicas() {
     assertCaught(
         Mutant.APPEND_AT_ANY_OFFSET,
         mutant -> {
@@ -302,12 +302,12 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void m03_a_suspended_leader_wakes_up_and_gives_no_rejection() {
+  void m03_a_leader_deposed_during_a_process_pause_does_not_reject_a_command_based_on_stale_state() {
     assertCaught(Mutant.REJECTION_NOT_LOGGED, this::leaderWakesUp);
   }
 
   @Test
-  void m03_a_suspended_leader_wakes_up_and_answers_no_read() {
+  void m03_a_leader_deposed_during_a_process_pause_does_not_serve_a_stale_read() {
     assertCaught(Mutant.READ_UNCONFIRMED, this::leaderWakesUp);
   }
 
@@ -326,14 +326,14 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_read_on_a_follower_waits_until_that_has_applied_the_latest_offset() {
+  void a_linearizable_read_on_a_lagging_follower_waits_until_all_committed_commands_are_applied() {
     assertCaught(Mutant.READ_BEFORE_APPLY, this::followerIsBehind);
     assertCaught(Mutant.READ_JOINS_OLD_ROUND, this::followerIsBehind);
   }
 
   @Test
   @Tag("long")
-  void a_new_leader_serves_only_after_it_has_applied_all_records_before_its_marker() {
+  void a_new_leader_runs_commands_only_after_applying_all_records_of_earlier_leader_epochs() {
     assertCaught(
         Mutant.LEADS_BEFORE_MARKER,
         mutant -> {
@@ -356,14 +356,14 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_query_that_waits_for_its_machine_to_load_never_sees_half_of_a_command() {
+  void a_query_that_waits_for_a_passivated_state_machine_to_load_never_sees_a_partly_applied_command() {
     start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
     await(caller.command(ID, "add", ""));
     CheckedMachineClient reader = sim.machines.newCaller('r', -1);
     await(reader.read(OperationKind.READ_LOCAL, ID));
     sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
-    // The first command makes the machine leave the heap while the second one is uncommitted.
+    // The first command passivates the state machine while the second command is uncommitted.
     caller.command("m2", "add", "");
     pass(20);
     Call both = caller.command(ID, "two", "");
@@ -380,7 +380,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m04_a_rejected_command_stays_rejected_when_it_is_retried_after_its_successor() {
+  void m04_a_rejected_command_retried_after_a_later_command_and_a_failover_gets_the_original_rejection() {
     start();
     loseReplies();
     Call rejected = caller.command(ID, "try", "");
@@ -395,7 +395,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m05_a_session_that_ends_during_a_retry_gives_an_unknown_outcome() {
+  void m05_a_retry_after_session_expiry_fails_with_an_unknown_outcome_and_does_not_run_the_command_again() {
     assertCaught(
         Mutant.ENDED_SESSION_REOPENED,
         mutant -> {
@@ -413,7 +413,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_command_after_a_long_pause_opens_a_new_session_and_runs() {
+  void a_command_sent_after_the_idle_session_has_expired_runs_in_a_new_session() {
     start(Mutant.NONE, machines -> machines.sessionNanos = 2_000 * MS);
     caller.pausedUntil = sim.now + 3_000 * MS;
     pass(3_000);
@@ -431,7 +431,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void m06_no_event_is_lost_when_the_leader_dies_between_two_chunks() {
+  void m06_no_event_is_lost_when_the_leader_crashes_between_two_chunks_of_a_snapshot() {
     assertCaught(
         Mutant.FIRST_CHUNK_REPLACES,
         mutant -> {
@@ -455,7 +455,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void m07_an_empty_replica_shows_only_whole_states_while_it_loads_and_the_cleaner_runs() {
+  void m07_a_wiped_replica_never_serves_partly_loaded_state_while_it_catches_up_during_compaction() {
     start(Mutant.NONE, MachineChecker::fetchOneBatchAtATime);
     addMany(caller, 30);
     sim.nodes().forEach(this::clean);
@@ -478,7 +478,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_replica_that_was_away_loads_again_after_a_deletion_has_expired() {
+  void an_isolated_replica_reloads_its_state_if_compaction_removed_a_tombstone_that_it_missed() {
     assertCaught(
         Mutant.READ_WITHIN_CLEANED_LOG,
         mutant -> {
@@ -497,7 +497,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m08_a_timer_that_is_due_during_a_fail_over_fires_once_and_never_early() {
+  void m08_a_timer_that_is_due_during_a_failover_fires_once_and_never_early() {
     start();
     long started = sim.now;
     await(caller.command(ID, "start", " t 500"));
@@ -513,7 +513,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_timer_creates_its_machine_although_the_memory_is_full() {
+  void a_timer_recreates_its_deleted_state_machine_although_the_memory_budget_is_exhausted() {
     start();
     await(caller.command(ID, "start", " t 500"));
     await(caller.command(ID, "clear", ""));
@@ -528,7 +528,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void timers_and_their_machines_are_read_from_a_cleaned_log() {
+  void timers_of_passivated_state_machines_fire_after_compaction_and_a_rolling_restart() {
     start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
     for (int i = 0; i < 40; i++) {
       await(caller.command("m" + i % 2, "at", " t%s 30000".formatted(i % 30)));
@@ -554,7 +554,7 @@ class MachineScenariosTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_delay_continues_across_leaders_and_restarts_and_never_ends_early(boolean allRestart) {
+  void a_timers_delay_neither_resets_nor_ends_early_across_failovers_and_cluster_restarts(boolean allRestart) {
     start();
     long started = sim.now;
     await(caller.command(ID, "start", " t 12000"));
@@ -573,7 +573,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_failing_timer_is_retried_less_and_less_often_and_by_each_new_leader() {
+  void a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
     assertCaught(
         Mutant.FAILED_TIMER_DELETED,
         mutant -> {
@@ -590,7 +590,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_parked_timer_ends_when_its_machine_replaces_it() {
+  void a_failing_timer_is_no_longer_retried_after_its_state_machine_replaces_it() {
     start();
     await(caller.command(ID, "faulty", " t 2000"));
     sim.machines.until(() -> statusOn(leader()).parked() == 1);
@@ -620,17 +620,17 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void one_clock_that_is_ahead_fires_no_timer_and_expires_no_key() {
+  void one_nodes_clock_being_days_ahead_fires_no_timer_early_and_expires_no_idempotency_key() {
     assertCaught(Mutant.OWN_CLOCK_BELIEVED, mutant -> oneClockIsWrong(mutant, 2));
   }
 
   @Test
-  void one_clock_that_is_behind_holds_up_no_timer() {
+  void one_nodes_clock_being_days_behind_delays_no_timer() {
     oneClockIsWrong(Mutant.NONE, -2);
   }
 
   @Test
-  void a_key_belongs_to_its_first_command_before_its_commit_and_after_restarts() {
+  void reusing_an_idempotency_key_for_a_different_command_is_rejected_before_the_commit_and_after_restarts() {
     assertCaught(
         Mutant.KEY_FITS_ANY_COMMAND,
         mutant -> {
@@ -646,7 +646,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void keys_with_one_hash_keep_their_replies_in_a_cleaned_log() {
+  void idempotency_keys_with_colliding_hashes_keep_their_own_replies_after_compaction_and_restarts() {
     assertCaught(
         Mutant.KEY_HASH_TRUSTED,
         mutant -> {
@@ -661,7 +661,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void expired_keys_leave_the_log_and_younger_ones_stay() {
+  void idempotency_keys_are_removed_from_the_log_only_after_they_expire() {
     assertCaught(
         Mutant.YOUNG_KEYS_REMOVED,
         mutant -> {
@@ -703,7 +703,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m09_an_old_follower_that_meets_a_new_event_serves_only_its_other_machines() {
+  void m09_a_replica_with_old_code_that_cannot_decode_an_event_still_serves_the_other_state_machines() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
     SimulatedNode old = sim.node(state().replicas().get(1));
     List<SimulatedNode> others = sim.nodes().stream().filter(it -> it != old).toList();
@@ -752,7 +752,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_command_that_the_leader_cannot_read_moves_the_lead_once_to_the_replica_that_can() {
+  void a_command_that_the_leader_cannot_decode_moves_leadership_once_to_the_upgraded_replica() {
     start();
     upgrade(replica(2));
     int epoch = state().leaderEpoch();
@@ -767,7 +767,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_command_that_no_replica_can_read_fails_at_once_and_a_dead_replica_delays_only_the_first() {
+  void commands_that_no_replica_can_decode_fail_fast_except_for_the_first_after_a_follower_crash() {
     start();
     int epoch = state().leaderEpoch();
     long began = sim.now;
@@ -785,7 +785,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void an_old_leader_that_loads_an_unreadable_machine_hands_over_while_the_calls_wait() {
+  void a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
     upgrade(replica(1));
@@ -793,7 +793,7 @@ class MachineScenariosTest {
     await(caller.command(ID, "new", ""));
     // Until the old node has stored the commit. Otherwise the event is news after its restart.
     pass(6_000);
-    // The machine leaves the heap before the new event, so the restarted node does not see that.
+    // The state machine is passivated before the new event, so the restart does not decode it.
     restart(replica(0));
     sim.machines.until(() -> leader() == replica(0));
     assertEquals(0, statusOn(replica(0)).unavailable());
@@ -810,7 +810,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_node_that_is_rolled_back_leads_only_when_all_are_and_then_only_the_new_machine_fails() {
+  void a_rolled_back_node_leads_only_after_a_full_rollback_and_only_state_machines_with_new_events_then_fail() {
     start();
     sim.nodes().forEach(this::upgrade);
     rollBack(replica(0));
@@ -833,7 +833,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void the_version_rises_when_all_replicas_have_it_and_never_falls() {
+  void the_active_code_version_rises_only_when_all_replicas_are_upgraded_and_survives_compaction_and_crashes() {
     start();
     sim.nodes().subList(0, 2).forEach(this::upgrade);
     assertThat(await(caller.command(ID, "guarded", "")).reply)
@@ -850,7 +850,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m11_the_leadership_returns_to_its_preferred_node_only_when_that_has_loaded() {
+  void m11_leadership_returns_to_the_preferred_replica_only_after_it_has_loaded_its_state() {
     start();
     SimulatedNode preferred = sim.node(state().replicas().get(0));
     preferred.crash();
@@ -912,12 +912,12 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_slow_disk_drops_the_reads_that_nobody_waits_for() {
+  void fetches_that_time_out_while_queued_for_a_slow_disk_are_not_served() {
     assertThat(fetchFromSlowDisk(20, 20)).filteredOn(ErrorCode.NONE::equals).hasSize(16);
   }
 
   @Test
-  void a_slow_disk_serves_a_limited_number_of_retries_with_one_read() {
+  void at_most_1000_identical_fetches_share_one_read_from_a_slow_disk() {
     assertThat(fetchFromSlowDisk(1_010, 1)).filteredOn(ErrorCode.NONE::equals).hasSize(1_000);
   }
 
@@ -939,7 +939,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_lone_command_takes_one_append_and_a_read_none() {
+  void a_single_command_causes_one_log_append_and_a_read_causes_no_append() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
     int before = leader().log(partition).batches().size();
 
@@ -1051,7 +1051,7 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_checkpoint_of_replaced_records_is_not_used() {
+  void a_checkpoint_whose_leader_epoch_differs_from_the_log_is_not_used() {
     assertCaught(
         Mutant.CHECKPOINT_OF_OTHER_HISTORY,
         mutant ->
@@ -1091,7 +1091,7 @@ class MachineScenariosTest {
   }
 
   @Test
-  void older_code_notices_unreadable_events_after_its_checkpoint_and_remembers_them() {
+  void older_code_notices_undecodable_events_after_its_checkpoint_and_records_that_in_the_next_checkpoint() {
     startWithVersion2(Mutant.NONE);
     SimulatedNode node = follower();
     sim.machines.versions.put(node.id, 1);

@@ -120,7 +120,7 @@ class OverloadScenariosTest {
     "COMMAND, 10, 30",
     "READ, 10, 2"
   })
-  void the_capacity_is_answered_and_the_excess_fails_at_once(
+  void under_overload_throughput_stays_near_capacity_and_excess_requests_are_rejected_immediately(
       OperationKind kind, int factor, int timeout) {
     caller.timeoutNanos = timeout * 1_000 * MS;
     List<Call> first = offer(kind, factor * CAPACITY, 6);
@@ -138,7 +138,7 @@ class OverloadScenariosTest {
   }
 
   @Test
-  void a_burst_that_fits_into_its_time_is_not_refused_and_holds_up_nobody_else() {
+  void a_burst_that_can_finish_within_its_timeout_is_accepted_and_does_not_delay_other_clients() {
     caller.timeoutNanos = 10_000 * MS;
     List<Call> burst = burst(8 * CAPACITY);
     pass(500);
@@ -150,7 +150,7 @@ class OverloadScenariosTest {
   }
 
   @Test
-  void a_command_is_not_started_after_its_time_out_but_the_next_one_is() {
+  void a_command_that_times_out_in_the_queue_is_skipped_and_the_next_command_runs() {
     burst(CAPACITY);
     caller.timeoutNanos = 300 * MS;
     Call late = caller.command(ID, "add", "");
@@ -162,7 +162,7 @@ class OverloadScenariosTest {
   }
 
   @Test
-  void a_pause_and_a_fail_over_are_no_overload() {
+  void delayed_replies_and_a_failover_at_half_capacity_cause_no_overload_rejections() {
     sim.network.hold(SessionResponse.class::isInstance);
     List<Call> calls = offer(OperationKind.COMMAND, CAPACITY / 2, 5);
     sim.network.release();
@@ -173,7 +173,7 @@ class OverloadScenariosTest {
   }
 
   @Test
-  void refusals_stay_true_when_their_replies_are_lost_and_the_leader_dies() {
+  void overload_rejections_leave_no_unknown_outcome_when_replies_are_lost_and_the_leader_crashes() {
     List<Call> calls = offer(OperationKind.COMMAND, 4 * CAPACITY, 4);
     sim.network.hold(SessionResponse.class::isInstance);
     pass(600);

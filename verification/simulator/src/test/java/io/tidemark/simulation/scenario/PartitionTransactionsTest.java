@@ -48,7 +48,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t03_a_reader_waits_for_the_marker() {
+  void t03_read_committed_fetches_and_offset_lookups_stop_at_a_transaction_until_its_commit_marker_arrives() {
     s.ask(s.plain(-1, "later"));
     var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
     s.holdMarkers();
@@ -74,7 +74,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t04_interleaved_transactions_end_separately() {
+  void t04_only_committed_records_are_visible_when_two_producers_interleave_their_transactions() {
     TransactionalProducer b = s.init("b");
     s.write(b, 0, "b1");
     s.ask(s.request(a, 0, 1, "a2"));
@@ -89,7 +89,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t05_the_leader_dies_before_the_marker() {
+  void t05_a_commit_completes_when_the_leader_crashes_before_the_commit_marker_arrives() {
     s.holdMarkers();
     s.commit(a);
 
@@ -99,7 +99,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t06_the_leader_dies_after_the_marker_and_before_its_answer() {
+  void t06_a_commit_completes_without_a_second_marker_when_the_leader_crashes_after_replicating_the_first() {
     s.commit(a);
     s.until(() -> s.sim.nodes().stream().allMatch(it -> s.log(it).endOffset() == 2));
 
@@ -111,7 +111,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t07_a_truncation_removes_the_marker() {
+  void t07_truncating_an_unreplicated_abort_marker_reopens_the_transaction() {
     SimulatedNode old = s.leader();
     s.sim.network.isolate(old.id, 2_500 * MS);
     s.send(old, s.marker(a, false, 0));
@@ -129,7 +129,7 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void t10_a_batch_after_the_abort_is_refused_in_every_partition() {
+  void t10_a_batch_that_arrives_after_the_abort_is_rejected_even_by_a_partition_outside_the_transaction() {
     s.abort(a);
     s.settle();
 
@@ -138,7 +138,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t13_the_marker_of_an_old_coordinator_is_refused() {
+  void t13_a_transaction_marker_with_a_stale_coordinator_epoch_is_rejected() {
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
     a = s.commit(a);
     s.write(a, 0, "a2");
@@ -149,7 +149,7 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void t14_a_new_leader_restores_aborted_and_open_transactions() {
+  void t14_aborted_and_open_transactions_stay_invisible_after_a_cluster_restart_and_a_failover() {
     a = s.abort(a);
     s.write(a, 0, "a2");
     s.write(s.commit(a), 0, "a3");
@@ -163,7 +163,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t15_a_follower_serves_committed_records() {
+  void t15_a_read_committed_fetch_from_a_follower_waits_until_the_transaction_commits() {
     var waiting = s.send(s.follower(), s.fetch(0, 0, 20_000));
     s.settle();
     assertFalse(waiting.isDone());
@@ -175,7 +175,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t16_the_log_start_passes_an_open_transaction() {
+  void t16_deleting_the_first_record_of_an_open_transaction_moves_the_last_stable_offset_to_the_log_start() {
     s.ask(s.request(a, 0, 1, "a2"));
     var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
 
@@ -192,7 +192,7 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void t17_an_open_transaction_is_not_forgotten_among_too_many_producers() {
+  void t17_a_producer_with_an_open_transaction_is_not_evicted_when_the_partition_has_too_many_producers() {
     for (int i = 1; i <= 10_100; i++) {
       var sent = s.send(s.leader(), s.plain(1_000_000 + i, "x"));
       if (i % 20 == 0) {
@@ -207,7 +207,7 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void t21_the_next_transaction_waits_for_the_marker() {
+  void t21_the_first_batch_of_a_transaction_waits_for_the_previous_transactions_commit_marker() {
     s.holdMarkers();
     a = s.commit(a);
 
@@ -222,7 +222,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t22_a_marker_during_the_verification_makes_the_leader_ask_again() {
+  void t22_a_batch_is_rejected_if_its_transaction_aborts_while_the_leader_verifies_it_with_the_coordinator() {
     TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
     s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
     s.sim.network.hold(ReplicaInput.Answered.class::isInstance);
@@ -237,7 +237,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t23_a_marker_waits_for_enough_in_sync_replicas() {
+  void t23_a_commit_marker_is_not_appended_until_enough_replicas_are_in_sync() {
     s.sim.network.hold(
         it ->
             it instanceof FetchRequest fetch
@@ -256,7 +256,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t24_a_log_that_restarts_behind_the_marker_has_no_open_transaction() {
+  void t24_a_follower_that_missed_a_deleted_commit_marker_does_not_keep_the_transaction_open() {
     SimulatedNode away = s.follower();
     s.failOver(away);
     s.commit(a);
@@ -271,7 +271,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void batches_that_break_the_rules_are_refused() {
+  void invalid_produce_requests_from_a_transactional_producer_are_rejected_with_specific_error_codes() {
     ProduceRequest good = s.request(a, 0, 1, "a2");
 
     assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(s.plain(a.producerId(), "plain")).error());
@@ -288,7 +288,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void an_answer_names_a_bounded_number_of_aborted_transactions() {
+  void a_fetch_response_covers_a_bounded_number_of_aborted_transactions() {
     for (int i = 0; i < 70; i++) {
       a = s.abort(a);
       s.write(a, 0, "a" + i);
@@ -300,19 +300,19 @@ class PartitionTransactionsTest {
   }
 
   /**
-   * Random runs cannot find it: the producer's epoch already fences the old markers of native
+   * Random runs miss this bug: the producer's epoch already fences the old markers of native
    * producers.
    */
   @Test
-  void the_test_detects_a_leader_that_trusts_an_old_coordinator() {
+  void scenario_t13_fails_if_the_leader_accepts_markers_with_a_stale_coordinator_epoch() {
     mutant = Mutant.OLD_COORDINATOR_ACCEPTED;
     aHasAnOpenTransactionInPartitionZero();
 
-    assertThrows(AssertionError.class, this::t13_the_marker_of_an_old_coordinator_is_refused);
+    assertThrows(AssertionError.class, this::t13_a_transaction_marker_with_a_stale_coordinator_epoch_is_rejected);
   }
 
   @Test
-  void a_replica_forgets_its_uncommitted_batches_when_the_leader_has_deleted_those_offsets() {
+  void a_former_leader_discards_its_producer_state_when_the_new_leader_has_deleted_the_diverged_offsets() {
     SimulatedNode old = s.leader();
     s.sim.network.isolate(old.id, 500 * MS);
     s.send(old, s.request(a, 0, 1, "lost"));
@@ -330,7 +330,7 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void the_second_batch_of_a_legacy_producer_does_not_overtake_a_refused_first_one() {
+  void a_legacy_producers_second_batch_is_rejected_as_out_of_order_until_its_rejected_first_batch_is_retried() {
     TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
     assertEquals(
         ErrorCode.INVALID_TXN_STATE,

@@ -70,7 +70,7 @@ class ReplicationSettingsTest {
   }
 
   @Test
-  void a_parked_fetch_outlasts_fetch_wait_max_and_ignores_fetch_min_bytes() {
+  void an_idle_followers_fetch_waits_beyond_fetch_wait_max_and_ignores_fetch_min_bytes() {
     startWith("fetch-wait-max = 100 ms, fetch-min-bytes = 2500");
     passMillis(1_000);
     List<ReplicaScenario.Packet> sent = new ArrayList<>();
@@ -84,7 +84,7 @@ class ReplicationSettingsTest {
   }
 
   @Test
-  void replica_lag_time_max_removes_a_follower_that_has_not_caught_up_for_that_long() {
+  void a_crashed_follower_is_removed_from_the_isr_only_after_replica_lag_time_max() {
     startWith("replica-lag-time-max = 7 s");
     scenario.crash(FOLLOWER);
     produceBytes(10);

@@ -200,7 +200,7 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @CsvSource({"1, 0", "3, 0", "16, 0", "3, 2"})
-  void on_a_fast_network_one_append_carries_the_commands_of_all_sessions(
+  void on_a_fast_network_an_append_batches_on_average_at_least_200_of_256_concurrent_commands(
       int sessions, int flushMs) {
     start(0);
     sim.nodes().forEach(it -> it.flushNanos = flushMs * MS);
@@ -215,7 +215,7 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 20})
-  void with_256_in_flight_a_command_takes_two_round_trips(int roundTripMs) {
+  void with_256_commands_in_flight_the_median_latency_is_two_round_trips(int roundTripMs) {
     start(roundTripMs);
     new Caller(OUTSIDE).keepInFlight(256);
     measure(40L * roundTripMs);
@@ -224,7 +224,7 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @CsvSource({"2, COMMAND", "20, COMMAND", "2, READ", "20, READ"})
-  void with_random_arrivals_a_call_takes_two_round_trips(int roundTripMs, OperationKind kind) {
+  void with_random_arrivals_the_median_latency_of_commands_and_reads_is_two_round_trips(int roundTripMs, OperationKind kind) {
     start(roundTripMs);
     new Caller(OUTSIDE).callAtRandom(kind, 300 * US);
     measure(200 + 15L * roundTripMs);
@@ -232,7 +232,7 @@ class RoundTripCountTest {
   }
 
   @Test
-  void callers_on_the_leaders_node_take_one_round_trip() {
+  void commands_sent_from_the_leaders_node_have_a_median_latency_of_one_round_trip() {
     start(20);
     new Caller(leader).callAtRandom(OperationKind.COMMAND, 500 * US);
     measure(400);
@@ -240,7 +240,7 @@ class RoundTripCountTest {
   }
 
   @Test
-  void random_arrivals_on_a_fast_network_do_not_wait_for_each_other() {
+  void batching_keeps_the_median_latency_low_for_random_arrivals_on_a_fast_network() {
     start(0);
     new Caller(OUTSIDE).callAtRandom(OperationKind.COMMAND, 100 * US);
     measure(300);
@@ -249,7 +249,7 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 20})
-  void a_lone_caller_never_waits(int roundTripMs) {
+  void sequential_commands_of_a_single_client_have_no_batching_delay(int roundTripMs) {
     start(roundTripMs);
     new Caller(OUTSIDE).keepInFlight(1);
     measure(100 + 40L * roundTripMs);
@@ -260,7 +260,7 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @CsvSource({"READ", "READ_LOCAL"})
-  void a_command_and_a_query_take_about_as_long_on_a_followers_node(OperationKind kind) {
+  void a_command_plus_a_query_takes_at_most_50_percent_longer_from_a_followers_node_than_from_the_leaders(OperationKind kind) {
     start(0);
     long onLeader = timeOfPairs(new Caller(leader), kind);
     long onFollower = timeOfPairs(new Caller(leader % 3 + 1), kind);
@@ -269,9 +269,9 @@ class RoundTripCountTest {
         .isLessThanOrEqualTo(1.5 * onLeader);
   }
 
-  /** A check would remove a busy follower, for which these reads do not wait. */
+  /** Such a request could remove a busy follower from the ISR, and local reads do not need it. */
   @Test
-  void local_reads_cause_no_leadership_check() {
+  void local_reads_send_no_request_to_confirm_the_leader_epoch() {
     start(0);
     List<Object> sent = new ArrayList<>();
     sim.network.hold(it -> !sent.add(it));

@@ -42,7 +42,7 @@ class SlowCommitTest {
   /** The leader asks the coordinator before the first batch of a transaction. */
   @ParameterizedTest
   @ValueSource(ints = {300, 1_100, 5_000})
-  void a_transaction_begins(int ms) {
+  void the_first_batch_of_a_transaction_is_accepted_although_coordinator_writes_are_slow(int ms) {
     TransactionalProducer a = s.init("a");
     eachWriteTakes(ms);
 
@@ -51,7 +51,7 @@ class SlowCommitTest {
 
   @ParameterizedTest
   @ValueSource(ints = {300, 1_100, 5_000})
-  void a_transaction_with_offsets_completes(int ms) {
+  void a_transaction_with_consumer_offsets_commits_although_coordinator_writes_are_slow(int ms) {
     TransactionalProducer a = s.init("a");
     s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
     eachWriteTakes(ms);

@@ -109,13 +109,13 @@ class TransferScenariosTest {
   }
 
   @Test
-  void a_message_runs_once_when_its_receiver_dies_right_after_the_commit() {
+  void a_message_is_applied_once_when_the_receivers_leader_crashes_right_after_the_commit() {
     assertCaught(Mutant.MARK_IN_NEXT_GROUP, "45", this::receiverDiesBeforeItsAnswer);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {FROM, TO})
-  void a_kill_delays_a_result_at_most_a_second_longer_than_a_command(String victim) {
+  void a_leader_crash_delays_a_messages_result_at_most_a_second_longer_than_a_client_command(String victim) {
     start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
     AccountPosting payment = client.post(Verb.PAY, FROM, TO);
     sim.transfers.await(payment);
@@ -131,12 +131,12 @@ class TransferScenariosTest {
   }
 
   @Test
-  void a_duplicate_does_not_run_after_its_machine_was_deleted() {
+  void a_redelivered_message_is_deduplicated_even_after_the_receiving_state_machine_was_deleted() {
     assertCaught(Mutant.MARK_DELETED_WITH_MACHINE, "45", this::receiverDiesBeforeItsAnswer);
   }
 
   @Test
-  void a_receiver_that_leads_again_runs_the_message_whose_append_it_has_lost() {
+  void a_reelected_leader_applies_a_redelivered_message_whose_first_append_was_lost() {
     assertCaught(
         Mutant.UNCOMMITTED_MARK_KEPT,
         "46",
@@ -159,7 +159,7 @@ class TransferScenariosTest {
 
   @Test
   @Tag("long")
-  void twenty_backups_under_transfers_restore_to_the_right_sum_while_the_old_cluster_runs() {
+  void backups_taken_during_transfers_restore_the_correct_total_and_messages_from_the_old_cluster_are_rejected() {
     long seed = Long.getLong("tidemark.backups.seed", System.nanoTime());
     System.out.println("tidemark.backups.seed=" + seed);
     start(seed, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
@@ -180,7 +180,7 @@ class TransferScenariosTest {
   }
 
   @Test
-  void a_call_is_not_repeated_when_the_leadership_returns_to_a_restarted_node() {
+  void a_running_external_call_is_not_repeated_when_leadership_returns_to_a_restarted_node() {
     start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
     sim.transfers.serviceNanos = 20_000 * MS;
     SimulatedNode preferred = receiver();
@@ -199,7 +199,7 @@ class TransferScenariosTest {
 
   @Test
   @Tag("long")
-  void calls_wait_until_the_restore_is_finished() {
+  void external_calls_do_not_start_until_the_restore_is_finished() {
     assertCaught(
         Mutant.CALL_DURING_RESTORE,
         "47",
@@ -212,7 +212,7 @@ class TransferScenariosTest {
 
   @Test
   @Tag("long")
-  void new_messages_run_after_high_leader_epochs_and_two_restores() {
+  void new_messages_are_delivered_after_repeated_failovers_and_two_successive_restores() {
     start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
     for (int restores = 0; restores < 2; restores++) {
       for (int i = 0; i < 3; i++) {
@@ -263,7 +263,7 @@ class TransferScenariosTest {
 
   @Test
   @Tag("long")
-  void more_messages_leave_the_heap_and_the_compacted_logs_flat() {
+  void heap_usage_and_compacted_log_size_do_not_grow_with_the_number_of_delivered_messages() {
     start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
 
     assertEquals(sizesAfter(1), sizesAfter(8));

@@ -49,7 +49,7 @@ class UnnecessaryForcedRecoveryTest {
   }
 
   @Test
-  void a_working_majority_refuses_that_generation_also_after_a_restart() {
+  void a_voter_with_a_working_quorum_rejects_a_forced_recovery_and_still_rejects_it_after_a_restart() {
     announce(7, 6);
     sim.node(3).crash();
     voter.crash();
@@ -62,7 +62,7 @@ class UnnecessaryForcedRecoveryTest {
   }
 
   @Test
-  void a_running_node_that_has_lost_its_majority_yields() {
+  void a_voter_whose_quorum_has_lost_its_majority_accepts_a_forced_recovery() {
     sim.node(3).crash();
 
     announce(7, 12);

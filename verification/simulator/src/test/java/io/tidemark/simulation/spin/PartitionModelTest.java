@@ -50,7 +50,7 @@ class PartitionModelTest {
   }
 
   @Test
-  void an_incomplete_search_fails() throws Exception {
+  void model_checking_fails_if_it_reaches_the_search_depth_limit() throws Exception {
     Bounds bounds = new Bounds(/* records= */ 1, /* faults= */ 1, Disks.INTACT);
     Spin spin = new Spin(directory, Spin.readModel(), bounds);
 
@@ -61,7 +61,7 @@ class PartitionModelTest {
   @Tag("share-model")
   @ParameterizedTest
   @EnumSource
-  void a_planted_bug_violates_an_invariant_and_the_cores_do_not_follow_its_trace(PlantedBug bug)
+  void a_bug_injected_into_the_model_yields_a_counterexample_that_the_implementation_does_not_reproduce(PlantedBug bug)
       throws Exception {
     Spin spin = new Spin(directory, bug.plantIn(Spin.readModel()), bug.bounds());
 
@@ -79,7 +79,7 @@ class PartitionModelTest {
   }
 
   @Test
-  void the_cores_agree_with_random_walks_that_cover_every_action() throws Exception {
+  void the_implementation_matches_the_model_on_random_traces_that_cover_every_action() throws Exception {
     long seed = Long.getLong("tidemark.model.seed", new Random().nextLong());
     int minWalks = Integer.getInteger("tidemark.model.walks", 30);
     System.out.println("Repeat these walks with -Dtidemark.model.seed=" + seed);

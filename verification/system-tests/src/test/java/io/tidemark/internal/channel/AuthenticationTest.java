@@ -213,7 +213,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void a_secret_admits_nodes_and_users_only_to_their_own_ports() throws IOException {
+  void the_node_secret_and_user_passwords_authenticate_only_their_owners_on_their_own_ports() throws IOException {
     assertEquals(NODE, greet(with(SECRET), PortKind.DATA, with(SECRET)));
     assertEquals(
         "alice",
@@ -266,7 +266,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void older_and_newer_callers_agree_on_the_highest_common_version() throws IOException {
+  void peers_negotiate_the_highest_common_protocol_version() throws IOException {
     for (HandshakeCredentials own : List.of(with(""), with(SECRET), node)) {
       assertEquals(NODE, greet(speaking(1, 3, own), PortKind.DATA, speaking(2, 5, own)));
       assertEquals(3, connection.version());
@@ -276,7 +276,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void a_caller_without_a_common_version_learns_which_side_to_upgrade() throws IOException {
+  void a_handshake_without_a_common_protocol_version_fails_and_says_which_side_to_upgrade() throws IOException {
     HandshakeCredentials older = speaking(1, 2, with(""));
     HandshakeCredentials newer = speaking(3, 4, with(""));
 
@@ -287,7 +287,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void a_listener_must_prove_itself_too() throws IOException {
+  void the_handshake_fails_if_the_server_lacks_the_secret_or_a_valid_certificate() throws IOException {
     assertRefused(with(SECRET), PortKind.DATA, with(""));
     assertRefused(client, PortKind.CLIENT, client);
     assertRefused(client, PortKind.CLIENT, foreign);
@@ -299,7 +299,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void only_the_certificate_of_a_node_opens_the_ports_for_nodes() throws IOException {
+  void the_data_and_liveness_ports_accept_only_trusted_node_certificates() throws IOException {
     assertEquals(NODE, greet(node, PortKind.LIVENESS, node));
     assertEquals("CN=alice", greet(client, PortKind.CLIENT, node));
     assertRefused(claiming("127.0.0.2", client), PortKind.DATA, node);
@@ -310,7 +310,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void a_node_whose_certificate_cannot_name_its_ip_address_connects_in_both_directions()
+  void a_certificate_that_does_not_match_the_nodes_address_is_accepted_by_nodes_but_not_by_clients()
       throws IOException {
     for (PortKind port : List.of(PortKind.DATA, PortKind.LIVENESS)) {
       assertEquals(NODE, greet(frontEnd, port, node));
@@ -320,14 +320,14 @@ class AuthenticationTest {
   }
 
   @Test
-  void nodes_must_name_their_hosts_if_artery_verifies_host_names() throws IOException {
+  void node_certificates_must_match_their_hosts_if_artery_verifies_host_names() throws IOException {
     assertEquals(NODE, greet(verifyingHosts, PortKind.DATA, verifyingHosts));
     assertRefused(verifyingHosts, PortKind.DATA, frontEnd);
     assertRefused(frontEnd, PortKind.DATA, verifyingHosts);
   }
 
   @Test
-  void a_wildcard_stands_for_one_label_and_never_for_an_address() throws IOException {
+  void a_certificate_wildcard_matches_one_dns_label_and_never_an_ip_address() throws IOException {
     assertTrue(MutualTls.matches(2, "*.shop.test", "A.shop.test"));
     assertFalse(MutualTls.matches(2, "*.shop.test", "a.b.shop.test"));
     assertFalse(MutualTls.matches(2, "*.0.0.1", "10.0.0.1"));
@@ -335,7 +335,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void frames_arrive_whole_and_in_order_while_tls_changes_its_keys() throws Exception {
+  void frames_arrive_intact_and_in_order_during_tls_key_updates() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     greet(node, PortKind.DATA, node);

@@ -15,14 +15,14 @@ class AttackTest {
   @TempDir private Path dir;
 
   @Test
-  void a_hostile_client_cannot_stop_a_node_move_the_controller_or_read_a_record() throws Exception {
+  void a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record() throws Exception {
     attack("secret --moves 1000");
   }
 
-  /** Fewer moves, because the ciphers are slow without the second compiler. */
+  /** Makes fewer attacks, because the ciphers are slow without the C2 compiler. */
   @Test
   @Tag("share-chaos")
-  void the_same_holds_with_tls() throws Exception {
+  void with_tls_a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record() throws Exception {
     attack("tls --moves 400 --hoarders 20");
   }
 

@@ -19,7 +19,7 @@ class BenchTest {
   @TempDir private Path dir;
 
   @Test
-  void a_short_throughput_run_loses_nothing_and_leaves_nothing() throws Exception {
+  void the_throughput_benchmark_loses_no_record_and_cleans_up_after_itself() throws Exception {
     CommandLineProcess bench = start("throughput --size 100 --partitions 2 --seconds 2 --warmup 0");
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
@@ -40,7 +40,7 @@ class BenchTest {
 
   @Test
   @Tag("share-state-machine-crashes")
-  void machines_lose_nothing_at_a_kill_and_only_the_planted_read_is_not_linearizable()
+  void the_state_machine_benchmark_survives_a_node_kill_and_reports_only_the_injected_non_linearizable_read()
       throws Exception {
     CommandLineProcess bench =
         start("machines --kills 1 --plant --in-flight 8 --seconds 1 --warmup 0");
@@ -60,7 +60,7 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void transfers_arrive_once_through_a_kill() throws Exception {
+  void the_transfers_benchmark_applies_each_transfer_once_although_a_node_is_killed() throws Exception {
     CommandLineProcess bench = start("transfers --kills 1 --in-flight 8 --seconds 1 --warmup 0");
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
@@ -71,7 +71,7 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void restarted_nodes_serve_the_whole_backlog() throws Exception {
+  void the_read_benchmark_reads_the_whole_backlog_from_restarted_nodes() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
 
@@ -87,7 +87,7 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void a_client_that_connects_as_a_node_reads_all_its_records() throws Exception {
+  void the_end_to_end_benchmark_misses_no_record_when_its_client_connects_as_a_node() throws Exception {
     CommandLineProcess bench =
         start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
 
@@ -99,7 +99,7 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void replicas_have_the_same_values_after_overwrites_and_passes() throws Exception {
+  void the_compaction_benchmark_ends_with_the_same_values_on_all_replicas() throws Exception {
     CommandLineProcess bench =
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
@@ -112,7 +112,7 @@ class BenchTest {
 
   @Test
   @Tag("share-chaos")
-  void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
+  void the_chaos_command_reports_each_injected_violation_and_writes_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     // G1 is the default collector, except on a host with a single core.
     String arguments =
@@ -157,7 +157,7 @@ class BenchTest {
 
   @Test
   @Tag("share-chaos")
-  void every_partition_takes_writes_through_a_kill_and_a_restart() throws Exception {
+  void the_scale_benchmark_writes_to_all_150_partitions_across_a_node_kill_and_restart() throws Exception {
     // A long session, because a busy machine may stop a healthy node for seconds.
     CommandLineProcess bench =
         start(

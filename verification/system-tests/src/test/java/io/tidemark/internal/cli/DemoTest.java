@@ -25,7 +25,7 @@ class DemoTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void nasty_lines_are_replicated_as_they_are_and_a_line_that_is_too_long_is_rejected()
+  void binary_empty_and_large_lines_are_replicated_unchanged_and_an_oversized_line_is_rejected()
       throws Exception {
     Path input = Files.write(dir.resolve("input"), nastyLines());
 
@@ -93,7 +93,7 @@ class DemoTest {
   }
 
   @Test
-  void an_empty_file_is_no_failure() throws Exception {
+  void the_demo_succeeds_with_an_empty_input_file() throws Exception {
     Path input = Files.createFile(dir.resolve("input"));
 
     CommandLineProcess demo =
@@ -106,7 +106,7 @@ class DemoTest {
   }
 
   @Test
-  void an_interrupt_in_the_middle_leaves_nothing_behind() throws Exception {
+  void interrupting_the_demo_leaves_no_processes_or_files_behind() throws Exception {
     Path input = dir.resolve("input");
     Files.write(input, IntStream.range(0, 200_000).mapToObj(i -> "line " + i).toList());
     CommandLineProcess demo = new CommandLineProcess(dir, List.of("demo", input.toString()));

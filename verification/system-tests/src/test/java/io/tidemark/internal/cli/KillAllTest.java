@@ -21,7 +21,7 @@ class KillAllTest {
   @TempDir private Path dir;
 
   @Test
-  void all_nodes_are_killed_at_once_and_every_acknowledged_record_is_there() throws Exception {
+  void no_acknowledged_record_is_lost_when_all_nodes_are_killed_at_once() throws Exception {
     Path input = dir.resolve("input");
     Files.write(input, IntStream.range(0, LINES).mapToObj(i -> "line " + i).toList());
 

@@ -23,7 +23,7 @@ class LostMajorityTest {
           "-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=2s");
 
   @Test
-  void the_last_of_three_nodes_starts_again_by_itself_and_serves_when_a_second_one_is_back()
+  void the_only_survivor_of_three_nodes_restarts_itself_and_becomes_ready_when_a_second_node_returns()
       throws Exception {
     try (ForkedCluster cluster = new ForkedCluster(OPTIONS).withStandaloneTuning().start()) {
       NodeProcesses nodes = cluster.nodes();
@@ -47,7 +47,7 @@ class LostMajorityTest {
     }
   }
 
-  /** Both nodes stop in order, and at the same time. */
+  /** Both nodes stop gracefully, and at the same time. */
   private static List<String> warningsOfShutdown(NodeProcesses nodes, int id) throws Exception {
     List<String> lines = linesOf(nodes, id);
     int stop = lines.size() - 1;

@@ -20,7 +20,7 @@ class NodeIdentityTest {
   @TempDir private Path dir;
 
   @Test
-  void a_directory_is_bound_to_its_cluster_and_rejected_by_another_one() throws Exception {
+  void a_node_fails_to_start_if_its_storage_directory_has_another_cluster_id() throws Exception {
     Path meta = dir.resolve("data/meta.properties");
     List<String> node = runOnce(meta);
     String other = "cluster.id=" + UUID.randomUUID();
@@ -34,7 +34,7 @@ class NodeIdentityTest {
   }
 
   @Test
-  void a_directory_that_has_lost_its_votes_is_refused() throws Exception {
+  void a_node_fails_to_start_if_the_quorum_log_is_missing_from_its_storage_directory() throws Exception {
     List<String> node = runOnce(dir.resolve("data/meta.properties"));
     Path quorum = dir.resolve("data/journal/00000000-0000-0000-0000-000000000001-0%401");
     Files.move(quorum, dir.resolve("elsewhere"));

@@ -27,7 +27,7 @@ class OtherJacksonTest {
   @TempDir private Path dir;
 
   @Test
-  void a_node_registers_with_the_jackson_of_its_application() throws Exception {
+  void a_node_becomes_ready_with_a_different_jackson_version_on_the_class_path() throws Exception {
     Path log = dir.resolve("log");
     String port = String.valueOf(FreePorts.find(1).get(0));
     List<String> command = ForkedJava.production();

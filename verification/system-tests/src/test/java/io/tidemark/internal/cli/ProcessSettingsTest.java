@@ -45,7 +45,7 @@ class ProcessSettingsTest {
           "R2dbcApplicationTest.java");
 
   @Test
-  void no_further_test_or_example_uses_the_tuning_that_applications_lack() {
+  void only_allowlisted_files_use_the_tuned_standalone_or_test_kit_configuration() {
     List<String> allowed =
         Stream.of(INFRASTRUCTURE, DEMO, TESTS_OF_THE_STANDALONE_NODE, NODES_IN_THE_TEST_JVM)
             .flatMap(List::stream)
@@ -62,7 +62,7 @@ class ProcessSettingsTest {
   }
 
   @Test
-  void a_node_process_of_a_test_has_the_includes_of_an_application_and_its_own_identity(
+  void the_application_settings_option_gives_a_node_process_the_same_configuration_as_an_embedded_node(
       @TempDir Path dir) {
     NodeCommand command = new NodeCommand();
     new CommandLine(command)

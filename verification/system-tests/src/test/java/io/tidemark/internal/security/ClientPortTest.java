@@ -150,7 +150,7 @@ class ClientPortTest {
   }
 
   @Test
-  void a_client_without_rules_may_do_nothing_and_sees_no_topic() {
+  void a_client_without_acls_sees_no_topic_and_is_denied_topic_group_and_cluster_operations() {
     createWithRecord("hidden");
     allowOnly();
 
@@ -165,7 +165,7 @@ class ClientPortTest {
   }
 
   @Test
-  void a_running_producer_follows_the_rules_as_they_change() {
+  void acl_changes_take_effect_for_a_running_producer() {
     createWithRecord("orders");
     Producer<String, String> producer = producer(guest);
     ProducerRecord<String, String> order = new ProducerRecord<>("orders", "k", "v");
@@ -181,7 +181,7 @@ class ClientPortTest {
   }
 
   @Test
-  void a_consumer_needs_its_topic_and_its_group() {
+  void a_consumer_needs_read_permission_on_both_its_topic_and_its_group() {
     createWithRecord("bills");
     allowOnly(Acl.allow(GUEST, READ, TOPIC, "bills"), Acl.allow(GUEST, READ, GROUP, "billing"));
 
@@ -195,7 +195,7 @@ class ClientPortTest {
   }
 
   @Test
-  void a_transactional_id_passes_from_one_principal_to_another() {
+  void transactions_of_different_principals_that_use_one_transactional_id_in_turn_do_not_hang() {
     createWithRecord("shared");
     allowOnly(
         Acl.allow(GUEST, WRITE, TOPIC, "shared"),
@@ -210,7 +210,7 @@ class ClientPortTest {
   }
 
   @Test
-  void more_rules_than_fit_into_one_answer_are_listed() {
+  void listing_acls_returns_all_entries_even_if_they_do_not_fit_into_one_response() {
     List<Acl> all =
         IntStream.range(100, 250).mapToObj(i -> Acl.allow(GUEST, READ, TOPIC, "t" + i)).toList();
     allowOnly(all.subList(0, 100).toArray(Acl[]::new));
@@ -221,7 +221,7 @@ class ClientPortTest {
   }
 
   @Test
-  void deletions_and_changes_leave_an_audit_line_with_the_principal() {
+  void topic_creation_record_deletion_and_acl_changes_are_audit_logged_with_the_principal() {
     createWithRecord("audited");
     await(admin.admin().deleteRecords("audited", 0, 1));
     allowOnly(Acl.allow("User:two\nlines", READ, TOPIC, "audited"));
@@ -235,7 +235,7 @@ class ClientPortTest {
   }
 
   @Test
-  void a_client_above_its_quota_waits_and_does_not_spend_it_on_retries() {
+  void a_producer_above_its_quota_is_throttled_without_a_retry_storm() {
     createWithRecord("limited");
     allowOnly(Acl.allow(GUEST, WRITE, TOPIC, "limited"));
     Producer<String, String> producer =

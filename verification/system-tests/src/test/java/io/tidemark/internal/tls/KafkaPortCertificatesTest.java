@@ -29,7 +29,7 @@ class KafkaPortCertificatesTest {
   @TempDir private Path dir;
 
   @Test
-  void the_port_uses_a_mounted_secret_and_follows_the_rotation_of_its_authority() throws Exception {
+  void the_kafka_port_reloads_its_pem_files_during_a_rotation_of_the_certificate_authority() throws Exception {
     CertificateAuthority oldCa =
         new CertificateAuthority(new CertificateAuthority(), Duration.ofHours(10));
     CertificateAuthority newCa = new CertificateAuthority();

@@ -53,7 +53,7 @@ class PemSslEngineProviderTest {
   }
 
   @Test
-  void a_certificate_of_an_intermediate_authority_is_accepted_under_the_root() throws Exception {
+  void a_certificate_from_an_intermediate_ca_is_accepted_when_only_the_root_ca_is_trusted() throws Exception {
     SSLEngineProvider node = provider(intermediate.issue("", PODS, KeyFormat.EC_SEC1), root);
 
     assertThat(isNodeFor(node, node)).isTrue();
@@ -83,7 +83,7 @@ class PemSslEngineProviderTest {
     "CN=Node, other.test, false",
     "'CN=node,CN=other', other.test, false"
   })
-  void a_peer_is_a_node_exactly_if_the_provider_of_akka_says_so(
+  void peer_verification_gives_the_same_result_as_the_rotating_keys_provider_of_akka(
       String subject, String host, boolean isNode) throws Exception {
     ActorSystem own = system(root.issue("CN=node,O=Shop", PODS, KeyFormat.RSA_PKCS8), root);
     SSLEngineProvider peer = provider(root.issue(subject, host, KeyFormat.RSA_PKCS8), root);
@@ -94,7 +94,7 @@ class PemSslEngineProviderTest {
 
   @Test
   @Tag("long")
-  void an_authority_is_trusted_exactly_while_it_is_in_the_bundle() throws Exception {
+  void a_ca_is_no_longer_trusted_after_it_is_removed_from_the_bundle() throws Exception {
     CertificateAuthority next = new CertificateAuthority();
     Issued keys = root.issue("CN=node", PODS, KeyFormat.EC_PKCS8);
     ActorSystem system = system(keys, root, next);
@@ -129,7 +129,7 @@ class PemSslEngineProviderTest {
   }
 
   @Test
-  void a_renewed_certificate_is_not_used_until_its_authority_is_in_the_bundle() throws Exception {
+  void a_renewed_certificate_is_not_used_until_its_ca_is_in_the_bundle() throws Exception {
     Issued old = root.issue("CN=node", PODS, KeyFormat.EC_SEC1);
     CertificateAuthority next = new CertificateAuthority();
     Issued renewed = next.issue("CN=node", PODS, KeyFormat.EC_SEC1);
@@ -149,7 +149,7 @@ class PemSslEngineProviderTest {
   }
 
   @Test
-  void a_truncated_bundle_is_rejected_with_the_name_of_its_file() throws Exception {
+  void a_truncated_ca_bundle_is_rejected_with_an_error_that_names_the_file() throws Exception {
     ActorSystem system = system(root.issue("CN=node", PODS, KeyFormat.EC_SEC1), root, root);
     Path bundle = dir.resolve("0/ca.crt");
     Files.writeString(bundle, Files.readString(bundle).substring(0, (int) Files.size(bundle) - 99));
@@ -159,7 +159,7 @@ class PemSslEngineProviderTest {
   }
 
   @Test
-  void the_expiry_of_the_authorities_is_the_earliest_among_those_that_vouch_for_the_certificate()
+  void the_reported_ca_expiry_is_the_earliest_in_the_certificates_chain_and_ignores_unrelated_cas()
       throws Exception {
     CertificateAuthority unused = new CertificateAuthority(Duration.ofHours(1));
 

@@ -11,7 +11,7 @@ import picocli.CommandLine;
 
 class RaiseFeatureLevelCommandTest {
   @Test
-  void a_refused_connection_names_the_address_and_the_management_port() {
+  void the_error_for_a_refused_connection_names_the_address_and_mentions_the_management_port() {
     String at = "127.0.0.1:" + FreePorts.find(1).get(0);
     RaiseFeatureLevelCommand command =
         CommandLine.populateCommand(new RaiseFeatureLevelCommand(), "--at", at);

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The sequences of an operator's years, with real nodes in this JVM. */
+/** Tests replacing, adding, draining and recovering nodes, with real nodes in this JVM. */
 @Tag("long")
 @Tag("share-operations")
 public class SelfHealingTest {
@@ -160,7 +160,7 @@ public class SelfHealingTest {
   }
 
   @Test
-  void each_node_is_replaced_by_an_empty_one_under_load_and_only_readiness_is_awaited()
+  void wiping_each_node_in_turn_under_load_loses_no_data_if_the_rollout_waits_for_readiness()
       throws IOException {
     start(6, Map.of());
     MachineRef<Long> visits = visitsOn(cluster.startWithoutStorage(4));
@@ -185,7 +185,7 @@ public class SelfHealingTest {
   }
 
   @Test
-  void an_old_copy_of_a_directory_forms_no_majority_and_counts_as_empty() throws IOException {
+  void a_voter_started_from_an_outdated_directory_copy_forms_no_majority_and_no_record_is_lost() throws IOException {
     start(3, Map.of());
     cluster.stop(2);
     copy(cluster.directoryOf(2), dir.resolve("yesterday"));
@@ -214,7 +214,7 @@ public class SelfHealingTest {
   }
 
   @Test
-  void three_nodes_become_five_and_then_the_first_two_are_drained_and_stopped() {
+  void growing_to_five_nodes_and_draining_two_under_load_moves_replicas_and_voters_without_data_loss() {
     start(
         20,
         Map.of(
@@ -278,7 +278,7 @@ public class SelfHealingTest {
   }
 
   @Test
-  void the_last_voter_is_recovered_and_the_old_voters_form_no_second_quorum() throws IOException {
+  void forced_recovery_from_the_last_voter_keeps_all_records_and_returning_old_voters_shut_down() throws IOException {
     start(3, Map.of());
     cluster.crashAll();
     for (int id : List.of(1, 2)) {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class StatusCommandTest {
   @Test
-  void scripts_can_distinguish_a_node_without_status_from_a_wrong_address() {
+  void status_exits_with_3_for_an_unreachable_node_and_with_2_for_a_malformed_address() {
     assertEquals(
         3, Main.execute("status", "--json", "--at", "127.0.0.1:" + FreePorts.find(1).get(0)));
     assertEquals(2, Main.execute("status", "--at", "127.0.0.1"));

@@ -22,32 +22,32 @@ class ByteLineReaderTest {
   }
 
   @Test
-  void an_end_of_line_alone_is_an_empty_line() throws IOException {
+  void a_newline_alone_is_read_as_an_empty_line() throws IOException {
     assertEquals(List.of("", ""), linesOf("\n\n", 10));
   }
 
   @Test
-  void the_last_line_may_have_no_end() throws IOException {
+  void a_last_line_without_a_newline_is_read() throws IOException {
     assertEquals(List.of("a", "b"), linesOf("a\nb", 10));
   }
 
   @Test
-  void a_file_that_ends_with_an_end_of_line_has_no_further_line() throws IOException {
+  void a_trailing_newline_adds_no_empty_line() throws IOException {
     assertEquals(List.of("a", "b"), linesOf("a\nb\n", 10));
   }
 
   @Test
-  void nothing_is_trimmed_or_decoded() throws IOException {
+  void whitespace_and_invalid_utf8_bytes_are_returned_unchanged() throws IOException {
     assertEquals(List.of(" a\r", "\0", "\u00ff\u00fe"), linesOf(" a\r\n\0\n\u00ff\u00fe", 10));
   }
 
   @Test
-  void a_line_may_have_as_many_bytes_as_are_allowed() throws IOException {
+  void a_line_of_exactly_the_maximum_length_is_read_in_full() throws IOException {
     assertEquals(List.of("abc", "d"), linesOf("abc\nd", 3));
   }
 
   @Test
-  void an_overlong_line_keeps_its_length_and_one_byte_beyond_the_limit() throws IOException {
+  void an_overlong_line_is_truncated_to_the_limit_plus_one_byte_and_its_full_length_is_reported() throws IOException {
     Path file = Files.writeString(dir.resolve("file"), "abcdefgh\nx\n", ISO_8859_1);
 
     try (ByteLineReader lines = new ByteLineReader(file, 3)) {
@@ -59,7 +59,7 @@ class ByteLineReaderTest {
   }
 
   @Test
-  void a_line_may_end_where_the_buffer_does() throws IOException {
+  void a_line_that_ends_at_or_near_the_buffer_boundary_is_read_intact() throws IOException {
     for (int around = -2; around <= 2; around++) {
       String first = "a".repeat(BUFFER + around);
 
@@ -69,7 +69,7 @@ class ByteLineReaderTest {
   }
 
   @Test
-  void a_line_may_fill_several_buffers() throws IOException {
+  void a_line_that_spans_several_buffers_is_read_as_one_line() throws IOException {
     String first = "a".repeat(3 * BUFFER + 5);
 
     assertEquals(List.of(first, "b"), linesOf(first + "\nb", 4 * BUFFER));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DemoFilesTest {
   @Test
-  void only_a_target_folder_inside_the_installation_is_left_out(@TempDir Path dir)
+  void source_listing_skips_a_target_folder_inside_the_installation_but_not_above_it(@TempDir Path dir)
       throws IOException {
     Path home = dir.resolve("target/tidemark");
     Files.createDirectories(home.resolve("target"));

@@ -14,7 +14,7 @@ class DemoLedgerTest {
   private final DemoLedger ledger = new DemoLedger(10, 2);
 
   @Test
-  void records_are_dealt_out_over_the_partitions() {
+  void records_are_assigned_to_partitions_round_robin() {
     int first = ledger.sending(bytes(1), 0);
     int second = ledger.sending(bytes(2), 0);
     int third = ledger.sending(bytes(3), 0);
@@ -38,7 +38,7 @@ class DemoLedgerTest {
   }
 
   @Test
-  void acknowledged_records_are_known_by_partition() {
+  void acknowledged_records_are_tracked_per_partition() {
     for (int i = 0; i < 4; i++) {
       ledger.sending(bytes(i), 0);
     }
@@ -52,7 +52,7 @@ class DemoLedgerTest {
   }
 
   @Test
-  void the_first_failure_is_kept() {
+  void all_send_failures_are_counted_and_the_first_error_message_is_kept() {
     ledger.sending(bytes(1), 0);
     ledger.sending(bytes(2), 0);
     assertNull(ledger.firstFailure());
@@ -78,7 +78,7 @@ class DemoLedgerTest {
   }
 
   @Test
-  void after_a_kill_the_longest_stall_is_that_of_the_kill_and_not_of_the_start() {
+  void after_a_node_is_killed_the_longest_stall_is_measured_from_the_kill() {
     ledger.sending(bytes(0), 0);
     ledger.sending(bytes(1), 0);
     ledger.acknowledged(0, 900 * MILLI);
@@ -92,7 +92,7 @@ class DemoLedgerTest {
   }
 
   @Test
-  void the_rate_counts_from_the_first_sending_to_the_last_acknowledgement() {
+  void throughput_is_measured_from_the_first_send_to_the_last_acknowledgement() {
     assertEquals(0, ledger.recordsPerSecond());
     ledger.sending(bytes(0), 0);
     ledger.sending(bytes(1), 400 * MILLI);

@@ -11,7 +11,7 @@ class DivergenceLedgerTest {
   private final DivergenceLedger ledger = new DivergenceLedger();
 
   @Test
-  void an_acknowledged_record_that_was_replaced_is_lost() {
+  void an_acknowledged_record_whose_offset_holds_another_record_is_counted_as_lost() {
     ledger.acknowledged("b", 1);
     ledger.acknowledged("x", 1);
     ledger.consumed(LOG);

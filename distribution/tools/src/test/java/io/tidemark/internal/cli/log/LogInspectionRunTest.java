@@ -98,7 +98,7 @@ class LogInspectionRunTest {
       "DIR: formatVersion 6, directoryId 00000000-0000-0000-0000-000000000000, closed\n";
 
   @Test
-  void a_list_has_a_line_for_each_persistence_id() throws IOException {
+  void log_list_prints_one_line_per_persistence_id() throws IOException {
     assertEquals(
 """
 sequence numbers      offsets                epoch    entries snapshots        bytes  persistence id
@@ -177,7 +177,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void json_has_a_line_for_everything() throws IOException {
+  void a_json_dump_has_one_line_per_directory_snapshot_entry_and_log() throws IOException {
     List<JsonNode> lines = json(InspectionOutput.Task.DUMP, InspectionOutput.Range.ALL);
 
     assertEquals(
@@ -228,7 +228,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void a_damaged_snapshot_and_a_folder_without_its_id_are_reported() throws IOException {
+  void verify_reports_a_corrupt_snapshot_and_a_journal_folder_with_an_unknown_persistence_id() throws IOException {
     Path snapshots = directory.resolve("snapshots/cart%7c%1b%5b2%4a");
     try (Stream<Path> files = Files.list(snapshots)) {
       flip(files.findFirst().orElseThrow(), 42);
@@ -246,7 +246,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void a_torn_write_is_not_damage_and_an_unclosed_directory_is_reported() throws IOException {
+  void verify_passes_but_reports_a_torn_write_and_an_unclean_shutdown() throws IOException {
     Files.delete(directory.resolve("clean-shutdown"));
     byte[] bytes = Files.readAllBytes(segment());
     bytes[800] = 1;
@@ -279,7 +279,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void a_directory_of_a_newer_version_is_not_sound_and_does_not_end_the_run() throws IOException {
+  void verify_reports_a_directory_with_a_newer_format_version_as_damaged_instead_of_throwing() throws IOException {
     Path meta = directory.resolve("meta.properties");
     Files.writeString(
         meta, Files.readString(meta).replaceFirst("format.version=.*", "format.version=99"));

@@ -63,7 +63,7 @@ class ProductionChecksTest extends SourceMutantSuite {
 
   @Tag("long")
   @TestFactory
-  Stream<DynamicTest> a_simulated_node_stops_the_bug_without_the_simulators_checkers(
+  Stream<DynamicTest> production_invariant_checks_detect_injected_commit_truncation_and_vote_bugs_in_a_simulation(
       @TempDir Path directory) throws IOException, ReflectiveOperationException {
     List<SourceMutant> chosen =
         mutants.stream().filter(it -> SIMULATED.contains(it.description())).toList();

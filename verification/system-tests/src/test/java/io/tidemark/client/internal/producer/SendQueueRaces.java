@@ -15,11 +15,11 @@ public final class SendQueueRaces {
 
   public static List<Runnable> scenarios() {
     return List.of(
-        () -> new SendQueueRaces().an_item_that_the_actor_has_missed_wakes_it_again(),
+        () -> new SendQueueRaces().an_item_added_while_the_actor_drains_the_queue_is_handled_once(),
         () -> new SendQueueRaces().each_item_is_rejected_once_when_the_actor_stops());
   }
 
-  private void an_item_that_the_actor_has_missed_wakes_it_again() {
+  private void an_item_added_while_the_actor_drains_the_queue_is_handled_once() {
     add();
 
     race(() -> isWakeUpPending = add(), () -> queue.take(this::handle));

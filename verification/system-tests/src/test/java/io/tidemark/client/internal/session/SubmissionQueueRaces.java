@@ -14,11 +14,11 @@ public final class SubmissionQueueRaces {
 
   public static List<Runnable> scenarios() {
     return List.of(
-        () -> new SubmissionQueueRaces().an_operation_that_the_actor_has_missed_wakes_it_again(),
+        () -> new SubmissionQueueRaces().an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again(),
         () -> new SubmissionQueueRaces().an_operation_that_races_with_close_is_rejected_once());
   }
 
-  private void an_operation_that_the_actor_has_missed_wakes_it_again() {
+  private void an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again() {
     queue.add("first");
 
     race(() -> wakeIf(queue.add("second")), () -> wakeIf(queue.take(1, this::handle)));

@@ -45,7 +45,7 @@ class RollingMigrationTest {
   private AccountLoad accounts;
 
   @Test
-  void a_cluster_changes_from_akka_to_pekko_and_back_and_nothing_is_lost_or_doubled()
+  void rolling_restarts_from_akka_to_pekko_and_back_lose_and_duplicate_no_write()
       throws Exception {
     Path dir = Files.createTempDirectory(Path.of("target"), "migration").toAbsolutePath();
     var launch = new NodeProcesses.Launch(List.of(JavaCommand.JAVA), Main.class, nextOptions::get);

@@ -22,7 +22,7 @@ class BufferPoolTest {
   private final BufferPool pool = new BufferPool();
 
   @Test
-  void the_last_array_of_a_size_that_came_back_is_taken_first() {
+  void the_most_recently_released_array_of_a_size_class_is_reused_first() {
     byte[] first = pool.take(BYTES);
     byte[] second = pool.take(BYTES);
     pool.give(second);
@@ -34,7 +34,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void an_array_always_has_the_requested_capacity() {
+  void an_array_from_the_pool_has_at_least_the_requested_capacity() {
     for (int bytes = 1; bytes < 3 * BufferPool.MAX_FREE_BYTES; bytes = bytes * 3 / 2 + 1) {
       pool.give(new byte[bytes]);
       byte[] array = pool.take(bytes);
@@ -46,7 +46,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void small_arrays_and_arrays_beyond_the_pool_limit_are_not_pooled() {
+  void small_arrays_are_not_pooled_and_an_array_of_the_maximum_size_is_reused() {
     byte[] small = pool.take(BufferPool.MIN_BYTES - 1);
     pool.give(small);
     assertNotSame(small, pool.take(BufferPool.MIN_BYTES - 1));
