@@ -76,7 +76,7 @@ class EntitiesExamplesTest {
   }
 
   @Test
-  void each_example_of_the_page_is_in_this_class() throws IOException {
+  void every_java_example_of_the_entities_guide_appears_in_this_class() throws IOException {
     String source =
         Files.readString(Path.of("src/test/java/io/tidemark/entities/EntitiesExamplesTest.java"));
     List<String> examples =
@@ -93,7 +93,7 @@ class EntitiesExamplesTest {
   }
 
   @Test
-  void a_deposit_reaches_queries_and_an_outbox_until_the_account_is_purged() {
+  void a_deposit_is_visible_to_queries_and_an_outbox_and_a_purge_erases_the_account() {
     TidemarkClient tidemark = Tidemark.get(system).client();
     SharedNode.kit.createTopic("deposits", 1);
     Outbox outbox =

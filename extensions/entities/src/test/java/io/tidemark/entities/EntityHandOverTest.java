@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class EntityHandOverTest {
   @Test
-  void a_rolling_restart_hands_shards_over_without_a_fail_over() {
+  void a_rolling_restart_hands_off_shards_without_triggering_a_failover() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.threeNodes().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
       IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));

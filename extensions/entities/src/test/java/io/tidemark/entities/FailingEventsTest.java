@@ -62,7 +62,7 @@ class FailingEventsTest {
 
   @Test
   @Tag("long")
-  void each_kind_of_bad_event_holds_up_only_its_partition_of_an_outbox_until_a_skip_or_a_purge() {
+  void an_unpublishable_event_blocks_only_its_partition_of_the_outbox_until_it_is_skipped_or_purged() {
     kit.createTopic("poisoned", 1);
     List<String> bad = List.of("throws", "no topic", "no partition", "too large", "future");
     for (int i = 0; i < bad.size(); i++) {
@@ -98,7 +98,7 @@ class FailingEventsTest {
   }
 
   @Test
-  void a_bad_event_holds_up_only_its_partition_of_a_handler_until_a_skip() {
+  void an_event_whose_handler_throws_blocks_only_its_partition_until_it_is_skipped() {
     Notebook.of(idIn("Stuck", 0)).write("x", "2");
     Notebook.of(idIn("Stuck", 1)).write("1");
     EventHandlerRunner<String, Integer> runner =
@@ -128,7 +128,7 @@ class FailingEventsTest {
 
   @Test
   @Tag("long")
-  void an_outbox_refuses_another_entity_type_until_it_is_removed() {
+  void an_outbox_rejects_a_change_of_its_entity_type_until_the_outbox_is_removed() {
     kit.createTopic("retyped", 1);
     Notebook.of(system, "Right|1", "tenant.journal", "").write("passed");
     Notebook.of(system, "Wrong|1", "tenant.journal", "").write("first");

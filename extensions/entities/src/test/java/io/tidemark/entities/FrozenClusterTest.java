@@ -61,14 +61,14 @@ class FrozenClusterTest {
   }
 
   @Test
-  void a_node_continues_from_the_directory() {
+  void a_node_recovers_from_a_data_directory_written_by_the_first_release() {
     try (TidemarkTestKit kit = start(setting("storage.directory", samples.resolve("node")))) {
       new FrozenApplication(kit, false).check();
     }
   }
 
   @Test
-  void a_new_cluster_continues_from_the_backup() {
+  void a_new_cluster_restores_a_backup_written_by_the_first_release() {
     try (TidemarkTestKit kit = start(setting("restore.from", samples.resolve("store")))) {
       result(kit.client().admin().backups().finishRestore());
       new FrozenApplication(kit, false).check();

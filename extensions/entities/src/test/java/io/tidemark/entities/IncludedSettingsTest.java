@@ -73,7 +73,7 @@ class IncludedSettingsTest {
 
   @Test
   @Tag("long")
-  void a_slow_write_stops_no_remembered_entity_although_coordinators_retry_soon() {
+  void a_slow_write_restarts_no_remembered_entity_because_only_shard_coordinators_get_the_short_timeout() {
     String settings =
         INCLUDES
             + """
@@ -115,7 +115,7 @@ class IncludedSettingsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("long")
-  void the_entities_of_a_single_node_can_write_while_they_stop(boolean isSingleton) {
+  void entities_and_singletons_can_persist_events_while_the_only_node_shuts_down(boolean isSingleton) {
     String settings =
         INCLUDES
             + """

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedNode.class)
 class JournalDurableStateStoreTest {
   @TestFactory
-  Stream<DynamicTest> the_suite_for_durable_states_passes() {
+  Stream<DynamicTest> the_durable_state_tck_passes() {
     return DurableStateTck.tests(system);
   }
 
   @Test
-  void errors_name_the_entity_and_the_other_writer() {
+  void errors_for_a_revision_conflict_and_an_oversized_state_name_the_entity_and_the_cause() {
     JournalDurableStateStore states = new JournalDurableStateStore(JournalStores.of(system));
     result(states.upsertObject("Profile|1", 1, "a", ""));
 

@@ -113,8 +113,9 @@ class JournalFailoverTest {
     return outcomes;
   }
 
+  /** Checks scenario j08. */
   @Test
-  void j08_large_snapshots_and_an_outbox_lose_and_repeat_nothing_while_a_leader_is_killed() {
+  void killing_a_leader_loses_no_large_snapshot_and_the_outbox_publishes_each_event_exactly_once() {
     kit.createTopic("letters", 1);
     List<Outbox> outboxes =
         Stream.of(1, 2, 3).map(it -> JournalQueriesTest.startOutbox(kit.node(it))).toList();
@@ -137,8 +138,9 @@ class JournalFailoverTest {
     outboxes.get(0).stop();
   }
 
+  /** Checks scenario j12. */
   @Test
-  void j12_a_long_history_is_replayed_in_order_with_a_bounded_mailbox() {
+  void a_long_history_is_replayed_in_order_with_a_bounded_mailbox() {
     Notebook notebook = notebook("j12");
     for (int i = 0; i < HISTORY; i += 1_000) {
       notebook.write(IntStream.range(i, i + 1_000).boxed().toArray());
@@ -164,7 +166,7 @@ class JournalFailoverTest {
   }
 
   @Test
-  void a_partition_without_a_leader_holds_up_only_its_own_entities() {
+  void a_leaderless_partition_does_not_block_the_entities_of_other_partitions() {
     List<String> ids =
         IntStream.iterate(0, it -> it + 1)
             .mapToObj(it -> "stalled" + it)

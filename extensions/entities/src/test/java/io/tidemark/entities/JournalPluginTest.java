@@ -39,7 +39,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What applications know from Akka's own plugins. */
+/** Checks the behaviour that applications expect from any Akka Persistence plugin. */
 @ExtendWith(SharedNode.class)
 class JournalPluginTest {
   private static final String TOPIC = "__journal.tenant";
@@ -109,7 +109,7 @@ class JournalPluginTest {
 
   @Test
   @Tag("long")
-  void many_more_entities_than_recovery_permits_recover_at_once() {
+  void concurrent_recoveries_that_far_outnumber_the_recovery_permits_all_complete() {
     Supplier<List<Notebook>> crowd =
         () -> IntStream.range(0, 400).mapToObj(it -> Notebook.of("crowd-" + it)).toList();
     crowd.get().stream().map(it -> it.writeAsync("event")).toList().forEach(SharedNode::result);
@@ -118,7 +118,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void plugins_that_are_copied_to_other_ids_find_the_same_data() {
+  void plugins_whose_configuration_is_copied_to_other_plugin_ids_share_the_same_data() {
     Notebook.of("copied").write("a").save("A").write("b");
     result(states("tidemark.entities").upsertObject("copied", 1, "state", ""));
 
@@ -180,7 +180,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void one_partition_orders_a_tag_across_entities_and_another_number_is_refused() {
+  void a_single_partition_journal_orders_tagged_events_across_entities_and_rejects_another_partition_count() {
     List<Integer> written = IntStream.range(0, 20).boxed().toList();
     written.forEach(it -> tenant("ordered" + it * 7919).write(new Tagged(it, Set.of("shop"))));
 
@@ -194,7 +194,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void an_entity_continues_from_a_snapshot_without_events() {
+  void an_entity_with_a_snapshot_but_no_events_in_the_journal_can_persist_and_recover() {
     Notebook.of(system, "ahead", "tenant.journal", "").write(1, 2, 3).save("three");
 
     Notebook.of("ahead").write(4);
@@ -203,7 +203,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void a_good_write_follows_one_whose_adapter_has_thrown() {
+  void a_write_succeeds_after_an_event_adapter_threw_on_the_previous_write() {
     Notebook notebook = tenant("thrown").write(1);
     Supplier<Object> bad = () -> Integer.valueOf("bad");
 
@@ -214,7 +214,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void a_snapshot_does_not_bring_purged_data_back() {
+  void a_snapshot_from_an_entity_instance_that_predates_a_purge_is_rejected() {
     Notebook old = Notebook.of("outlived").write("old");
     result(ReplicatedJournal.get(system).purge("outlived"));
     Notebook.of("outlived").write("new");
@@ -226,7 +226,7 @@ class JournalPluginTest {
 
   @Test
   @Tag("long")
-  void large_events_writes_and_states_are_recovered() {
+  void a_large_event_a_large_atomic_write_and_a_large_durable_state_are_recovered() {
     byte[] large = new byte[16 << 20];
     ThreadLocalRandom.current().nextBytes(large);
     List<Integer> many = IntStream.range(0, 12_000).boxed().toList();
@@ -259,7 +259,7 @@ class JournalPluginTest {
 
   @Test
   @Tag("long")
-  void old_revisions_free_their_space_at_once_while_deleted_events_stay() {
+  void compaction_removes_old_durable_state_revisions_at_once_but_retains_recently_deleted_events() {
     tenant("stays").write((Object) new byte[500_000]).delete(1);
     for (int revision = 1; revision <= 40; revision++) {
       result(states("tenant").upsertObject("cart", revision, new byte[100_000], ""));
@@ -278,7 +278,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void asynchronous_serializers_wait_side_by_side() {
+  void pending_asynchronous_serializations_do_not_block_dispatcher_threads() {
     IntStream.range(0, Waiting.CALLS)
         .mapToObj(it -> Notebook.of("async" + it).writeAsync(new Secret(), "plain"))
         .toList()
@@ -288,7 +288,7 @@ class JournalPluginTest {
   }
 
   @Test
-  void code_that_blocks_one_write_holds_up_only_its_entity() {
+  void a_blocking_event_adapter_delays_only_its_own_entity() {
     CompletableFuture<Object> reached = new CompletableFuture<>();
     CompletableFuture<Object> event = new CompletableFuture<>();
     Supplier<Object> blocks =
@@ -308,7 +308,7 @@ class JournalPluginTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"tidemark.entities.snapshot-store", "tidemark.snapshot-store"})
-  void a_failed_snapshot_keeps_the_earlier_one_with_its_number(String store) {
+  void a_failed_snapshot_save_keeps_the_earlier_snapshot_with_the_same_sequence_number(String store) {
     Notebook notebook = Notebook.of(system, store, "", store).write(1, 2).save("both").delete(2);
 
     failureOf(notebook.saveAsync(new Object()));
@@ -318,7 +318,7 @@ class JournalPluginTest {
 
   @Test
   @Tag("long")
-  void a_deletion_of_all_events_spares_the_next_write() {
+  void deleting_all_events_does_not_delete_an_event_that_is_persisted_right_afterwards() {
     List<String> ids = IntStream.range(0, 100).mapToObj(it -> "reset" + it).toList();
     List<Notebook> all = ids.stream().map(id -> tenant(id).write("old")).toList();
 

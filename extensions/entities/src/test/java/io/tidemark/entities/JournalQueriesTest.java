@@ -77,7 +77,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void queries_by_id_keep_to_their_limits_and_apply_the_event_adapters() {
+  void queries_by_persistence_id_respect_sequence_number_bounds_and_apply_event_adapters() {
     Notebook notebook = Notebook.of("ById|1").write("a", "b").write(7L);
     var live = queries.eventsByPersistenceId("ById|1", 2, 5).runWith(Sink.seq(), system);
     notebook.write("d").write("e", "f");
@@ -93,8 +93,9 @@ class JournalQueriesTest {
     assertSays(failureOf(queries.loadEnvelope("ById|1", 7)), "ById|1 has no event 7");
   }
 
+  /** Checks scenario j09. */
   @Test
-  void j09_a_query_by_tag_continues_after_each_offset_also_inside_an_atomic_write() {
+  void a_query_by_tag_resumes_from_any_offset_even_inside_an_atomic_write() {
     Notebook.of("Tag|1").write(tagged("a", "j09"), "b", tagged("c", "j09"), tagged("d", "j09"));
     Notebook.of("Tag|x2").write(tagged("e", "j09"), tagged("f", "other"));
 
@@ -117,7 +118,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void an_error_in_an_event_adapter_fails_only_its_query() {
+  void an_error_in_an_event_adapter_fails_the_query_and_names_the_entity() {
     Notebook.of("Unlinked|1").write(Notebook.Twice.UNREADABLE);
     var query = JournalQueries.get(system).currentEventsByPersistenceId("Unlinked|1", 0, 1);
 
@@ -125,7 +126,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void ranges_of_slices_have_each_event_once_and_reject_an_offset_of_a_narrower_range() {
+  void slice_ranges_emit_each_event_once_and_queries_reject_an_offset_of_a_narrower_range_or_another_type() {
     List<String> ids =
         IntStream.range(0, 12).mapToObj(it -> "Sliced|" + it * 7919).sorted().toList();
     ids.forEach(it -> Notebook.of(it).write("a"));
@@ -147,7 +148,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_stored_offset_refuses_further_slices_of_its_own_partition() {
+  void a_stored_offset_is_rejected_for_a_wider_slice_range_even_within_the_same_partition() {
     byte[] bytes = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 16, 31).toBytes();
     Offset stored = JournalOffset.of(ByteBuffer.wrap(bytes));
 
@@ -159,7 +160,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void the_list_of_ids_has_each_entity_once_and_no_purged_one() {
+  void persistence_id_queries_emit_each_entity_once_and_omit_purged_entities() {
     Notebook.of("Listed|1").write("a").write("b").delete(2);
     Notebook.of("Listed|2").write("a");
     result(ReplicatedJournal.get(system).purge("Listed|2"));
@@ -219,7 +220,7 @@ class JournalQueriesTest {
 
   @Test
   @Tag("long")
-  void an_akka_projection_restarts_at_its_offset_in_a_database_and_a_caller_waits_for_it() {
+  void a_failed_jdbc_projection_resumes_at_its_stored_offset_and_await_projection_waits_until_it_catches_up() {
     result(JdbcProjection.createTablesIfNotExists(Session::open, system));
     SourceProvider<Offset, akka.persistence.query.typed.EventEnvelope<String>> provider =
         EventSourcedProvider.eventsBySlices(system, JournalQueries.IDENTIFIER, "Jdbc", 0, 1023);
@@ -249,7 +250,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void an_offset_of_huge_and_restored_logs_fits_the_column_of_a_projection() {
+  void an_offset_with_huge_positions_and_epochs_fits_the_255_character_column_of_a_projection_offset_store() {
     JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 0, 1023);
     for (int i = 0; i < 16; i++) {
       offset =
@@ -262,7 +263,7 @@ class JournalQueriesTest {
 
   @Test
   @Tag("long")
-  void running_queries_emit_no_purged_event_and_learn_of_the_purge() {
+  void running_queries_emit_no_purged_events_and_queries_by_persistence_id_fail_after_the_purge() {
     Notebook.of("Gone|1").write("a", "b").write("c");
     Notebook.of("Gone|2").write(IntStream.range(0, 20).boxed().toArray());
     var ids = queries.persistenceIds().filter("Gone|1"::equals).runWith(Sink.queue(), system);
@@ -307,7 +308,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_purge_ends_an_atomic_write_in_an_outbox_and_in_a_query_by_id() {
+  void a_purge_in_the_middle_of_an_atomic_write_hides_the_remaining_events_from_an_outbox_and_a_query_by_id() {
     Notebook.of("Cut|Aa").write("a", "b");
     Notebook.of("Cut|BB").write("kept");
     Notebook.of("CutById|1").write("a", "b");
@@ -342,7 +343,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void scala_gets_sorted_pages_of_ids_and_plain_failures() {
+  void the_scala_api_returns_sorted_pages_of_persistence_ids_and_unwrapped_exceptions() {
     List.of("Paged|c", "Paged|a", "Paged|d", "Paged|b").forEach(it -> Notebook.of(it).write("a"));
     ScalaJournalQueries inScala = new ScalaJournalQueries(queries, Persistence.get(system));
 
@@ -372,7 +373,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_query_by_id_learns_of_a_purge_between_the_snapshot_and_the_events() {
+  void a_query_from_a_snapshot_fails_if_the_entity_is_purged_between_the_snapshot_and_the_events() {
     Notebook.of("Between|1").write("a").save("a").write("b");
     var query = queries.eventsByPersistenceIdStartingFromSnapshot("Between|1", 1, 9, it -> it);
 
@@ -380,7 +381,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_query_by_id_leaves_no_gap_after_its_snapshot() {
+  void a_query_from_a_snapshot_fails_instead_of_skipping_events_that_were_deleted_meanwhile() {
     Notebook retained = Notebook.of("Gap|1").write("a").save("a").write("b");
     var query =
         queries.currentEventsByPersistenceIdStartingFromSnapshot(
@@ -391,7 +392,7 @@ class JournalQueriesTest {
   }
 
   @Test
-  void envelopes_have_their_tags() {
+  void typed_event_envelopes_contain_the_tags_of_the_event() {
     Notebook.of("Typed|1").write(tagged("a", "typed"));
 
     assertEquals(
@@ -404,7 +405,7 @@ class JournalQueriesTest {
 
   @Test
   @Tag("long")
-  void a_snapshot_replaces_the_events_before_it_also_if_they_are_cleaned_and_from_each_offset() {
+  void a_query_from_snapshots_replaces_earlier_events_with_the_snapshot_after_compaction_and_from_any_offset() {
     Notebook.of("Snap|1").write("a").write("b", "c").save("abc").write("d", "e");
     Notebook.of("Snap|2").write("f").save("f!").delete(1);
     Notebook.of("Snap|3").write("g");
@@ -440,9 +441,10 @@ class JournalQueriesTest {
         it -> List.of(new ProducerRecord<>("letters", it.persistenceId(), it.event())));
   }
 
+  /** Checks scenario j10. */
   @Test
   @Tag("long")
-  void j10_a_stopped_outbox_publishes_events_that_were_deleted_meanwhile_and_each_once() {
+  void a_restarted_outbox_publishes_events_that_were_deleted_while_it_was_stopped_exactly_once() {
     TidemarkTestKit kit = SharedNode.kit;
     kit.createTopic("letters", 1);
     Outbox outbox = startOutbox(system);

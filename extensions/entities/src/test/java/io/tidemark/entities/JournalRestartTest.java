@@ -48,7 +48,7 @@ class JournalRestartTest {
   }
 
   @Test
-  void the_index_is_small_and_whole_after_a_restart_from_a_checkpoint() {
+  void the_journal_index_is_complete_and_within_its_size_budget_after_a_restart_from_a_checkpoint() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SharedNode.SETTINGS).start()) {
       Node before = Node.of(kit.node(1));
@@ -58,7 +58,7 @@ class JournalRestartTest {
           .run(kit.node(1))
           .toCompletableFuture()
           .join();
-      // Its size alone makes its partition write a checkpoint.
+      // This snapshot is large enough to make its partition write a checkpoint.
       SerializedPayload large = new SerializedPayload(4, "", ByteBuffer.allocate(17 << 20));
       result(
           new SnapshotStore(before.journal())

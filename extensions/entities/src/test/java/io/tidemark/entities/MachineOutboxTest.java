@@ -65,7 +65,7 @@ class MachineOutboxTest {
 
   @Test
   @Tag("long")
-  void a_failing_event_holds_up_only_its_partition_whose_events_outlast_the_cleaner() {
+  void a_failing_event_blocks_only_its_partition_and_compaction_keeps_the_unpublished_events() {
     var type = type("held-notes");
     MachineSet<?, String> notes = Machines.get(system).init(type);
     kit.createTopic(type.name(), 1);
@@ -109,7 +109,7 @@ class MachineOutboxTest {
 
   @Test
   @Tag("long")
-  void each_event_is_published_once_through_a_stop_a_compaction_and_a_kill() {
+  void each_event_is_published_once_despite_an_outbox_stop_a_compaction_and_a_leader_crash() {
     var type = type("notes");
     try (TidemarkTestKit nodes =
         TidemarkTestKit.threeNodes().onStart((id, it) -> Machines.get(it).init(type)).start()) {
@@ -136,7 +136,7 @@ class MachineOutboxTest {
 
   @Test
   @Tag("long")
-  void a_type_is_removed_only_after_its_outbox_has_published_the_events_of_deleted_machines() {
+  void a_machine_type_cannot_be_removed_until_its_outbox_has_published_the_events_of_deleted_machines() {
     var type = type("retired");
     try (TidemarkTestKit node = TidemarkTestKit.singleNode().start()) {
       node.createTopic("retired", 1);
@@ -162,7 +162,7 @@ class MachineOutboxTest {
   }
 
   @Test
-  void a_node_starts_an_outbox_again_only_after_a_stop() {
+  void starting_an_outbox_that_is_already_running_on_the_node_is_rejected() {
     var type = type("twice");
     Outbox first = publish(system, type);
     assertThrows(IllegalStateException.class, () -> publish(system, type));

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A recovery must not join parts that do not belong together. */
+/** A recovery must not combine a snapshot and events from different attempts or points in time. */
 @ExtendWith(SharedNode.class)
 class MixedRecoveryTest {
   private static final CompletableFuture<Void> FIRST_WAITS = new CompletableFuture<>();
@@ -114,7 +114,7 @@ class MixedRecoveryTest {
   }
 
   @Test
-  void a_restarted_entity_gets_no_event_of_its_failed_recovery() {
+  void a_restarted_entity_receives_no_stale_events_from_its_failed_recovery() {
     Notebook.of("restarted").write("a", true, false);
     Runnable fails =
         () -> {
@@ -126,7 +126,7 @@ class MixedRecoveryTest {
   }
 
   @Test
-  void events_that_a_newer_snapshot_replaces_during_a_recovery_are_not_left_out() {
+  void a_recovery_loses_no_events_when_another_instance_saves_a_snapshot_and_deletes_events_concurrently() {
     Notebook other = Notebook.of("overtaken").write("a").save("a").write("b");
 
     assertEquals(

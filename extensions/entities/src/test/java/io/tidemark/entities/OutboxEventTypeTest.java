@@ -17,7 +17,7 @@ class OutboxEventTypeTest {
   @TempDir Path directory;
 
   @Test
-  void only_a_function_for_the_events_of_the_machine_type_compiles() throws IOException {
+  void an_outbox_function_with_the_wrong_event_type_does_not_compile() throws IOException {
     assertThat(compilerErrorsFor("Ordered")).isEmpty();
     assertThat(compilerErrorsFor("Shipped")).contains("Shipped", "Ordered");
   }

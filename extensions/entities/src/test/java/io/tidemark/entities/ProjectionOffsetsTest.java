@@ -88,7 +88,7 @@ class ProjectionOffsetsTest {
   }
 
   @Test
-  void a_partition_whose_instance_has_never_run_is_behind_until_the_projection_is_removed() {
+  void a_registered_projection_that_has_never_run_counts_as_lagging_until_it_is_removed() {
     Query query = queryOf(IndexKey.type(StreamId.Kind.EVENTS, "Unstarted"));
     List<ProjectionRecordId.Slices> ids =
         query.partitions().stream()
@@ -104,7 +104,7 @@ class ProjectionOffsetsTest {
   }
 
   @Test
-  void a_purge_waits_for_a_projection_and_names_it_after_its_timeout() {
+  void a_purge_waits_for_a_lagging_projection_and_names_the_projection_on_timeout() {
     Query query = queryOf(IndexKey.tag(StreamId.Kind.EVENTS, "closing"));
     StoredProjection projection = start(new ProjectionRecordId.Instance("mail", "0"), query);
     Notebook.of("Projected|1").write(new Tagged("closed", Set.of("closing")));
@@ -122,7 +122,7 @@ class ProjectionOffsetsTest {
   }
 
   @Test
-  void a_write_fails_after_another_instance_has_taken_over_the_record() {
+  void an_offset_write_fails_with_a_conflict_after_another_projection_instance_has_taken_over() {
     ProjectionRecordId id = new ProjectionRecordId.Instance("deposed", "0");
     Query query = queryOf(IndexKey.tag(StreamId.Kind.EVENTS, "deposed"));
     StoredProjection first = start(id, query);

@@ -58,7 +58,7 @@ class PurgeTest {
   }
 
   @Test
-  void a_purge_right_after_the_first_start_of_an_outbox_waits_for_it() {
+  void a_purge_right_after_the_first_start_of_an_outbox_waits_until_the_events_are_published() {
     Notebook.of("Fresh|1").write("closed");
     createOutbox("Fresh");
 
@@ -87,7 +87,7 @@ class PurgeTest {
 
   @Test
   @Tag("long")
-  void a_purge_fails_and_names_a_stopped_outbox_unless_it_is_told_not_to_wait() {
+  void a_purge_times_out_and_names_the_stopped_outbox_but_purge_without_waiting_succeeds() {
     createOutbox("Stopped");
     Notebook.of("Stopped|published").write("published");
     awaitMessages(kit, name, 1);

@@ -76,7 +76,7 @@ class QueryStartTimeTest {
   }
 
   @Test
-  void a_clock_that_goes_back_leaves_no_gap_in_the_events_of_an_entity() {
+  void a_query_from_a_timestamp_omits_no_later_event_whose_writer_had_a_slow_clock() {
     write("Skewed|1", 1, 900, "before");
     write("Skewed|1", 2, 1_100, "first");
     write("Skewed|1", 3, 950, "slow clock");
@@ -88,7 +88,7 @@ class QueryStartTimeTest {
   }
 
   @Test
-  void a_live_query_waits_for_a_time_that_no_event_has_reached_yet() {
+  void a_live_query_from_a_future_timestamp_skips_events_until_one_reaches_that_timestamp() {
     write("Awaited|1", 1, 100, "old");
     CompletionStage<EventEnvelope<String>> first =
         queries.<String>eventsBySlices("Awaited", 0, 1023, at(1_000)).runWith(Sink.head(), system);
@@ -102,7 +102,7 @@ class QueryStartTimeTest {
   }
 
   @Test
-  void queries_by_tag_and_of_durable_state_can_start_now() {
+  void tag_and_durable_state_queries_from_the_current_timestamp_emit_only_later_writes() {
     JournalDurableStateStore states = new JournalDurableStateStore(JournalStores.of(system));
     Notebook notebook = Notebook.of("from-now").write(new Tagged("old", Set.of("from-now")));
     result(states.upsertObject("old-state", 1, "old", "from-now"));

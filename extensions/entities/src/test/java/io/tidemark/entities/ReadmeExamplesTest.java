@@ -115,7 +115,7 @@ class ReadmeExamplesTest {
   }
 
   @Test
-  void the_counter_hands_out_each_number_once() {
+  void the_counter_state_machine_returns_consecutive_invoice_numbers() {
     record Add(long amount) implements Command<Long, Long> {}
     record Added(long amount) {}
 
@@ -135,7 +135,7 @@ class ReadmeExamplesTest {
   }
 
   @Test
-  void the_replicated_journal_has_the_deposit_of_a_sharded_account() {
+  void the_deposit_of_a_sharded_account_is_stored_in_the_replicated_journal() {
     var accounts = EntityTypeKey.create(Account.Deposit.class, "Account");
     ClusterSharding sharding = ClusterSharding.get(system);
     sharding.init(Entity.of(accounts, entity -> new Account(entity.getEntityId())));
@@ -156,7 +156,7 @@ class ReadmeExamplesTest {
   }
 
   @Test
-  void the_readme_shows_these_examples() throws IOException {
+  void every_java_example_of_the_readme_appears_in_this_class() throws IOException {
     String source =
         Files.readString(Path.of("src/test/java/io/tidemark/entities/ReadmeExamplesTest.java"));
 

@@ -48,8 +48,9 @@ class ReplicatedJournalTest {
     }
   }
 
+  /** Checks scenario j01. */
   @Test
-  void j01_a_second_writer_is_refused_and_its_error_names_the_first() {
+  void a_second_writer_of_an_entity_is_rejected_with_an_error_that_names_the_first_writer() {
     Notebook one = Notebook.of("j01");
     Notebook other = Notebook.of("j01");
     other.recovered();
@@ -61,9 +62,10 @@ class ReplicatedJournalTest {
     assertEquals(List.of("a", "b"), Notebook.of("j01").recovered());
   }
 
+  /** Checks scenario j05. */
   @Test
   @Tag("long")
-  void j05_a_deletion_that_ends_inside_an_atomic_write_keeps_its_rest() {
+  void deleting_up_to_the_middle_of_an_atomic_write_keeps_its_remaining_events() {
     Notebook.of("j05").write("a").write("b", "c", "d").write("e").delete(3);
     assertEquals(List.of("d", "e"), Notebook.of("j05").recovered());
 
@@ -72,8 +74,9 @@ class ReplicatedJournalTest {
     assertEquals(List.of("d", "e"), Notebook.of("j05").recovered());
   }
 
+  /** Checks scenario j06. */
   @Test
-  void j06_rejected_events_name_the_entity_and_a_good_one_follows() {
+  void unserializable_and_oversized_events_are_rejected_with_the_entity_id_and_the_next_write_succeeds() {
     Notebook notebook = Notebook.of("j06");
 
     Throwable unknown = failureOf(notebook.writeAsync(new Object()));
@@ -101,7 +104,7 @@ class ReplicatedJournalTest {
 
   @Test
   @Tag("long")
-  void a_purged_entity_starts_again_and_its_bytes_leave_the_log() {
+  void a_purged_entity_recovers_as_empty_and_compaction_erases_its_data_from_the_log() {
     Notebook.of("purged").write("secret").save("secret");
 
     result(journal.purge("purged"));
@@ -138,7 +141,7 @@ class ReplicatedJournalTest {
   }
 
   @Test
-  void the_past_of_an_entity_that_began_with_a_snapshot_begins_with_it() {
+  void state_at_starts_from_the_snapshot_if_the_history_of_an_entity_begins_with_a_snapshot() {
     Notebook.of("seeded").save("A");
     Notebook.of(SharedNode.system, "imported", "akka.persistence.journal.inmem", "")
         .write("a")
@@ -154,7 +157,7 @@ class ReplicatedJournalTest {
   }
 
   @Test
-  void the_state_at_a_past_moment_comes_from_events_or_else_from_a_snapshot() {
+  void state_at_replays_events_and_falls_back_to_a_snapshot_if_the_events_are_deleted() {
     Notebook notebook = Notebook.of("past").write("a");
     Instant first = moment();
     notebook.write("b").save("AB").write("c");

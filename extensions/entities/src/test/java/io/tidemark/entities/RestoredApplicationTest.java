@@ -96,7 +96,7 @@ class RestoredApplicationTest {
   private volatile CompletionStage<Integer> firstAnswer;
 
   @Test
-  void the_first_call_sees_the_backup_and_timers_jobs_and_outboxes_wait_for_the_operator()
+  void the_first_request_sees_restored_data_and_timers_jobs_and_outboxes_pause_until_the_restore_is_finished()
       throws Exception {
     TidemarkTestKit site =
         TidemarkTestKit.singleNode()

@@ -37,7 +37,7 @@ class RollingFailoverTest {
 
   @Test
   @Timeout(900)
-  void no_entity_runs_twice_while_tidemark_and_failover_are_rolled_in_and_failover_is_rolled_out()
+  void no_entity_runs_twice_during_rolling_deployments_that_add_tidemark_and_enable_and_disable_fast_failover()
       throws Exception {
     System.out.println("The members' logs are in " + dir);
     Files.writeString(

@@ -190,7 +190,7 @@ class ShutdownOrderTest {
   }
 
   @Test
-  void a_single_node_works_until_its_entities_have_stopped_and_then_releases_its_locks() {
+  void a_stopping_single_node_serves_requests_until_its_entities_have_stopped_and_then_releases_its_locks() {
     start(TidemarkTestKit.singleNode(), 1);
     // The shard region buffers the messages that arrive while it stops, and no node will take them.
     ActorSystem<Void> node = kit.node(1);
@@ -205,7 +205,7 @@ class ShutdownOrderTest {
   }
 
   @Test
-  void a_single_node_that_leaves_the_cluster_works_until_its_entities_have_stopped() {
+  void a_single_node_that_leaves_the_cluster_serves_requests_until_its_entities_have_stopped() {
     start(TidemarkTestKit.singleNode(), 1);
     ActorSystem<Void> node = kit.node(1);
 
@@ -252,7 +252,7 @@ class ShutdownOrderTest {
   }
 
   @Test
-  void entities_keep_working_on_the_first_and_the_second_of_three_nodes_that_stop() {
+  void stopping_entities_can_still_use_tidemark_when_two_of_three_nodes_shut_down_in_turn() {
     start(TidemarkTestKit.threeNodes(), 3);
     int first = nodeOfSingleton();
     int second = first % 3 + 1;
@@ -270,7 +270,7 @@ class ShutdownOrderTest {
   }
 
   @Test
-  void nodes_that_stop_at_once_wait_for_the_entities_of_the_slowest_node() {
+  void nodes_that_shut_down_simultaneously_wait_for_the_entities_of_the_slowest_node() {
     start(TidemarkTestKit.threeNodes(), 3);
     int slowest = nodeOfSingleton();
     applications.get(slowest).mayWork = lastWorkOf("[^" + slowest + "]/.*");

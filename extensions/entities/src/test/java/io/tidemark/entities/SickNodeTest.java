@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The simulator's profile {@code links} has the rules. These tests show them with Akka. */
+/** Checks on real nodes the failover rules that the simulator's profile {@code links} covers. */
 @Tag("long")
 class SickNodeTest {
   /** A busy machine must not look like a fault. Akka's detector only counts for broken links. */
@@ -91,7 +91,7 @@ class SickNodeTest {
   }
 
   @Test
-  void all_work_of_a_node_that_is_cut_off_stops_but_its_other_streams_continue() {
+  void the_workers_of_an_isolated_node_move_without_overlap_while_its_unrelated_streams_keep_running() {
     try (TidemarkTestKit kit = threeNodes(PATIENT)) {
       int oldest = startWorkers(kit);
       AtomicInteger others = new AtomicInteger();
@@ -107,7 +107,7 @@ class SickNodeTest {
   }
 
   @Test
-  void a_node_that_leaves_ends_its_lease_before_the_others_remove_it() {
+  void a_leaving_node_gives_up_its_lease_before_it_is_removed_from_the_cluster() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
       ActorSystem<Void> node = kit.node(1);
@@ -131,7 +131,7 @@ class SickNodeTest {
   }
 
   @Test
-  void blocked_dispatchers_and_an_outage_end_no_node_and_a_broken_link_ends_one() {
+  void blocked_dispatchers_and_a_full_network_outage_down_no_node_but_a_broken_link_downs_exactly_one() {
     try (TidemarkTestKit kit = threeNodes(PATIENT)) {
       nodesOf(kit).forEach(Counters::host);
       awaitRegions(kit.node(1));

@@ -29,7 +29,7 @@ class StateQueriesTest {
   }
 
   @Test
-  void a_query_gets_only_the_newest_revision_and_then_the_purge() {
+  void a_changes_query_emits_only_the_newest_revision_and_reports_a_purge_as_a_deletion() {
     result(states.upsertObject("Newest|1", 1, "a", "newest"));
     result(states.upsertObject("Newest|1", 2, "b", "newest"));
     result(states.upsertObject("Newest|1", 3, new byte[1 << 20], "newest"));
@@ -50,7 +50,7 @@ class StateQueriesTest {
   }
 
   @Test
-  void a_state_that_changes_during_a_current_query_comes_once() {
+  void a_durable_state_that_is_updated_during_a_current_changes_query_is_emitted_once() {
     byte[] page = new byte[300_000];
     result(states.upsertObject("Hot|Aa", 1, page, "hot"));
     result(states.upsertObject("Hot|BB", 1, page, "hot"));

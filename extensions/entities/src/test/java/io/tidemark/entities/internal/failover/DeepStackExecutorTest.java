@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class DeepStackExecutorTest {
-  /** With usual stacks, 500 end the JVM. */
+  /** With the default stack size, 500 stashed commands cause a fatal stack overflow. */
   private static final int COMMANDS = 4_000;
 
   private static final class Entity extends EventSourcedBehavior<String, String, Integer> {
@@ -48,7 +48,7 @@ class DeepStackExecutorTest {
   }
 
   @Test
-  void commands_that_waited_for_an_entity_do_not_end_the_jvm() throws InterruptedException {
+  void unstashing_thousands_of_commands_does_not_overflow_the_stack_of_an_entity() throws InterruptedException {
     CountDownLatch reads = new CountDownLatch(COMMANDS);
     ActorSystem<Void> system =
         ActorSystem.create(

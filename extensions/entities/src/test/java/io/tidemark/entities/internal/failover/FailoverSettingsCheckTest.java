@@ -43,13 +43,13 @@ class FailoverSettingsCheckTest {
     "akka.cluster.split-brain-resolver.stable-after = 30 s, min-number-of-hand-over-retries = 33",
     "akka.actor.default-mailbox.mailbox-type = Mine, Remove this setting"
   })
-  void an_unsafe_setting_is_refused_with_its_remedy(String setting, String remedy) {
+  void an_unsafe_setting_is_rejected_with_a_message_that_says_how_to_fix_it(String setting, String remedy) {
     assertThatThrownBy(() -> FailoverSettingsCheck.check(config(setting)))
         .hasMessageContaining(remedy);
   }
 
   @Test
-  void a_deployment_that_hides_one_of_ours_causes_a_warning() {
+  void an_actor_deployment_that_shadows_a_deployment_of_tidemark_causes_a_warning() {
     assertLinesMatch(
         List.of(".*/sharding/orders/\\* .*small stacks.*"),
         warnings("akka.actor.deployment.\"/sharding/orders\".dispatcher = mine"));
@@ -59,7 +59,7 @@ class FailoverSettingsCheckTest {
   }
 
   @Test
-  void another_mailbox_for_children_or_another_default_causes_a_warning() {
+  void overriding_the_mailbox_of_entity_children_or_the_default_dispatcher_type_causes_a_warning() {
     assertLinesMatch(
         List.of("The actors at /sharding/.*two nodes.*"),
         warnings("akka.actor.deployment.\"/sharding/*/*/*/worker\".mailbox = mine"));

@@ -84,7 +84,7 @@ class FastFailoverTest {
 
   @Test
   @Tag("share-disaster-recovery")
-  void entities_run_once_when_two_voters_restart_while_the_third_is_cut_off() {
+  void no_entity_runs_twice_when_two_voters_restart_while_the_third_is_isolated() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.threeNodes()
             .withNetworkFaults()
@@ -119,7 +119,7 @@ class FastFailoverTest {
       ActorSystem<Void> ready = kit.node(1);
       host(ready);
       ask(ready, "first");
-      // Its ID is taken.
+      // The quorum rejects this node, because its broker ID is already in use.
       ActorSystem<Void> unready =
           beside(ready, 1, Map.of("tidemark.storage.directory", dir.toString()));
       try {
@@ -138,7 +138,7 @@ class FastFailoverTest {
   }
 
   @Test
-  void the_other_nodes_take_the_entities_of_the_only_voter() {
+  void entities_move_to_the_other_nodes_when_the_only_voter_crashes() {
     List<ActorSystem<Void>> others = new ArrayList<>();
     String quick =
         "tidemark.controller.session-timeout = 5 s, akka.cluster.failure-detector.acceptable-heartbeat-pause = 3 s";

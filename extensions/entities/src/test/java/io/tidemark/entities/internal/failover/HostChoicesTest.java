@@ -63,7 +63,7 @@ class HostChoicesTest {
   }
 
   @Test
-  void without_a_node_entities_run_and_get_large_stacks() {
+  void entities_run_on_the_deep_stack_dispatcher_even_without_a_tidemark_node() {
     assertThat(start(Props.empty()).thread()).contains("-entities-");
   }
 
@@ -74,7 +74,7 @@ class HostChoicesTest {
     "own-mailbox, akka.actor.default-dispatcher, -entities-",
     "wrapped-mailbox, own-pool, own-pool"
   })
-  void an_entity_keeps_its_choices_and_checks_the_lease_before_each_message(
+  void an_entity_keeps_its_custom_mailbox_and_dispatcher_and_processes_no_message_without_a_lease(
       String mailbox, String dispatcher, String thread) {
     Started started =
         start(MailboxSelector.fromConfig(mailbox).withDispatcherFromConfig(dispatcher));
@@ -113,7 +113,7 @@ class HostChoicesTest {
   }
 
   @Test
-  void an_entity_that_checks_the_lease_nowhere_is_refused() {
+  void an_entity_is_suspended_if_neither_its_mailbox_nor_its_dispatcher_checks_the_lease() {
     Started started =
         start(MailboxSelector.fromConfig("own-mailbox").withDispatcherFromConfig("own-pool"));
 
@@ -124,7 +124,7 @@ class HostChoicesTest {
   }
 
   @Test
-  void a_coordinator_keeps_the_removal_margin_under_a_deployment_of_the_application() {
+  void a_shard_coordinator_keeps_its_removal_margin_mailbox_under_a_custom_actor_deployment() {
     start(Props.empty());
     var coordinator =
         kit.system()
@@ -138,7 +138,7 @@ class HostChoicesTest {
   }
 
   @Test
-  void a_member_that_cannot_keep_the_promise_of_its_role_terminates_when_another_joins() {
+  void a_member_with_the_failover_role_but_no_tidemark_node_terminates_when_another_member_joins() {
     start(Props.empty());
     ActorTestKit other = ActorTestKit.create(kit.system().name(), kit.system().settings().config());
     try {

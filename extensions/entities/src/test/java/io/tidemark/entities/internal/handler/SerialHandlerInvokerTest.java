@@ -14,7 +14,7 @@ class SerialHandlerInvokerTest {
   private final CompletableFuture<String> first = new CompletableFuture<>();
 
   @Test
-  void a_call_waits_for_the_one_before_it() {
+  void a_handler_invocation_waits_for_the_previous_invocation_and_runs_even_if_that_fails() {
     SerialHandlerInvoker calls = new SerialHandlerInvoker(Runnable::run, Duration.ofDays(1));
     calls.run(() -> first);
     var second = calls.run(() -> CompletableFuture.completedFuture("b"));
@@ -26,7 +26,7 @@ class SerialHandlerInvokerTest {
   }
 
   @Test
-  void a_call_that_hangs_lets_the_next_one_run_and_may_still_complete() {
+  void a_timed_out_handler_invocation_unblocks_the_next_invocation_and_can_still_complete() {
     SerialHandlerInvoker calls = new SerialHandlerInvoker(Runnable::run, Duration.ofMillis(1));
     var hanging = calls.run(() -> first);
 

@@ -10,7 +10,7 @@ class LocalWriteTrackerTest {
   private final LocalWriteTracker writes = new LocalWriteTracker();
 
   @Test
-  void only_a_stamp_from_after_the_end_of_a_write_is_valid() {
+  void a_stamp_is_valid_only_if_it_was_taken_after_the_last_write_of_the_entity_completed() {
     CompletableFuture<Void> write = new CompletableFuture<>();
     var before = writes.stamp("cart");
     writes.track("cart", write);

@@ -23,7 +23,7 @@ class RecoveryPermitsTest {
   }
 
   @Test
-  void short_recoveries_need_an_eighth_of_the_batches_while_replays_stay_limited() {
+  void lending_permits_batches_short_recoveries_eight_times_better_without_exceeding_the_replay_limit() {
     RecoveryPermits<Integer> permits = requested(50, 10_000);
     Set<Integer> started = new HashSet<>();
     int batches = 0;
@@ -51,7 +51,7 @@ class RecoveryPermitsTest {
   }
 
   @Test
-  void no_additional_recovery_starts_while_none_finishes_unless_a_partition_is_unavailable() {
+  void lent_permits_start_no_extra_recoveries_before_any_recovery_finishes_unless_a_partition_is_unavailable() {
     RecoveryPermits<Integer> permits = requested(2, 10);
     permits.grant(0).forEach(permits::lend);
     assertThat(permits.grant(0)).isEmpty();
@@ -62,7 +62,7 @@ class RecoveryPermitsTest {
   }
 
   @Test
-  void a_long_replay_does_not_make_a_started_recovery_time_out() {
+  void a_recovery_that_lent_its_permit_to_a_long_replay_gets_a_permit_back_after_20_seconds() {
     RecoveryPermits<Integer> permits = requested(1, 10);
     permits.grant(0).forEach(it -> permits.release(it, 0));
     permits.grant(0).forEach(permits::lend);

@@ -39,7 +39,7 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_silent_broker_has_no_lease_once_it_is_revoked() {
+  void an_expired_broker_session_is_over_as_soon_as_the_lease_is_revoked() {
     change(FIRST, false, false, 0);
     assertFalse(sessions.isOver(FIRST, 0));
     change(FIRST, true, true, 10);
@@ -47,7 +47,7 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_broker_that_others_report_dead_may_live_for_a_session() {
+  void a_revoked_but_unexpired_broker_session_is_over_only_after_the_session_timeout() {
     change(FIRST, true, false, 10);
     change(FIRST, true, false, 1_000);
     assertFalse(sessions.isOver(FIRST, 10 + SESSION - 1));
@@ -55,14 +55,14 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_fence_alone_ends_no_session() {
+  void fencing_a_broker_without_revoking_its_lease_does_not_end_its_session() {
     revokes = false;
     change(FIRST, true, true, 10);
     assertFalse(sessions.isOver(FIRST, 10 * SESSION));
   }
 
   @Test
-  void stale_metadata_ends_no_session() {
+  void stale_metadata_does_not_end_the_session_of_a_newer_broker_incarnation() {
     change(FIRST, false, false, 0);
     change(SECOND, false, false, 0);
     offset = 0;
@@ -71,7 +71,7 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_broker_that_was_replaced_may_live_for_a_session() {
+  void the_session_of_a_replaced_broker_incarnation_is_over_only_after_the_session_timeout() {
     change(FIRST, false, false, 0);
     change(SECOND, false, false, 10);
     assertFalse(sessions.isOver(FIRST, 10 + SESSION - 1));

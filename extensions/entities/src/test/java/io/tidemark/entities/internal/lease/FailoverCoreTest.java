@@ -69,7 +69,7 @@ class FailoverCoreTest {
     return new UUID(9, uid);
   }
 
-  /** The lease of a fenced one is revoked. */
+  /** Returns a registered broker. If the broker is fenced, its lease is also revoked. */
   private static RegisteredBroker broker(int id, long uid, boolean fenced, boolean expired) {
     return broker(id, uid, 1, fenced, expired);
   }
@@ -102,7 +102,7 @@ class FailoverCoreTest {
     done.addAll(core.metadataChanged(offset++, brokers.values(), now));
   }
 
-  /** The quorum answers what it is asked. */
+  /** Advances the time, and lets the quorum confirm every lease request. */
   private void pass(long now, OtherMember... others) {
     for (FailoverEffect effect : core.timePassed(cluster(others), now)) {
       if (effect instanceof Confirm confirm) {
@@ -125,7 +125,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void entities_run_when_the_quorum_has_confirmed_the_session() {
+  void a_node_gets_its_lease_when_the_quorum_confirms_its_broker_session() {
     pass(0, OTHER);
     assertThat(core.leaseEndsAt()).as("not registered yet").isLessThan(0);
 
@@ -136,7 +136,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void only_members_that_can_get_a_lease_are_ready() {
+  void fenced_members_and_unregistered_incarnations_are_not_ready_for_shards() {
     change(0, broker(2, 2, false, false), broker(3, 3, true, false), broker(4, 4, false, false));
     OtherMember fenced = new OtherMember("h:3", 3, true, true, false);
     OtherMember restarted = new OtherMember("h:4", 44, true, true, false);
@@ -145,7 +145,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_silent_member_is_removed_when_its_lease_is_revoked() {
+  void a_member_whose_session_has_expired_is_downed_when_its_lease_is_revoked() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     pass(0, OTHER);
     assertFalse(isDowned(OTHER));
@@ -159,7 +159,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_member_that_others_report_dead_is_removed_when_its_lease_has_ended() {
+  void a_member_that_is_reported_dead_is_downed_only_after_its_lease_has_expired() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     change(10 * MS, broker(2, 2, true, false));
     pass(1_900 * MS, OTHER);
@@ -170,7 +170,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_restarted_node_is_a_new_member_and_the_old_member_is_removed_after_its_lease() {
+  void after_a_restart_only_the_old_incarnation_is_downed_and_only_after_its_lease_has_expired() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     OtherMember again = new OtherMember("h:2", 3, true, true, false);
     change(10 * MS, broker(2, 3, false, false));
@@ -183,7 +183,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_node_whose_lease_is_revoked_ends_and_never_gets_a_lease_again() {
+  void a_node_whose_lease_is_revoked_shuts_down_and_never_gets_a_lease_again() {
     change(0, broker(1, 1, false, false));
     pass(0);
     change(10 * MS, broker(1, 1, true, false));
@@ -197,7 +197,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_node_whose_id_another_process_has_taken_ends() {
+  void a_node_shuts_down_when_another_process_registers_with_its_broker_id() {
     change(0, broker(1, 1, false, false));
     change(10 * MS, broker(1, 5, false, false));
 
@@ -205,7 +205,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_fenced_node_continues_when_nobody_has_taken_over() {
+  void a_node_that_is_fenced_and_unfenced_without_a_revocation_keeps_running_and_renews_its_lease() {
     RegisteredBroker self = broker(1, 1, false, false);
     change(0, self);
     pass(0);
@@ -218,7 +218,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_fenced_member_is_not_removed_before_its_lease_is_revoked() {
+  void a_fenced_member_is_not_downed_before_its_lease_is_revoked() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(true));
     passUntil(0, 100 * MS, OTHER);
 
@@ -251,7 +251,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_starting_member_that_misses_its_heartbeats_gets_two_more_sessions_to_return() {
+  void a_starting_member_that_misses_heartbeats_gets_a_grace_period_of_two_session_timeouts() {
     change(SESSION, joinLater(SESSION).asFenced(true));
     passUntil(SESSION, 3 * SESSION - 100 * MS, OTHER);
     assertEquals(List.of(), revocations());
@@ -261,7 +261,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_starting_member_that_has_crashed_gets_no_extra_time() {
+  void a_starting_member_that_has_crashed_loses_its_lease_without_a_grace_period() {
     change(SESSION, joinLater(SESSION).asFenced(false).asExpiredWhileFenced());
     passUntil(SESSION, SESSION + 600 * MS, OTHER);
 
@@ -269,7 +269,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_member_that_has_finished_starting_gets_no_extra_time() {
+  void a_fully_started_member_that_misses_heartbeats_loses_its_lease_without_a_grace_period() {
     change(8 * SESSION, joinLater(8 * SESSION).asFenced(true));
     passUntil(8 * SESSION, 8 * SESSION + 600 * MS, OTHER);
 
@@ -277,7 +277,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void of_two_members_with_a_broken_link_the_younger_one_loses_its_lease() {
+  void a_node_revokes_the_lease_of_a_younger_member_when_their_link_stays_broken() {
     startThree();
     observed.add(new Observation(1, 3));
     passUntil(100 * MS, PATIENCE, OTHER, CUT);
@@ -307,7 +307,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_broken_link_between_two_others_does_not_concern_a_node() {
+  void a_node_takes_no_action_on_a_broken_link_between_two_other_members() {
     startThree();
     observed.add(new Observation(2, 3));
     passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
@@ -317,7 +317,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void time_without_a_quorum_does_not_count_against_a_link() {
+  void time_without_a_quorum_does_not_count_towards_the_timeout_for_a_broken_link() {
     startThree();
     OtherMember voter = new OtherMember("h:2", 2, false, true, false);
     observed.add(new Observation(1, 2));
@@ -329,7 +329,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void an_unreachable_member_that_never_was_in_service_does_not_stay_for_ever() {
+  void an_unreachable_member_that_never_registered_as_a_broker_is_downed_after_a_timeout() {
     change(0, broker(1, 1, false, false));
     OtherMember stranger = new OtherMember("h:7", 7, false, true, false);
     for (long now = 0; now < PATIENCE; now += 100 * MS) {
@@ -357,7 +357,7 @@ class FailoverCoreTest {
     assertEquals(2, reports("Entities run on node 1"));
   }
 
-  /** From one second to another, the quorum answers nothing. */
+  /** Advances the time over the given range of seconds, without responses from the quorum. */
   private void passAlone(int from, int to, OtherMember... others) {
     for (int second = from; second <= to; second++) {
       done.addAll(core.timePassed(cluster(others), second * 1_000 * MS));
@@ -371,7 +371,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void without_a_quorum_the_larger_side_continues_and_later_removes_the_rest() {
+  void without_a_quorum_the_majority_side_resumes_its_entities_and_later_downs_the_unreachable_member() {
     startThree();
     passAlone(1, 10, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(SESSION);
@@ -385,7 +385,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void without_a_quorum_half_of_the_members_wait() {
+  void without_a_quorum_exactly_half_of_the_members_neither_run_entities_nor_down_the_other_half() {
     startThree();
     passAlone(1, 60, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(SESSION);
@@ -393,7 +393,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void without_a_quorum_a_node_that_was_suspended_waits_again() {
+  void without_a_quorum_a_process_pause_restarts_the_wait_for_the_keep_majority_fallback() {
     startThree();
     passAlone(1, 20, OTHER, CUT);
     passAlone(60, 61, OTHER, CUT);
@@ -401,7 +401,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_quorum_on_the_smaller_side_runs_no_entities_and_restarts_when_the_others_are_back() {
+  void a_minority_node_with_the_quorum_runs_no_entities_and_shuts_down_when_a_restarted_member_appears() {
     startThree();
     change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
     pass(20 * MS, OTHER, CUT);
@@ -414,7 +414,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void an_overruled_node_continues_when_most_members_have_kept_it() {
+  void a_node_that_was_in_the_minority_regains_its_lease_after_a_delay_if_the_majority_did_not_down_it() {
     startThree();
     passAlone(1, 60, new OtherMember("h:2", 2, false, true, false), CUT);
     passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
@@ -425,14 +425,14 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_joining_member_makes_no_majority() {
+  void a_joining_member_does_not_count_towards_the_keep_majority_fallback() {
     startThree();
     passAlone(1, 60, CUT, new OtherMember("h:4", 4, true, false, false));
     assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
   @Test
-  void a_node_that_another_cannot_reach_does_not_run_without_a_lease() {
+  void a_node_that_another_member_cannot_reach_does_not_use_the_keep_majority_fallback() {
     startThree();
     observed.add(new Observation(2, 1));
     passAlone(1, 60, OTHER, CUT);
@@ -440,14 +440,14 @@ class FailoverCoreTest {
   }
 
   @Test
-  void among_voters_nothing_runs_without_a_lease() {
+  void the_keep_majority_fallback_is_not_used_if_all_members_are_voters() {
     startThree();
     passAlone(1, 60, OTHER);
     assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
   @Test
-  void a_restored_quorum_gives_a_silent_member_time_to_detect_its_isolation() {
+  void after_a_quorum_outage_an_unreachable_member_gets_time_to_detect_its_isolation_before_it_is_downed() {
     startThree();
     passAlone(1, 20, OTHER);
     change(20_000 * MS, broker(3, 3, true, true));
@@ -461,7 +461,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_new_node_lets_an_older_node_down_a_silent_member() {
+  void a_newly_started_node_leaves_the_downing_of_an_unreachable_member_to_an_older_node() {
     startThree();
     change(10 * MS, broker(3, 3, true, true));
     passUntil(20 * MS, 5_000 * MS, new OtherMember("h:2", 2, true, true, true), CUT);
@@ -469,7 +469,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void members_that_the_quorum_reaches_do_not_outnumber_a_node() {
+  void a_node_keeps_its_lease_if_the_unreachable_majority_still_has_sessions_with_the_quorum() {
     startThree();
     pass(20 * MS, new OtherMember("h:2", 2, false, true, false), CUT);
     assertThat(core.leaseEndsAt()).isGreaterThan(0);

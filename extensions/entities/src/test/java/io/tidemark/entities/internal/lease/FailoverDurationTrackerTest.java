@@ -39,7 +39,7 @@ class FailoverDurationTrackerTest {
   }
 
   @Test
-  void downtime_includes_the_session_of_a_silent_node_even_if_the_metadata_arrives_last() {
+  void downtime_includes_the_session_timeout_of_a_silent_node_even_if_the_metadata_arrives_after_its_removal() {
     times.removed(22, 5_000);
     times.metadataChanged(List.of(SILENT), 1, 5_010);
 
@@ -47,7 +47,7 @@ class FailoverDurationTrackerTest {
   }
 
   @Test
-  void downtime_includes_the_election_after_a_silent_controller() {
+  void downtime_includes_the_controller_election_if_the_failed_node_was_the_active_controller() {
     times.confirmed(2, 1_000);
     times.confirmed(3, 2_200);
     times.metadataChanged(List.of(SILENT), 3, 4_200);
@@ -57,7 +57,7 @@ class FailoverDurationTrackerTest {
   }
 
   @Test
-  void a_node_that_restarts_before_it_is_fenced_is_reported() {
+  void downtime_is_measured_for_a_node_that_restarts_before_it_is_fenced() {
     times.metadataChanged(List.of(broker(23)), 1, 100);
     times.removed(22, 300);
 

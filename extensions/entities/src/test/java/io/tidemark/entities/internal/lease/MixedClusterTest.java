@@ -27,7 +27,7 @@ class MixedClusterTest {
   }
 
   @Test
-  void no_entity_runs_twice_whatever_the_sides_of_a_partition_know_about_a_plain_member() {
+  void no_entity_runs_twice_in_a_network_partition_of_a_cluster_with_a_member_that_lacks_fast_failover() {
     for (Scenario scenario : scenarios()) {
       MixedClusterModel model = new MixedClusterModel(scenario, it -> core(it, Mutant.NONE));
 
@@ -47,13 +47,13 @@ class MixedClusterTest {
   @ParameterizedTest
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   @Tag("long")
-  void each_rule_is_necessary(Mutant mutant) {
+  void disabling_any_downing_rule_for_mixed_clusters_makes_an_entity_run_twice(Mutant mutant) {
     assertThat(scenarios())
         .anyMatch(scenario -> new MixedClusterModel(scenario, it -> core(it, mutant)).runsTwice());
   }
 
   @Test
-  void the_quorum_decides_only_when_the_margin_of_the_last_plain_member_has_passed() {
+  void the_quorum_takes_over_downing_only_after_the_removal_margin_of_the_last_member_without_fast_failover() {
     DowningRuleSelector selector = new DowningRuleSelector(20 * SECOND);
     var plain = List.of(new OtherMember("h:2", 2, true, true, false));
     var alone = new ClusterMembershipView(true, List.of(), Set.of(), Map.of());

@@ -17,14 +17,14 @@ class SessionLeaseTest {
   private final SessionLease lease = new SessionLease();
 
   @Test
-  void there_is_no_lease_before_the_first_answer() {
+  void the_lease_is_invalid_before_the_first_response() {
     assertFalse(lease.isValid(0));
     assertEquals(OptionalLong.of(1), lease.due(0));
     assertFalse(lease.isValid(1));
   }
 
   @Test
-  void the_lease_starts_at_the_request_and_expires_before_the_session() {
+  void the_lease_counts_from_the_time_of_the_request_and_expires_before_the_broker_session() {
     lease.due(100 * MS);
     lease.answered(1, CONFIRMED, 900 * MS);
 
@@ -54,7 +54,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void a_slow_answer_renews_a_long_lease() {
+  void a_slow_response_still_grants_a_lease_if_the_session_timeout_is_long() {
     for (long now = 0; now <= 5_000 * MS; now += 400 * MS) {
       lease.due(now);
     }
@@ -72,7 +72,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void a_lease_that_the_quorum_ended_is_never_renewed() {
+  void a_revoked_lease_is_never_renewed() {
     lease.due(0);
     lease.end();
     lease.answered(1, CONFIRMED, 5 * MS);

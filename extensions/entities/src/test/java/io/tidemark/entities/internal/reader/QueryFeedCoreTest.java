@@ -107,7 +107,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void the_repetitions_of_a_slow_scan_share_its_fetch() {
+  void retries_of_a_pending_scan_share_one_log_read() {
     log.write("A|1", "t");
     ScanRequest scan =
         new ScanRequest(ScanFilter.of(IndexKey.tag(EVENTS, "t")), LogPosition.START, 1, MAX_BYTES);
@@ -123,7 +123,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void queries_of_any_speed_get_each_record_once_through_failures_and_dropped_buffers() {
+  void fast_and_slow_queries_get_each_record_once_and_in_order_despite_failures_and_leader_changes() {
     List<List<Long>> written = Stream.<List<Long>>generate(ArrayList::new).limit(4).toList();
     List<Query> queries = new ArrayList<>();
     log.failureRate = 0.05;
@@ -172,7 +172,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void stalled_queries_together_keep_no_more_than_the_limit() {
+  void the_buffers_of_stalled_queries_together_stay_within_the_memory_limit() {
     write(200, "A|1", "t");
     List<Query> queries =
         Stream.generate(() -> byTag("t", QueryMode.LIVE).request(1)).limit(50).toList();
@@ -185,7 +185,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void fifty_slow_queries_by_tag_catch_up_within_the_bytes_of_their_pool() {
+  void fifty_slow_queries_by_tag_catch_up_within_the_memory_limit() {
     var written = IntStream.range(0, 50).mapToObj(it -> write(20, "A|" + it, "t" + it)).toList();
     var queries = IntStream.range(0, 50).mapToObj(it -> byTag("t" + it, QueryMode.LIVE)).toList();
     long most = 0;
@@ -204,7 +204,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void a_rare_tag_reads_little_and_no_purged_record_also_after_a_restart() {
+  void a_query_for_a_rare_tag_reads_few_records_and_omits_purged_events_after_a_restart_from_a_checkpoint() {
     log.write("A|rare", "rare");
     log.purge("A|rare");
     List<Long> rare = new ArrayList<>();
@@ -222,7 +222,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void a_slow_query_drops_the_waiting_records_that_another_node_has_purged() {
+  void a_slow_query_drops_buffered_records_that_another_node_has_purged() {
     write(3, "A|1", "t");
     long kept = log.write("A|2", "t");
     Query query = byTag("t", QueryMode.CURRENT).request(1);
@@ -236,7 +236,7 @@ class QueryFeedCoreTest {
 
   @Test
   void
-      a_position_from_a_lost_future_fails_however_far_the_log_grows_and_an_earlier_one_continues() {
+      a_query_fails_from_a_position_that_a_restore_has_lost_but_resumes_from_a_position_within_the_backup() {
     write(2, "A|1", "t");
     LogPosition atCut = byTag("t", QueryMode.CURRENT).drain().position;
     write(2, "A|1", "t");
@@ -260,7 +260,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void a_late_answer_lets_a_query_continue_but_excludes_no_purge() {
+  void a_late_scan_response_delivers_its_records_but_does_not_renew_the_purge_lease() {
     write(2, "A|1", "t");
     Query query = byTag("t", QueryMode.CURRENT).request(1);
     log.step();
@@ -271,7 +271,7 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void a_lease_knows_the_last_purge_and_ends_before_the_next_one_completes() {
+  void a_purge_lease_covers_only_offsets_after_the_last_purge_and_expires_before_a_new_purge_can_complete() {
     long purge = log.purge("A|1");
     byTag("t", QueryMode.CURRENT).drain();
 
