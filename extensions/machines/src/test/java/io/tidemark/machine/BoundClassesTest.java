@@ -177,7 +177,7 @@ class BoundClassesTest {
   }
 
   @Test
-  void a_caller_cannot_choose_the_class_by_a_manifest() {
+  void a_forged_manifest_cannot_make_the_serializer_instantiate_another_class() {
     String forged = "::" + Report.class.getName() + "#2";
 
     for (String type : List.of("Find#7001", "Search#7002", "Find#7002")) {
@@ -188,7 +188,7 @@ class BoundClassesTest {
   }
 
   @Test
-  void a_lost_zone_or_order_is_refused() {
+  void a_state_is_rejected_if_its_bound_serializer_loses_a_time_zone_or_the_order_of_a_set() {
     MachineTypeLogic<Object> logic = logic(new Meeting(null, Set.of("a", "b")));
 
     assertRefused(
@@ -203,7 +203,7 @@ class BoundClassesTest {
   }
 
   @Test
-  void a_field_that_the_serializer_ignores_or_invents_is_refused() {
+  void a_snapshot_is_unreadable_if_its_bound_serializer_would_drop_or_default_a_field() {
     MachineTypeLogic<Object> one = logic(new One.Account(0));
     MachineTypeLogic<Object> two = logic(new Two.Account(0, 0));
     Payload old = one.snapshot(new One.Account(5));
@@ -215,7 +215,7 @@ class BoundClassesTest {
   }
 
   @Test
-  void a_serializer_with_a_new_manifest_migrates_by_itself() {
+  void a_payload_with_an_older_manifest_is_left_to_the_schema_evolution_of_its_serializer() {
     assertEquals(
         new Search(null),
         logic(0L).decodeCall(payload("Search#7002:other:" + Search.class.getName(), "{}")));
@@ -256,7 +256,7 @@ class BoundClassesTest {
   record Folder(List<Report> reports) implements ByClass {}
 
   @Test
-  void a_conversion_inside_of_a_bound_class_is_refused() {
+  void a_schema_conversion_inside_a_class_with_a_serialization_binding_is_rejected() {
     MachineType<?, Folder> type =
         MachineType.of("bound", new Folder(List.of()))
             .withSchemaChange(

@@ -85,14 +85,14 @@ class ForeignValuesTest {
   }
 
   @Test
-  void a_class_that_cannot_be_restored_is_rejected_before_it_has_a_value() {
+  void an_unrestorable_class_is_rejected_by_its_declaration_before_any_instance_is_serialized() {
     assertRefused(() -> restored(new Label(null)), "'tags' of Label", "withConverter");
     assertRefused(() -> StrictJsonSerializer.of(JsonNode.class), "withConverter");
     assertRefused(() -> StrictJsonSerializer.of(Unit.class), "constants", "withConverter");
   }
 
   @Test
-  void contents_in_a_transient_field_are_not_dropped() {
+  void a_value_that_would_lose_the_contents_of_a_transient_field_is_rejected() {
     Draft draft = new Draft();
     assertThat(restored(draft)).isEqualTo(draft);
 
@@ -147,7 +147,7 @@ class ForeignValuesTest {
   }
 
   @Test
-  void a_private_singleton_comes_back_as_the_same_instance() {
+  void a_private_singleton_is_deserialized_as_the_same_instance_and_a_second_instance_is_rejected() {
     assertThat(restored(new Card(Blocked.ONLY)).status()).isSameAs(Blocked.ONLY);
     assertRefused(() -> restored(new Card(new Blocked())), "second instance");
   }
@@ -164,7 +164,7 @@ class ForeignValuesTest {
   }
 
   @Test
-  void a_generic_stored_class_receives_the_type_arguments_of_the_field() {
+  void a_converter_to_a_generic_class_preserves_the_type_arguments_of_the_field() {
     var chains =
         ValueConverter.of(
             Chain.class, List.class, it -> it.elements(), it -> new ListChain<>((List<?>) it));

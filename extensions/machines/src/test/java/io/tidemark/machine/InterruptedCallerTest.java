@@ -22,9 +22,9 @@ class InterruptedCallerTest {
     system.terminate();
   }
 
-  /** Each type has an actor, and the call must arrive before that has started. */
+  /** Uses many types, because the request must arrive before the type's actor has started. */
   @Test
-  void the_first_call_to_a_type_ends_and_keeps_the_interrupt() {
+  void the_first_ask_from_an_interrupted_thread_does_not_hang_and_preserves_the_interrupt_flag() {
     Machines unreachable = Machines.connect(system, List.of("127.0.0.1:1"));
     for (int i = 0; i < 20; i++) {
       var type = MachineType.of("type-" + i, 0L).onQuery(Get.class, (sum, get) -> sum);

@@ -81,13 +81,13 @@ class MachineTypeTest {
   }
 
   @Test
-  void a_reply_gets_the_generic_type_that_its_command_declares() {
+  void a_reply_is_deserialized_with_the_generic_type_that_its_command_declares() {
     assertEquals(List.of(SEAT), replyTo(new Hold(SEAT)));
     assertEquals(Optional.of(SEAT), replyTo(Free.ALL));
   }
 
   @Test
-  void an_event_is_plain_json_with_its_simple_name_and_a_sealed_handler_gets_it() {
+  void an_event_is_stored_as_json_under_its_simple_name_and_reaches_the_handler_of_its_sealed_interface() {
     MachineTypeLogic<Integer> logic = logicOf(SEATS);
 
     Payload event = logic.decide(0, logic.encodeCall(new Hold(SEAT)), CONTEXT).events().get(0);
@@ -127,7 +127,7 @@ class MachineTypeTest {
   }
 
   @Test
-  void mistakes_in_a_type_are_named_with_their_remedy() {
+  void invalid_machine_type_definitions_and_ids_are_rejected_with_descriptive_messages() {
     assertRejected(
         "no handler for the command Unknown; add it with onCommand", () -> replyTo(new Unknown()));
     assertRejected("two handlers", () -> SEATS.onEvent(Held.class, (held, event) -> held));

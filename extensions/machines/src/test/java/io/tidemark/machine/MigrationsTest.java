@@ -49,7 +49,7 @@ class MigrationsTest {
       Basket | []                                    | 1.0 | 'Basket'         | renameClass
       Cart@2 | []                                    | 1.0 | [lines, weight]  | run the release
       """)
-  void an_undeclared_change_is_refused_with_its_place_and_its_remedy(
+  void an_undeclared_schema_change_fails_deserialization_with_a_message_that_names_the_location_and_the_fix(
       String type, String lines, String weight, String place, String remedy) {
     Payload stored = payload(type, "{\"lines\":%s,\"weight\":%s}".formatted(lines, weight));
 
@@ -100,7 +100,7 @@ class MigrationsTest {
   }
 
   @Test
-  void nested_changes_work_in_both_directions_until_a_new_field_is_used() {
+  void nested_schema_changes_are_backward_and_forward_compatible_until_a_new_field_is_used() {
     Release<Object> one = Release.withState(account(Map.of()));
     Release<Object> three = Release.withState(wallet(0), Three.MIGRATIONS);
 
@@ -112,7 +112,7 @@ class MigrationsTest {
   }
 
   @Test
-  void the_values_of_a_map_migrate_in_the_same_way() {
+  void the_strict_json_serializer_applies_schema_changes_in_both_directions() {
     StrictJsonSerializer<One.Account> one = StrictJsonSerializer.of(One.Account.class);
     StrictJsonSerializer<Three.Wallet> three =
         StrictJsonSerializer.of(Three.Wallet.class, Three.MIGRATIONS);
@@ -135,7 +135,7 @@ class MigrationsTest {
               it -> new Sum(it.cents() / 100));
 
   @Test
-  void conversions_follow_each_other_and_never_round() {
+  void chained_conversions_apply_in_both_directions_and_a_value_that_would_be_rounded_keeps_the_new_version() {
     Release<Object> euros = Release.withState(0L);
     Release<Object> cents =
         Release.withState(
@@ -211,13 +211,13 @@ class MigrationsTest {
 
   @ParameterizedTest
   @MethodSource("silent")
-  void steps_whose_deletion_would_change_values_are_refused(List<SchemaChange> all) {
+  void schema_changes_whose_later_removal_would_silently_alter_stored_values_are_rejected(List<SchemaChange> all) {
     assertRefused(
         () -> Release.withState(new Yes(), all.toArray(SchemaChange[]::new)), "a new name");
   }
 
   @Test
-  void a_name_can_return_with_its_meaning_or_with_another_type() {
+  void a_field_name_can_be_reused_for_the_same_field_or_with_a_different_type() {
     SchemaChange two = SchemaChange.toVersion(2);
 
     Release.withState(
@@ -227,7 +227,7 @@ class MigrationsTest {
   }
 
   @Test
-  void a_rare_value_that_only_the_conversion_would_restore_gets_the_new_version() {
+  void a_value_that_would_be_misread_without_its_conversion_is_stored_with_the_new_version() {
     UnaryOperator<Sum> flip = it -> Math.abs(it.value()) == 4711 ? new Sum(-it.value()) : it;
     Release<Object> two =
         Release.withState(
@@ -239,7 +239,7 @@ class MigrationsTest {
   }
 
   @Test
-  void a_bare_state_of_another_class_is_unreadable_until_it_is_converted() {
+  void a_scalar_or_collection_state_whose_class_changed_is_unreadable_without_a_conversion() {
     Release<Object> one = Release.withState(0);
     Release<Object> two =
         Release.withState(
@@ -260,7 +260,7 @@ class MigrationsTest {
   }
 
   @Test
-  void an_undeclared_class_can_move() {
+  void rename_class_also_applies_to_a_class_that_appears_in_no_declared_field_type() {
     Release<Object> one = Release.withState(List.of());
     Release<Object> two =
         Release.withState(
@@ -271,7 +271,7 @@ class MigrationsTest {
   }
 
   @Test
-  void a_migration_that_does_not_fit_is_refused_at_the_start() {
+  void a_schema_change_that_does_not_match_the_classes_or_the_version_order_is_rejected_at_startup() {
     SchemaChange two = SchemaChange.toVersion(2);
     SchemaChange three = SchemaChange.toVersion(3).renameField(Sum.class, "a", "value");
 
@@ -299,7 +299,7 @@ class MigrationsTest {
   }
 
   @Test
-  void a_conversion_that_would_be_skipped_is_refused_at_the_start() {
+  void a_conversion_that_serialization_would_bypass_is_rejected_at_startup() {
     SchemaChange sums = SchemaChange.toVersion(2).convert(Sum.class, Sum.class, it -> it, it -> it);
     SchemaChange entries =
         SchemaChange.toVersion(2).convert(One.Entry.class, One.Entry.class, it -> it, it -> it);
@@ -315,7 +315,7 @@ class MigrationsTest {
   }
 
   @Test
-  void the_release_that_added_a_removed_field_reads_its_substitute() {
+  void an_older_release_reads_the_declared_substitute_for_a_field_that_a_newer_release_removed() {
     Release<Object> two =
         Release.withState(
             new Flagged.Sum(0, false),
@@ -338,7 +338,7 @@ class MigrationsTest {
     "1-2-3-4-5, java.util.UUID",
     "Ada, byte[]"
   })
-  void a_changed_type_that_would_keep_only_a_part_of_a_text_is_refused(String text, Class<?> type) {
+  void reading_a_stored_string_as_a_type_that_would_lose_information_is_rejected(String text, Class<?> type) {
     assertUnreadable(
         () ->
             StrictJsonSerializer.of(type)

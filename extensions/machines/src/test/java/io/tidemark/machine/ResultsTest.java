@@ -22,7 +22,7 @@ class ResultsTest {
       MachineType.of("order", "").onResult(Debit.class, (order, sent, left, e) -> e.none());
 
   @Test
-  void a_result_is_read_only_with_the_migrations_of_the_type_that_has_replied() {
+  void decoding_a_message_result_requires_the_schema_changes_of_the_machine_type_that_replied() {
     CodecContext node = new CodecContext(getClass().getClassLoader());
     MachineTypeLogic<String> order = MachineTypeAccess.logicOf(ORDER, node);
     Payload stored =

@@ -42,14 +42,14 @@ class SameCommandTest {
   }
 
   @Test
-  void the_order_of_a_list_counts_but_not_that_of_a_set() {
+  void command_comparison_respects_list_order_and_ignores_set_order() {
     assertNotEquals(ship("ab", "xy"), ship("ba", "xy"));
     assertTrue(logic.isSameCommand(ship("ab", "xy"), ship("ba", "xy")));
     assertFalse(logic.isSameCommand(ship("ab", "xy"), ship("ab", "yx")));
   }
 
   @Test
-  void another_class_or_amount_is_another_command() {
+  void commands_with_different_classes_or_field_values_are_not_the_same() {
     Payload debit = logic.encodeCall(new Debit(30));
 
     assertFalse(logic.isSameCommand(debit, logic.encodeCall(new Credit(30))));
@@ -57,7 +57,7 @@ class SameCommandTest {
   }
 
   @Test
-  void a_later_release_may_repeat_a_command_whose_class_it_has_changed() {
+  void a_retried_command_is_recognized_as_the_same_after_a_schema_change_of_its_class() {
     MachineTypeLogic<Long> later =
         logicOf(
             MachineType.of("shop", 0L)

@@ -79,7 +79,7 @@ class ValuesTest {
   }
 
   @Test
-  void a_hash_table_that_has_shrunk_keeps_its_class_and_its_order() {
+  void a_hash_set_that_has_shrunk_keeps_its_class_and_iteration_order_in_a_round_trip() {
     Release<Object> release = Release.withState(Set.of());
     Set<Integer> left = new HashSet<>(IntStream.range(0, 100).boxed().toList());
     left.retainAll(Set.of(7, 65, 96));
@@ -91,7 +91,7 @@ class ValuesTest {
   }
 
   @Test
-  void ordinary_java_comes_back_with_its_orders_and_has_a_fixed_format() {
+  void common_java_types_round_trip_with_their_iteration_order_and_have_a_stable_json_format() {
     Order order =
         new Order(
             ZonedDateTime.parse("2030-01-01T00:30+01:00[Europe/Berlin]"),
@@ -127,7 +127,7 @@ class ValuesTest {
   record Results(Result<Seat> seat, Result<Long> count) {}
 
   @Test
-  void generic_and_sealed_states_come_back() {
+  void generic_and_sealed_states_survive_a_round_trip() {
     for (Object state :
         List.of(
             HashTreePMap.singleton("A1", new Seat(1, 1)),
@@ -181,7 +181,7 @@ class ValuesTest {
   record Shapes(List<Open> all) implements Command<Object, Done> {}
 
   @Test
-  void plain_and_annotated_classes_come_back() {
+  void plain_and_jackson_annotated_classes_survive_a_round_trip() {
     Sub sub = new Sub();
     sub.note = "a";
 
@@ -198,7 +198,7 @@ class ValuesTest {
   }
 
   @Test
-  void a_value_that_would_come_back_changed_is_refused() {
+  void a_value_that_a_round_trip_would_change_is_rejected_on_write() {
     Release<Object> any = Release.withState(0L);
 
     assertRefused(
@@ -219,7 +219,7 @@ class ValuesTest {
   }
 
   @Test
-  void a_declared_type_that_cannot_be_stored_is_refused_at_the_start() {
+  void a_command_with_a_field_of_an_unsealed_interface_is_rejected_at_startup() {
     assertRefused(
         () ->
             Release.of(
@@ -231,7 +231,7 @@ class ValuesTest {
   }
 
   @Test
-  void a_caller_cannot_name_a_class_in_a_field_of_type_object() {
+  void an_undeclared_class_in_a_command_field_of_type_object_is_rejected() {
     MachineTypeLogic<Long> logic =
         Release.of(
                 MachineType.of("shop", 0L)
@@ -245,7 +245,7 @@ class ValuesTest {
   }
 
   @Test
-  void states_differ_by_an_order_only_if_they_keep_one() {
+  void structural_equality_compares_iteration_order_only_for_ordered_collections() {
     assertFalse(
         StructuralEquality.same(OrderedPSet.from(List.of(1, 2)), OrderedPSet.from(List.of(2, 1))));
     assertTrue(
@@ -257,7 +257,7 @@ class ValuesTest {
   record Team(Collection<String> names) {}
 
   @Test
-  void the_values_of_a_map_keep_their_fingerprint_in_a_snapshot() {
+  void the_values_view_of_a_map_keeps_its_fingerprint_after_a_snapshot_round_trip() {
     Team team = new Team(new TreeMap<>(Map.of(1, "a", 2, "b")).values());
     Release<Object> release = Release.withState(team);
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class JobMachineTest {
   @Test
-  void jobs_take_no_commands_until_a_restore_is_finished() {
+  void job_commands_are_rejected_until_a_restore_is_finished() {
     Leaders leaders = new Leaders();
     Leaders.Partition jobs = leaders.start(JobMachine.TYPE, 1);
 

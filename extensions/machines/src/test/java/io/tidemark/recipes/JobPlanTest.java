@@ -21,7 +21,7 @@ class JobPlanTest {
   }
 
   @Test
-  void a_changed_schedule_counts_from_its_deployment() {
+  void a_changed_schedule_applies_from_its_deployment_and_an_older_node_does_not_revert_it() {
     Plan changed = ranOnDay5.checked(daily(5), at(5, 12), at(5, 12));
 
     assertEquals(at(6, 5), changed.due());
@@ -39,7 +39,7 @@ class JobPlanTest {
   }
 
   @Test
-  void a_failed_run_keeps_its_due_time_and_waits_at_most_a_minute() {
+  void a_failed_run_keeps_its_due_time_and_is_retried_with_a_backoff_of_at_most_one_minute() {
     Plan plan = ranOnDay5;
     for (int seconds : new int[] {1, 2, 4, 8, 16, 32, 60, 60}) {
       plan = plan.failedAt(at(9, 0)).checked(daily(5), at(9, 0), at(9, 0));
@@ -49,18 +49,18 @@ class JobPlanTest {
   }
 
   @Test
-  void a_changed_schedule_also_replaces_a_plan_that_the_old_release_has_made_later() {
+  void a_changed_schedule_replaces_a_plan_that_the_old_release_made_during_the_deployment() {
     assertEquals(at(6, 1), ranOnDay5.checked(daily(1), at(5, 4), at(5, 2)).due());
   }
 
   @Test
-  void a_schedule_without_a_later_time_is_refused() {
+  void a_schedule_that_returns_no_later_time_is_rejected() {
     assertThrows(IllegalStateException.class, () -> Plan.after(at(5, 3), it -> it, at(0, 0)));
     assertThrows(IllegalStateException.class, () -> Plan.after(at(5, 3), it -> null, at(0, 0)));
   }
 
   @Test
-  void the_schedule_of_a_node_that_is_gone_costs_one_run() {
+  void the_plan_of_a_rolled_back_canary_is_replaced_after_one_missed_run() {
     Schedule never = it -> Instant.MAX;
     Plan ofCanary = ranOnDay5.checked(never, at(5, 12), at(5, 12));
 

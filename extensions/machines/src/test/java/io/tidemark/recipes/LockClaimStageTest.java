@@ -21,7 +21,7 @@ class LockClaimStageTest {
   }
 
   @Test
-  void work_keeps_its_claim_when_another_wait_has_timed_out() {
+  void a_lock_claim_with_a_waiting_callback_is_not_abandoned_when_another_wait_times_out() {
     lock.awaited(lock.granted).thenRun(() -> {});
 
     grantAfterTimeOut();
@@ -30,7 +30,7 @@ class LockClaimStageTest {
   }
 
   @Test
-  void a_late_grant_is_abandoned_until_somebody_takes_it() {
+  void a_lock_granted_after_a_timed_out_wait_is_abandoned_until_the_caller_reads_the_token() {
     grantAfterTimeOut();
     assertTrue(lock.isAbandoned.get());
 

@@ -60,7 +60,7 @@ class LockLimitsTest {
   }
 
   @Test
-  void the_leader_reports_the_claims_of_its_fullest_lock() {
+  void the_leader_reports_the_longest_lock_queue_as_capacity_usage_until_it_steps_down() {
     for (int i = 0; i < 201; i++) {
       run("busy", "", new LockMachine.Acquire("c" + i, 1_000, true));
     }
@@ -73,7 +73,7 @@ class LockLimitsTest {
   }
 
   @Test
-  void without_memory_only_a_deletion_gets_a_new_idempotency_key() {
+  void with_full_memory_a_new_idempotency_key_is_accepted_only_for_a_command_that_deletes_the_state_machine() {
     run("a", "", new LockMachine.Acquire("c", 1_000, true));
     memory.open(MemoryCategory.KEYS, "others").set(memory.total());
     long before = end;

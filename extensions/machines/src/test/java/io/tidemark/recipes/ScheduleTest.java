@@ -27,7 +27,7 @@ class ScheduleTest {
     "2030-03-31T01:30:00Z, 2030-04-01T00:30:00Z",
     "2030-10-27T00:30:00Z, 2030-10-28T01:30:00Z"
   })
-  void a_daily_job_is_due_once_a_day_also_when_the_clocks_change(Instant after, Instant due) {
+  void a_daily_job_is_due_once_a_day_across_daylight_saving_changes(Instant after, Instant due) {
     assertEquals(
         due, Schedule.dailyAt(LocalTime.of(2, 30), ZoneId.of("Europe/Berlin")).nextAfter(after));
   }

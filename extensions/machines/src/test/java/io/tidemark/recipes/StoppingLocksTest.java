@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class StoppingLocksTest {
   @Test
-  void an_attempt_that_a_shutdown_ends_does_not_say_that_the_lock_is_taken() {
+  void try_acquire_fails_on_shutdown_instead_of_reporting_that_the_lock_is_taken() {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "caller");
     Locks locks = Locks.of(system, Machines.connect(system, List.of("127.0.0.1:1")));
     var attempt = locks.tryAcquire("free", Duration.ofSeconds(10)).toCompletableFuture();

@@ -31,7 +31,7 @@ class FrozenCallsTest {
   private final List<String> lines = new ArrayList<>();
 
   @Test
-  void each_call_is_written_and_read_as_in_the_first_release() throws IOException {
+  void embedded_requests_and_responses_are_encoded_and_decoded_as_in_the_first_release() throws IOException {
     Stream.of(
             MachineCall.class,
             Delivery.class,

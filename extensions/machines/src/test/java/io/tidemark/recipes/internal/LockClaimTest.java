@@ -21,7 +21,7 @@ class LockClaimTest {
   }
 
   @Test
-  void an_attempt_gets_a_free_lock_after_an_outage() {
+  void try_acquire_retries_after_one_expired_grant_and_gets_the_lock() {
     answerAfter(5, 7);
     answerAfter(1, 7);
 
@@ -29,7 +29,7 @@ class LockClaimTest {
   }
 
   @Test
-  void an_attempt_fails_if_each_grant_is_late() {
+  void try_acquire_fails_as_too_slow_if_two_grants_have_expired_on_arrival() {
     answerAfter(5, 7);
     answerAfter(5, 7);
 
@@ -38,7 +38,7 @@ class LockClaimTest {
   }
 
   @Test
-  void an_attempt_ends_at_a_lock_that_is_held() {
+  void try_acquire_gives_up_without_a_retry_if_the_lock_is_held() {
     answerAfter(5, LockMachine.NO_TOKEN);
 
     assertEquals(Phase.ENDED, attempt.phase());

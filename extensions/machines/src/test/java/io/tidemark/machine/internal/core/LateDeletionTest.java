@@ -55,7 +55,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void a_deletion_after_a_roll_back_is_parked_until_the_higher_version_returns() {
+  void a_deletion_after_a_rollback_is_parked_until_the_newer_version_is_deployed_again() {
     deploy(counter(0, 0).withVersion(2), 1);
     deploy(counter(0, 0), -1);
     deploy(counter(0, 0));
@@ -69,7 +69,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void a_machine_that_was_used_again_keeps_its_new_state() {
+  void a_state_machine_that_is_reused_after_a_deferred_deletion_keeps_its_new_state() {
     deploy(counter(0, 0).withVersion(2), 1);
     deploy(counter(0, 0), -1, 5);
     deploy(counter(0, 0).withVersion(3));
@@ -78,7 +78,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void what_only_the_higher_version_computes_is_kept() {
+  void a_deferred_deletion_keeps_a_state_that_is_not_empty_under_the_newer_version() {
     deploy(counter(0, 10).withVersion(2), 1);
     deploy(counter(0, 0), -1);
     deploy(counter(0, 10).withVersion(2));
@@ -87,7 +87,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void a_release_that_has_changed_the_empty_state_erases_the_events_of_an_empty_machine() {
+  void a_deletion_under_a_release_that_changed_the_empty_state_erases_the_events_but_keeps_the_id() {
     deploy(counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L)), 1, -1);
     assertEquals(0, storedEvents());
     assertEquals(7, partition.host.parts.store.find("m").state());
@@ -100,7 +100,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void the_release_after_a_new_empty_state_removes_the_ids_that_were_kept() {
+  void ids_kept_after_a_change_of_the_empty_state_are_removed_when_all_replicas_run_the_next_version() {
     var changed = counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L));
     deploy(changed, 1, -1);
     partition.settleAfter(Duration.ofDays(1));
@@ -145,7 +145,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void the_former_empty_state_is_an_ordinary_state_for_the_new_release() {
+  void reaching_the_former_empty_state_does_not_delete_a_state_machine_under_the_new_release() {
     deploy(counter(0, 0), 1);
     deploy(startingAtSeven(), 6, -7);
 
@@ -172,7 +172,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void large_machines_are_erased_also_while_their_snapshots_are_written() {
+  void deleting_a_large_state_machine_erases_its_data_even_while_its_snapshot_is_being_written() {
     texts.lead(text("new").withSchemaChange(SchemaChange.toVersion(2).changeEmptyState("")));
     putAll("first", "secret" + LARGE, "new");
     texts.settle();
@@ -181,7 +181,7 @@ class LateDeletionTest {
   }
 
   @Test
-  void a_deletion_is_remembered_until_the_snapshot_that_replaces_it_is_complete() {
+  void a_deferred_deletion_survives_a_leader_change_in_the_middle_of_its_replacement_snapshot() {
     texts.lead(text("").withVersion(2));
     putAll("secret");
     texts.lead(text(""));

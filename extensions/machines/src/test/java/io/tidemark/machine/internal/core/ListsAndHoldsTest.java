@@ -64,7 +64,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_filled_list_equals_its_condition_at_each_commit_whichever_releases_lead() {
+  void a_backfilled_list_matches_its_predicate_after_random_commands_compactions_and_release_changes() {
     long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
     System.out.println("tidemark.lists.seed=" + seed);
     Random random = new Random(seed);
@@ -111,7 +111,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_new_list_fails_until_all_replicas_have_it_and_a_roll_back_leaves_no_record() {
+  void a_new_list_is_unavailable_until_all_replicas_are_upgraded_and_a_rollback_removes_its_records() {
     start(PLAIN, 1, 2);
     start(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
     assertThat(page().reason()).contains("when all replicas run version 2");
@@ -127,7 +127,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_new_leader_of_the_same_release_serves_the_list_at_once() {
+  void a_new_leader_of_the_same_release_serves_a_list_without_another_backfill() {
     start(PLAIN.withList("l", EVEN), 1, 2, 4);
 
     partition.lead(PLAIN.withList("l", EVEN));
@@ -137,7 +137,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_condition_that_throws_fails_its_command_and_holds_up_the_fill_until_the_machine_changes() {
+  void a_throwing_list_predicate_fails_the_command_and_blocks_the_backfill_until_the_state_changes() {
     start(PLAIN, 1, 2);
     start(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
     assertThat(page().reason()).contains("fails at state machine 'm1'");
@@ -150,7 +150,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_wrong_entry_reveals_a_condition_that_has_changed_within_a_version() {
+  void a_list_whose_predicate_changed_without_a_new_version_is_rebuilt_and_reported() {
     start(PLAIN.withList("l", EVEN), 2, 3, 5);
 
     start(PLAIN.withList("l", LARGE), 3);
@@ -160,7 +160,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_new_leader_notices_a_changed_condition_without_a_command() {
+  void a_new_leader_detects_a_changed_list_predicate_without_waiting_for_a_command() {
     start(PLAIN.withList("l", EVEN), 2, 3, 5);
     partition.lead(PLAIN.withList("l", LARGE));
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, page().error());
@@ -169,7 +169,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void with_full_memory_a_machine_can_leave_a_list_but_not_enter_one() {
+  void with_full_memory_a_state_machine_can_leave_a_list_but_cannot_enter_a_list() {
     partition.memory = new MemoryBudget(1 << 20);
     start(PLAIN.withList("l", EVEN), 1, 2);
     partition.memory.open(MemoryCategory.INDEXES, "test").add(1 << 20);
@@ -179,7 +179,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_fill_adds_no_entry_while_the_memory_is_full_and_continues_when_there_is_room() {
+  void a_list_backfill_pauses_while_memory_is_full_and_resumes_when_memory_is_freed() {
     partition.memory = new MemoryBudget(1 << 20);
     start(PLAIN, 1, 2);
     partition.lead(PLAIN.withList("l", EVEN));
@@ -196,12 +196,12 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_fill_waits_at_a_gap_in_the_log_instead_of_omitting_a_machine() {
+  void a_list_backfill_waits_at_a_gap_in_the_log_instead_of_omitting_a_state_machine() {
     assertFillWaitsUntilRepaired(batch -> null);
   }
 
   @Test
-  void a_fill_waits_at_a_batch_with_a_wrong_checksum_instead_of_omitting_a_machine() {
+  void a_list_backfill_waits_at_a_corrupt_batch_instead_of_omitting_a_state_machine() {
     assertFillWaitsUntilRepaired(
         batch -> {
           String bytes = ISO_8859_1.decode(batch.buffer()).toString();
@@ -230,7 +230,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_hold_and_a_skip_outlast_their_leader() {
+  void the_compaction_limit_and_the_skipped_event_of_an_outbox_survive_a_leader_change() {
     start(PLAIN, 1, 2, 3);
     outbox(new SetLimit(2));
     assertEquals(0, outbox(new SkipEvent("e")));
@@ -249,7 +249,7 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void an_outbox_resumes_where_the_histories_part_and_never_below_its_hold() {
+  void an_outbox_resumes_at_the_offset_where_the_log_diverged_but_never_below_its_compaction_limit() {
     start(PLAIN, 1, 2, 3, 4, 5, 6);
     partition.host.epochAt(1, 0);
     partition.host.epochAt(3, 4);

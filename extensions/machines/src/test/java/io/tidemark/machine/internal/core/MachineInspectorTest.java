@@ -83,7 +83,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void the_events_of_an_evicted_machine_are_paged_behind_snapshots_until_compaction() {
+  void the_timeline_of_a_passivated_state_machine_includes_events_before_its_snapshot_until_compaction() {
     IntStream.range(0, 130).forEach(it -> leader.command("a", new Add(1)));
     List.of("b", "c", "d").forEach(it -> leader.command(it, new Add(1)));
 
@@ -110,7 +110,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void the_timeline_has_finished_work_between_the_events_and_nothing_of_other_machines() {
+  void the_timeline_interleaves_timers_and_messages_with_events_and_excludes_other_state_machines() {
     leader.command("a", new Later("soon", 5, 1));
     leader.command("ab", new Later("other", 1, 1));
     leaders.pass(2_000);
@@ -143,7 +143,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void the_timeline_of_a_busy_partition_skips_parts_of_the_log_and_says_so() {
+  void the_timeline_in_a_busy_partition_skips_parts_of_the_log_and_reports_the_gaps() {
     leader.command("a", new Add(1));
     for (int i = 0; i < 2_500; i++) {
       leader.command("b", new Later("k".repeat(1_000), 1, 3_600));
@@ -159,7 +159,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void a_machine_shows_only_its_own_work_even_if_hashes_collide() {
+  void inspection_shows_only_the_timers_and_messages_of_the_given_state_machine_even_if_id_hashes_collide() {
     for (String id : List.of("costarring", "liquid", "Aa", "BB")) {
       leader.command(id, new Later(id, 1, 60));
       leader.command(id, new Send("absent", id, 1));
@@ -176,7 +176,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void a_parked_message_has_its_sender_its_stack_trace_and_a_key_that_discards_it() {
+  void inspection_shows_the_sender_the_stack_trace_and_the_discard_key_of_a_parked_message() {
     leader.command("a", new Send("counter", "b", -1));
     leader.command("a", new Send("counter", "b", 13));
 
@@ -192,7 +192,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void parked_work_comes_first_and_gets_a_stack_trace_however_much_work_there_is() {
+  void a_parked_timer_is_listed_first_and_gets_a_stack_trace_even_when_the_work_lists_overflow() {
     IntStream.range(0, 1_000).forEach(it -> leader.command("b", new Later("t" + it, -1, 0)));
     IntStream.range(0, 150).forEach(it -> leader.command("a", new Later("t" + it, 1, 60)));
     leader.command("a", new Later("bad", -1, 0));
@@ -203,7 +203,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void a_machine_that_this_code_cannot_load_still_shows_its_events() {
+  void inspection_shows_the_events_of_a_state_machine_that_the_running_release_cannot_load() {
     leader.command("a", new Add(1));
     leaders.pass(0);
     leader.update(MachineType.<Added, Integer>of("counter", 0));
@@ -213,7 +213,7 @@ class MachineInspectorTest {
   }
 
   @Test
-  void a_third_inspection_is_turned_away_while_two_are_running() {
+  void a_third_concurrent_inspection_is_told_to_retry() {
     leader.command("a", new Add(1));
     leaders.pass(200);
     List<ByteBuffer> firstTwo = new ArrayList<>();

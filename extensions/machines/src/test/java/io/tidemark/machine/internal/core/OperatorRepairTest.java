@@ -81,7 +81,7 @@ class OperatorRepairTest {
 
   @Test
   @Tag("long")
-  void a_rare_cause_shows_behind_a_mass_failure_and_survives_its_discard() {
+  void a_rare_failure_cause_is_listed_beside_a_mass_failure_and_remains_after_the_mass_failure_is_discarded() {
     IntStream.range(0, 1_100).forEach(it -> failWith("o-" + it, "outage"));
     failWith("last", "bad address");
     assertThat(causes()).map(ParkedWorkCause::count).containsExactly(1_100L, 1L);
@@ -103,7 +103,7 @@ class OperatorRepairTest {
 
   @Test
   @Tag("long")
-  void paging_finds_each_call_once_although_retries_rewrite_their_records() {
+  void paging_lists_each_parked_external_call_once_although_retries_rewrite_the_records() {
     leaders.calls =
         ExternalCalls.on(
             Charge.class, it -> CompletableFuture.failedFuture(new IOException("outage")));
@@ -133,7 +133,7 @@ class OperatorRepairTest {
   }
 
   @Test
-  void work_that_has_since_failed_for_another_reason_is_not_discarded() {
+  void discarding_by_cause_skips_a_timer_that_has_since_failed_for_another_reason() {
     failWith("o-1", "bad address");
     String badAddress = causes().get(0).id();
     leader.command("o-1", new SetReason("outage"));
@@ -145,7 +145,7 @@ class OperatorRepairTest {
   }
 
   @Test
-  void the_example_of_a_cause_is_replaced_when_its_item_is_resolved() {
+  void the_example_of_a_failure_cause_is_replaced_when_its_timer_is_discarded() {
     failWith("o-1", "outage");
     failWith("o-2", "outage");
 
@@ -156,14 +156,14 @@ class OperatorRepairTest {
   }
 
   @Test
-  void messages_that_cannot_be_grouped_share_one_cause() {
+  void too_many_distinct_error_messages_are_grouped_into_one_mixed_cause() {
     IntStream.rangeClosed(1, 60).forEach(it -> failWith("o-" + it, "x".repeat(it)));
 
     assertThat(causes()).hasSize(6).last().matches(it -> it.isMixed() && it.count() == 55);
   }
 
   @Test
-  void only_declared_commands_with_valid_json_run() {
+  void only_declared_operator_commands_with_valid_json_are_accepted() {
     assertThat(send("SetReason", " { \"text\": \"fine\" } ").error()).isEqualTo(ErrorCode.NONE);
 
     for (String name : List.of("Start", "SetReason@2", "SetReason#1", "java.io.File", "-")) {
@@ -189,7 +189,7 @@ class OperatorRepairTest {
   }
 
   @Test
-  void an_operator_command_needs_a_handler() {
+  void declaring_an_operator_command_without_a_handler_is_rejected() {
     assertThatThrownBy(() -> MachineType.of("order", "").withOperatorCommand(Start.class))
         .hasMessageContaining("onCommand");
   }

@@ -38,7 +38,7 @@ class ReplayTest {
   }
 
   @Test
-  void machines_return_after_an_error_that_passes() {
+  void state_machines_become_available_again_after_a_transient_error_during_replay() {
     restartWith(50, 50);
 
     partition.settle();
@@ -48,7 +48,7 @@ class ReplayTest {
   }
 
   @Test
-  void an_error_that_stays_is_replayed_ever_more_rarely() {
+  void a_replay_that_keeps_failing_is_retried_with_backoff_and_the_state_machine_stays_unavailable() {
     restartWith(1, 100);
 
     for (int i = 0; i < 10; i++) {

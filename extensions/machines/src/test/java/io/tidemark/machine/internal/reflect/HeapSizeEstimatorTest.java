@@ -13,7 +13,7 @@ class HeapSizeEstimatorTest {
   private record Seats(Map<String, List<Long>> rows, byte[] plan) {}
 
   @Test
-  void a_large_state_from_a_small_event_has_its_real_size() {
+  void a_large_state_is_estimated_by_its_objects_even_if_its_serialized_size_is_small() {
     Seats seats =
         new Seats(Map.of("a", LongStream.range(0, 100_000).boxed().toList()), new byte[5_000_000]);
 
@@ -21,7 +21,7 @@ class HeapSizeEstimatorTest {
   }
 
   @Test
-  void the_serialized_size_stands_for_cycles_and_closed_classes() {
+  void the_estimate_falls_back_to_the_serialized_size_for_cycles_and_inaccessible_classes() {
     List<Object> cycle = new ArrayList<>();
     cycle.add(cycle);
 
@@ -30,7 +30,7 @@ class HeapSizeEstimatorTest {
   }
 
   @Test
-  void an_error_of_the_applications_collection_does_not_reach_the_replica() {
+  void the_estimate_falls_back_to_the_serialized_size_if_a_collection_throws_an_error() {
     List<Object> lazy =
         new AbstractList<>() {
           @Override

@@ -36,7 +36,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void the_stored_hash_never_changes() {
+  void the_fingerprint_of_a_known_state_is_stable_across_releases() {
     assertEquals(
         925719591,
         of(
@@ -51,7 +51,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void a_number_has_the_same_hash_in_each_class_and_without_one() {
+  void equal_numbers_have_the_same_fingerprint_whether_primitive_or_boxed_in_any_number_class() {
     record Plain(long a, int b) {}
     record Boxed(Number a, Number b) {}
     for (int copies : List.of(1, 2_000)) {
@@ -62,7 +62,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void the_order_of_a_set_does_not_count_even_when_only_parts_are_visited() {
+  void set_order_does_not_affect_the_fingerprint_even_if_the_set_is_only_sampled() {
     for (int size = 1; size < 120; size++) {
       List<Object> all =
           new ArrayList<>(
@@ -74,7 +74,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void swapped_values_and_changed_fields_count_but_caches_do_not() {
+  void swapped_values_and_changed_fields_affect_the_fingerprint_but_transient_fields_do_not() {
     assertNotEquals(of(new Pair(1, 2)), of(new Pair(2, 1)));
     assertNotEquals(of(List.of(1, 2)), of(List.of(2, 1)));
     assertNotEquals(of(Map.of(1, 3, 2, 4)), of(Map.of(1, 4, 2, 3)));
@@ -87,7 +87,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void cycles_and_huge_collections_end() {
+  void fingerprinting_terminates_on_cycles_and_huge_collections() {
     List<Object> cycle = new ArrayList<>();
     cycle.add(cycle);
     assertNotEquals(
@@ -127,7 +127,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void a_case_counts_inside_of_the_classes_of_scala() {
+  void the_subtype_of_a_value_inside_a_scala_option_or_either_affects_the_fingerprint() {
     assertNotEquals(
         of(new Appeal(Option.apply(new Approved(1)))), of(new Appeal(Option.apply(new Denied(1)))));
     assertNotEquals(
@@ -143,7 +143,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void the_name_of_a_class_counts_only_where_it_is_stored() {
+  void a_class_name_affects_the_fingerprint_only_where_serialization_stores_the_name() {
     assertNotEquals(of(new Approved(1)), of(new Denied(1)));
     assertNotEquals(
         of(new Docket(List.of(new Denied(1), new Approved(2)))),
@@ -171,7 +171,7 @@ class StateFingerprintTest {
   }
 
   @Test
-  void new_rules_of_a_zone_do_not_count() {
+  void changed_time_zone_rules_do_not_affect_the_fingerprint_of_a_zoned_date_time() {
     ReformedZone zone = new ReformedZone();
     ZoneRulesProvider.registerProvider(zone);
     ZonedDateTime stored = Instant.EPOCH.atZone(ZoneId.of("Test/Reformed"));

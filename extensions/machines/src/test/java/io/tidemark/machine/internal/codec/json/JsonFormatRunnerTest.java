@@ -42,7 +42,7 @@ class JsonFormatRunnerTest {
   }
 
   @Test
-  void a_reused_parser_accepts_and_refuses_the_same_bytes_as_a_new_one() throws IOException {
+  void a_reused_parser_accepts_and_rejects_the_same_input_as_a_new_parser() throws IOException {
     long seed = Long.getLong("tidemark.values.seed", new Random().nextLong());
     System.out.println("JsonFormatRunnerTest: seed " + seed);
     Random random = new Random(seed);
@@ -62,7 +62,7 @@ class JsonFormatRunnerTest {
   }
 
   @Test
-  void a_write_that_fails_leaves_nothing_for_the_next_one() {
+  void a_failed_serialization_does_not_corrupt_the_next_serialization() {
     assertThrows(
         CodecException.class, () -> copyOf(new Order("a", List.of(), Map.of(), new Random())));
 
@@ -70,7 +70,7 @@ class JsonFormatRunnerTest {
   }
 
   @Test
-  void a_constructor_may_write_and_read_other_values() {
+  void serialization_is_reentrant_from_the_constructor_of_a_value_being_deserialized() {
     record Outer(Reentrant first, long last) {}
     Outer value = new Outer(new Reentrant("a", 1), 2);
 
@@ -91,7 +91,7 @@ class JsonFormatRunnerTest {
   }
 
   @Test
-  void a_value_that_is_too_deep_to_read_is_not_written() {
+  void a_value_that_exceeds_the_maximum_nesting_depth_is_rejected() {
     Link chain = null;
     for (int i = 0; i < 1_001; i++) {
       chain = new Link(chain);
@@ -102,7 +102,7 @@ class JsonFormatRunnerTest {
   }
 
   @Test
-  void a_number_that_takes_too_long_to_parse_is_refused() {
+  void a_number_with_more_than_1000_digits_is_rejected() {
     for (Class<?> type : List.of(Long.class, BigInteger.class, Amount.class)) {
       assertNotNull(readReused(FORMATS.ofClass(type), "99".getBytes(UTF_8)));
       assertNull(readReused(FORMATS.ofClass(type), "9".repeat(1_001).getBytes(UTF_8)));

@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 
 class ShortestDecimalTest {
   @Test
-  void the_digits_do_not_depend_on_the_jdk() {
+  void floating_point_formatting_does_not_depend_on_the_jdk_version() {
     assertEquals("2.0E23", ShortestDecimal.ofDouble(2e23));
     assertEquals("-0.0", ShortestDecimal.ofFloat(-0f));
   }
 
   @Test
-  void the_computed_text_is_the_one_that_a_newer_jackson_prints() {
+  void the_fallback_algorithm_formats_floating_point_numbers_like_a_newer_jackson() {
     long seed = Long.getLong("tidemark.seed", System.nanoTime());
     System.out.println("-Dtidemark.seed=" + seed);
     Random random = new Random(seed);

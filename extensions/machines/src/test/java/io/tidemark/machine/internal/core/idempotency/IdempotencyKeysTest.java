@@ -101,7 +101,7 @@ class IdempotencyKeysTest {
     return MachineRecords.key("order-" + key);
   }
 
-  /** Its reply is its name. */
+  /** Stores an idempotency key, with the key's name as the reply. */
   private void use(int key) {
     keys.requireRoom();
     keys.append(name(key), PAY, name(key), 1_000, log);
@@ -152,7 +152,7 @@ class IdempotencyKeysTest {
 
   @Test
   @Tag("long")
-  void a_day_of_ten_keys_a_second_takes_9_bytes_each_and_no_read_and_one_record_removes_it() {
+  void a_day_of_ten_keys_per_second_needs_9_bytes_per_key_and_no_log_reads_and_expires_with_one_record() {
     start(IdempotencyKeyIndex.HASH_BITS, 16 << 20);
     for (int i = 0; i < 864_000; i++, nowMs += 100) {
       assertFalse(keys.mayBeUsed(name(i)));
@@ -168,7 +168,7 @@ class IdempotencyKeysTest {
   }
 
   @Test
-  void keys_with_one_hash_keep_their_own_replies_and_ages() {
+  void keys_with_colliding_hashes_keep_their_own_replies_and_expiry_times() {
     start(0, 1 << 20);
     use(1);
     pass(10);
@@ -190,7 +190,7 @@ class IdempotencyKeysTest {
   }
 
   @Test
-  void full_memory_refuses_only_new_keys_and_only_until_old_ones_expire() {
+  void full_memory_rejects_only_new_keys_and_only_until_old_keys_expire() {
     start(IdempotencyKeyIndex.HASH_BITS, 64 << 10);
     MachineFailure full =
         assertThrows(MachineFailure.class, () -> IntStream.range(0, 10_000).forEach(this::use));
@@ -202,7 +202,7 @@ class IdempotencyKeysTest {
   }
 
   @Test
-  void an_unreadable_key_never_counts_as_new_and_is_read_again() {
+  void a_key_whose_record_cannot_be_read_is_never_treated_as_new_and_the_read_is_retried() {
     start(IdempotencyKeyIndex.HASH_BITS, 1 << 20);
     use(1);
 
@@ -219,7 +219,7 @@ class IdempotencyKeysTest {
 
   @ParameterizedTest
   @EnumSource(names = {"OFFSET_OUT_OF_RANGE", "OFFSET_NOT_AVAILABLE"})
-  void the_search_for_a_key_that_expires_meanwhile_ends_without_a_result(ErrorCode error) {
+  void the_lookup_of_a_key_that_expires_during_the_read_is_dropped_without_a_retry(ErrorCode error) {
     start(IdempotencyKeyIndex.HASH_BITS, 1 << 20);
     use(1);
     pass(DAY_MS / 2);
@@ -237,7 +237,7 @@ class IdempotencyKeysTest {
   }
 
   @Test
-  void a_command_that_was_too_large_to_keep_is_known_by_its_digest() {
+  void a_command_that_is_too_large_to_store_with_its_key_is_compared_by_its_digest() {
     start(IdempotencyKeyIndex.HASH_BITS, 1 << 20);
     keys.append(name(1), PAY, name(1), 0, log);
     commit();

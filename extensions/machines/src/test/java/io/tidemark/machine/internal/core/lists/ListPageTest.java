@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class ListPageTest {
   @Test
-  void a_merged_page_ends_where_one_partition_may_have_further_ids() {
+  void a_merged_page_ends_at_the_last_id_of_a_partition_that_has_more_ids() {
     ListPage complete = new ListPage(List.of("a", "z"), false);
 
     assertThat(ListPage.merge(List.of(complete, new ListPage(List.of("b"), true)), 10))

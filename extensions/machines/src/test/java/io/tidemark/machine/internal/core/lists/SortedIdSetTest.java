@@ -26,7 +26,7 @@ class SortedIdSetTest {
   }
 
   @Test
-  void it_behaves_like_a_tree_set_and_frees_all_memory() {
+  void random_operations_match_a_tree_set_and_removing_all_ids_frees_all_memory() {
     long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
     System.out.println("tidemark.lists.seed=" + seed);
     Random random = new Random(seed);
@@ -58,7 +58,7 @@ class SortedIdSetTest {
   }
 
   @Test
-  void a_numbered_id_takes_under_ten_bytes_and_a_page_ends_at_its_size() {
+  void ids_with_a_common_prefix_need_under_ten_bytes_each_and_a_page_respects_its_byte_limit() {
     IntStream.range(10_000, 20_000).forEach(it -> ids.set("customers/europe/" + it, true));
 
     assertThat(memory.bytes()).as(() -> memory.bytes() + " bytes").isLessThan(100_000);

@@ -117,7 +117,7 @@ class MessagesTest {
   }
 
   @Test
-  void messages_and_their_results_travel_in_batches_and_wait_for_no_tick() {
+  void messages_and_their_results_are_delivered_in_batches_without_waiting_for_a_tick() {
     a.command("x", new Send("b", "y", "m", 9));
     leaders.pass(0);
 
@@ -127,7 +127,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_machine_sends_to_itself() {
+  void a_state_machine_can_send_messages_to_itself() {
     a.command("x", new Send("a", "x", "m", 2));
     leaders.pass(0);
 
@@ -135,7 +135,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_transfer_runs_once_whenever_a_leader_dies_or_steps_down() {
+  void messages_are_processed_exactly_once_if_either_leader_crashes_or_steps_down_at_any_step() {
     int run = 0;
     for (Runnable fault : List.<Runnable>of(a::restart, b::restart, a::elect, b::elect)) {
       boolean hasMore = true;
@@ -154,7 +154,7 @@ class MessagesTest {
   }
 
   @Test
-  void parked_messages_run_once_and_in_order_whenever_their_leader_changes() {
+  void parked_messages_are_processed_once_and_in_order_if_the_leader_changes_at_any_step() {
     int run = 0;
     for (Runnable fault : List.<Runnable>of(b::restart, b::elect)) {
       boolean hasMore = true;
@@ -181,7 +181,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_suspended_sender_repeats_nothing_after_compaction() {
+  void replayed_deliveries_are_deduplicated_after_compaction_and_a_restart() {
     send("x", "y", "p", "q", "r");
     leaders.pass(100);
     assertEquals(1, Collections.frequency(a.compact(), PendingMessages.KIND));
@@ -197,7 +197,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_duplicate_does_not_bring_a_deleted_machine_back() {
+  void a_duplicate_message_does_not_recreate_a_deleted_state_machine() {
     send("x", "y", "p");
     leaders.pass(100);
     b.command("y", new Clear());
@@ -211,7 +211,7 @@ class MessagesTest {
   }
 
   @Test
-  void an_old_leader_runs_a_new_message_and_a_new_timer_after_its_update() {
+  void a_leader_on_an_older_release_parks_unknown_messages_and_timers_and_runs_them_after_its_upgrade() {
     b.command("timed", new ShoutLater());
     leaders.pass(0);
     assertEquals("", a.command("x", new Announce("y")).reason());
@@ -235,7 +235,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_replica_declines_to_lead_only_until_the_type_of_a_result_starts_on_its_node() {
+  void a_replica_that_cannot_decode_a_result_declines_to_lead_until_the_replying_type_starts_on_its_node() {
     leaders.replicas = List.of(1, 2);
     leaders.hasAblerPeer = true;
     a.elect();
@@ -252,7 +252,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_discarded_message_fails_at_its_sender_and_frees_those_behind_it() {
+  void discarding_a_parked_message_notifies_the_sender_and_unblocks_later_messages() {
     poison.add("p");
     send("x", "y", "p", "q");
     leaders.pass(100);
@@ -268,7 +268,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_discarded_result_becomes_a_failure() {
+  void a_discarded_result_is_delivered_to_the_failure_handler_of_the_sender() {
     send("x", "y", "p");
     leaders.isCut = true;
     leaders.pass(100);
@@ -289,7 +289,7 @@ class MessagesTest {
   }
 
   @Test
-  void each_message_to_a_removed_type_fails_once_even_without_the_code_of_that_type() {
+  void each_discarded_message_to_a_removed_type_fails_once_even_without_the_code_of_that_type() {
     leaders.remove(b);
     a.command("x", new Send("b", "y", "", 500));
     leaders.pass(100);
@@ -303,7 +303,7 @@ class MessagesTest {
   }
 
   @Test
-  void messages_load_the_machines_that_have_left_the_heap() {
+  void messages_reload_passivated_state_machines() {
     b.update(types.get("b").withMaxInMemory(1));
     for (String text : List.of("p", "q")) {
       IntStream.range(0, 50).forEach(i -> send("x", "y" + i, text));
@@ -315,7 +315,7 @@ class MessagesTest {
   }
 
   @Test
-  void messages_wait_for_their_type_and_find_its_partitions() {
+  void messages_wait_until_the_target_type_is_started_and_are_then_routed_to_its_partitions() {
     for (int partitions : List.of(3, 2)) {
       IntStream.range(0, 20)
           .forEach(i -> a.command("x", new Send("c", "y" + i % 10, "" + i / 10, 1)));
@@ -334,7 +334,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_removed_type_leaves_no_mark_and_its_messages_are_refused() {
+  void removing_a_sender_type_deletes_its_last_accepted_ids_and_rejects_its_late_deliveries() {
     send("x", "y", "p");
     leaders.pass(100);
     leaders.remove(a);
@@ -346,7 +346,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_discard_never_fails_a_request_that_has_had_its_result() {
+  void discarding_messages_never_reports_a_failure_for_a_message_whose_result_has_arrived() {
     Partition receiver = b;
     boolean hasMore = true;
     for (int steps = 0; hasMore; steps++) {
@@ -370,7 +370,7 @@ class MessagesTest {
   }
 
   @Test
-  void messages_to_a_removed_type_are_discarded_on_request_and_only_by_a_commit() {
+  void messages_can_be_discarded_only_for_a_removed_type_and_an_uncommitted_discard_has_no_effect() {
     assertEquals(ErrorCode.INVALID_REQUEST, discardTo("b").error());
     leaders.remove(b);
     send("x", "y", "p", "q");
@@ -391,7 +391,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_new_type_gets_no_result_of_a_removed_one_with_its_name() {
+  void a_recreated_type_receives_no_results_addressed_to_the_removed_type_of_the_same_name() {
     poison.add("p");
     send("x", "y", "p");
     leaders.pass(100);
@@ -405,7 +405,7 @@ class MessagesTest {
 
   @Test
   @Tag("long")
-  void messages_stop_creating_machines_at_a_full_memory_and_all_run_with_more() {
+  void messages_that_create_state_machines_are_parked_while_memory_is_full_and_all_run_with_more_memory() {
     leaders.memory = new MemoryBudget(256 << 10);
     b.update(types.get("b").withList("all", it -> true));
     for (int i = 0; i < 2_500; i++) {
@@ -424,7 +424,7 @@ class MessagesTest {
   }
 
   @Test
-  void messages_that_multiply_stop_at_a_full_memory_and_all_run_after_the_fix() {
+  void a_runaway_message_loop_pauses_when_memory_is_full_and_loses_no_message_after_the_fix() {
     int[] left = {10_000};
     leaders.memory = new MemoryBudget(256 << 10);
     b.update(
@@ -451,7 +451,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_lane_goes_on_after_its_sender_has_lost_records() {
+  void new_messages_are_still_delivered_after_the_sending_partition_has_lost_records() {
     int batches = a.log.size();
     a.command("x", new Send("b", "y", "p", 9));
     leaders.pass(100);
@@ -466,7 +466,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_delivery_of_another_cluster_and_an_invalid_one_are_refused() {
+  void malformed_deliveries_and_deliveries_from_another_cluster_are_rejected() {
     leaders.isCut = true;
     send("x", "y", "p");
     leaders.pass(0);
@@ -494,7 +494,7 @@ class MessagesTest {
 
   @Test
   @Tag("long")
-  void two_full_partitions_refuse_clients_but_not_each_other() {
+  void partitions_at_the_pending_message_limit_reject_sends_by_clients_but_accept_messages_from_each_other() {
     leaders.isCut = true;
     for (int i = 0; i < 1_000; i++) {
       assertEquals("", a.command("x", new Send("b", "x", "", 100)).reason());
@@ -514,7 +514,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_receiver_with_a_full_disk_leaves_messages_with_their_sender() {
+  void messages_stay_pending_at_the_sender_while_the_disk_of_the_receiver_is_full() {
     send("x", "y", "m");
     leaders.diskFull = "the disk is full";
     leaders.pass(1_000);
@@ -529,7 +529,7 @@ class MessagesTest {
   }
 
   @Test
-  void a_command_is_refused_unless_all_of_its_messages_fit_into_memory() {
+  void a_command_is_rejected_unless_all_of_its_messages_fit_into_memory() {
     int bytesPerMessage = 64;
     leaders.memory = new MemoryBudget(1 << 20);
     a.restart();

@@ -18,7 +18,7 @@ class MonotonicClusterTimeTest {
 
   /** Otherwise a lock that the restarted leader has granted would end early on this replica. */
   @Test
-  void a_follower_goes_back_to_the_reading_of_a_leader_that_has_lost_time() {
+  void a_follower_adopts_the_time_in_a_record_of_the_leader_even_if_that_time_is_earlier() {
     stopwatch.applied(1_000);
     nowMs += 60_000;
 
@@ -29,7 +29,7 @@ class MonotonicClusterTimeTest {
   }
 
   @Test
-  void a_leader_loses_no_time_while_its_readings_are_committed() {
+  void a_leader_does_not_set_its_time_back_when_it_applies_its_own_records() {
     stopwatch.setLeading(true);
     nowMs += 100;
 

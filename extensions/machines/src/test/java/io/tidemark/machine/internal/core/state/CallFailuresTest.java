@@ -110,7 +110,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void all_calls_run_with_their_own_ids_even_if_the_state_machine_is_deleted_between_them() {
+  void each_external_call_gets_a_unique_id_even_if_the_state_machine_is_deleted_between_calls() {
     start(TYPE, THREE_ATTEMPTS);
 
     send("", "", 20);
@@ -125,7 +125,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void the_key_of_a_pending_call_is_refused_before_and_after_its_commit() {
+  void reusing_the_key_of_a_pending_external_call_is_rejected_before_and_after_the_call_is_committed() {
     start(TYPE, THREE_ATTEMPTS);
     webhooks.command("a", new Send("key", "mute", 1));
 
@@ -135,7 +135,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void the_id_the_count_and_the_backoff_survive_restarts() {
+  void the_call_id_the_attempt_count_and_the_backoff_survive_a_restart() {
     start(TYPE, THREE_ATTEMPTS.withBackoff(Duration.ofSeconds(20), Duration.ofSeconds(20)));
     send("", "down", 1);
 
@@ -151,7 +151,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_non_retryable_cause_ends_the_call() {
+  void a_non_retryable_exception_cause_fails_the_external_call_after_one_attempt() {
     start(TYPE, THREE_ATTEMPTS.withNonRetryable(IllegalArgumentException.class));
     send("", "invalid", 1);
 
@@ -159,7 +159,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_result_that_cannot_be_stored_is_parked_until_a_handler_is_deployed_and_never_repeated() {
+  void a_call_whose_result_cannot_be_stored_is_parked_without_a_retry_until_a_failure_handler_is_deployed() {
     start(WITHOUT_HANDLER, RetryPolicy.defaults());
     send("", "unserializable", 1);
     send("", "huge", 1);
@@ -174,7 +174,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void an_operator_grants_an_exhausted_call_one_more_attempt_and_discards_it_and_its_failure() {
+  void an_operator_can_retry_an_exhausted_call_once_and_then_discard_the_call_and_its_unhandled_failure() {
     start(WITHOUT_HANDLER, THREE_ATTEMPTS);
     send("", "down", 1);
     String key = parked().key();
@@ -190,7 +190,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_discard_reaches_the_handler_and_the_log_tells_how_each_call_ended() {
+  void a_discarded_call_reaches_the_failure_handler_and_the_log_records_the_outcome_of_each_call() {
     start(TYPE, THREE_ATTEMPTS);
 
     send("", "", 1);
@@ -210,7 +210,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_slow_call_runs_once_within_its_timeout() {
+  void a_slow_external_call_that_completes_within_its_timeout_is_not_retried() {
     start(TYPE, THREE_ATTEMPTS.withTimeout(Duration.ofMinutes(2)));
     send("", "uncancellable", 1);
     leaders.pass(70_000);
@@ -221,7 +221,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_stage_that_ignores_its_cancellation_adds_no_result_to_the_failure() {
+  void a_late_result_of_an_uncancellable_attempt_is_ignored_after_the_call_has_failed() {
     start(TYPE, THREE_ATTEMPTS.withConcurrency(1));
     send("", "uncancellable", 1);
     leaders.pass(100_000);
@@ -243,7 +243,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_draining_node_starts_no_attempt_and_waits_for_the_commit_of_the_running_one() {
+  void a_draining_node_starts_no_new_attempt_and_waits_until_the_result_of_the_running_attempt_is_committed() {
     start(TYPE, THREE_ATTEMPTS);
     send("", "uncancellable", 1);
     assertThat(webhooks.attempts.drain()).isOne();
@@ -260,14 +260,14 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_step_with_too_many_calls_points_to_a_window() {
+  void a_command_with_too_many_external_calls_fails_with_advice_to_use_a_windowed_fan_out() {
     start(TYPE, THREE_ATTEMPTS);
 
     assertThat(send("", "ok", 10_000)).contains("10000 external calls", "fan-out with a window");
   }
 
   @Test
-  void a_policy_rejects_values_that_are_out_of_range() {
+  void a_retry_policy_rejects_values_that_are_out_of_range() {
     assertThatIllegalArgumentException().isThrownBy(() -> THREE_ATTEMPTS.withMaxAttempts(0));
     assertThatIllegalArgumentException().isThrownBy(() -> THREE_ATTEMPTS.withConcurrency(0));
     assertThatIllegalArgumentException()

@@ -116,7 +116,7 @@ class CallsTest {
   }
 
   @Test
-  void a_call_runs_only_after_its_commit_and_waits_for_no_tick() {
+  void an_external_call_starts_only_after_its_commit_and_without_waiting_for_a_tick() {
     act("a", it -> it.call("card", new Charge("lost")));
     orders.elect();
     assertEnds("", 0);
@@ -130,7 +130,7 @@ class CallsTest {
   }
 
   @Test
-  void a_call_runs_under_a_release_without_its_result_handler() {
+  void a_release_without_the_result_handler_runs_the_call_and_parks_the_result_until_an_upgrade() {
     charge("a");
     orders.update(MachineType.<Noted, String>of("order", ""));
     leaders.pass(100);
@@ -141,7 +141,7 @@ class CallsTest {
   }
 
   @Test
-  void a_leader_without_the_function_looks_for_a_replica_that_has_it() {
+  void a_leader_without_the_function_for_a_call_polls_its_peers_and_only_a_replica_with_it_offers_to_lead() {
     charge("a");
     ExternalCalls newer = leaders.calls;
     leaders.replicas = List.of(1, 2);
@@ -159,7 +159,7 @@ class CallsTest {
   }
 
   @Test
-  void a_failing_call_is_shown_and_retried_ever_more_slowly() {
+  void a_failing_external_call_appears_in_the_status_and_is_retried_with_exponential_backoff() {
     hasBug = true;
     act("a", it -> it.call("mail", new Mail()));
     leaders.pass(0);
@@ -175,7 +175,7 @@ class CallsTest {
   }
 
   @Test
-  void calls_that_fail_together_are_not_retried_together() {
+  void retries_of_calls_that_failed_together_are_spread_by_jitter() {
     hasBug = true;
     for (int i = 0; i < 50; i++) {
       act("m" + i, it -> it.call("mail", new Mail()));
@@ -202,7 +202,7 @@ class CallsTest {
   }
 
   @Test
-  void the_result_of_a_replaced_call_is_dropped_before_and_after_that_commit() {
+  void the_result_of_a_replaced_call_is_dropped_before_and_after_the_replacement_is_committed() {
     charge("a");
     charge("a");
     answer(0, "first");
@@ -215,7 +215,7 @@ class CallsTest {
   }
 
   @Test
-  void a_call_is_repeated_after_a_crash() {
+  void a_pending_external_call_is_retried_after_a_leader_crash() {
     charge("a");
     orders.compact();
     orders.restart();
@@ -228,7 +228,7 @@ class CallsTest {
   }
 
   @Test
-  void a_replica_that_leads_again_waits_for_its_running_attempt() {
+  void a_reelected_leader_waits_for_its_running_attempt_instead_of_starting_another() {
     charge("a");
     orders.elect();
     leaders.pass(5_000);
@@ -239,7 +239,7 @@ class CallsTest {
   }
 
   @Test
-  void a_leader_that_cannot_commit_leaves_its_backlog_to_the_next_one() {
+  void a_leader_that_cannot_commit_runs_a_bounded_number_of_calls_and_leaves_the_rest_to_the_next_leader() {
     leaders.setSideEffectsPaused(true);
     for (int i = 0; i < 500; i++) {
       act("m" + i, it -> it.call("mail", new Mail()));
@@ -257,7 +257,7 @@ class CallsTest {
   }
 
   @Test
-  void a_result_loads_its_machine() {
+  void the_result_of_a_call_reloads_its_passivated_state_machine() {
     charge("a");
     answer(0, "one ");
     charge("a");
@@ -284,7 +284,7 @@ class CallsTest {
   }
 
   @Test
-  void of_a_deadline_and_a_result_only_the_first_counts_at_each_step_of_their_commits() {
+  void only_the_first_of_a_racing_deadline_and_call_result_takes_effect() {
     for (int steps = 0; steps < 4; steps++) {
       charge("m" + steps);
       orders.command("m" + steps, new Expire());
@@ -301,7 +301,7 @@ class CallsTest {
   }
 
   @Test
-  void discarding_a_parked_call_spares_the_call_that_has_replaced_it() {
+  void discarding_a_parked_call_does_not_affect_the_call_that_has_replaced_it() {
     hasBug = true;
     act("a", it -> it.call("card", new Mail()));
     String key = parkedKey();
@@ -328,7 +328,7 @@ class CallsTest {
   }
 
   @Test
-  void a_new_leader_discards_no_timer_that_it_has_not_tried() {
+  void a_new_leader_rejects_the_discard_of_a_timer_that_it_has_not_yet_tried_to_fire() {
     act("a", it -> it.startTimerAt("deadline", new Expire(), Instant.EPOCH));
     leaders.setSideEffectsPaused(true);
     leaders.pass(100);
@@ -351,7 +351,7 @@ class CallsTest {
   }
 
   @Test
-  void a_deadline_removes_a_parked_result() {
+  void a_deadline_that_cancels_a_call_also_removes_its_parked_result() {
     hasBug = true;
     charge("a");
     act("a", it -> it.startTimer("deadline", new Expire(), Duration.ofMillis(500)));
@@ -364,7 +364,7 @@ class CallsTest {
   }
 
   @Test
-  void a_class_that_hangs_keeps_its_limit_and_holds_up_no_other() {
+  void hanging_calls_of_one_class_respect_their_concurrency_limit_and_do_not_block_other_classes() {
     for (int i = 0; i < 200; i++) {
       act("m" + i, it -> it.call("card", new Charge("visa")).call("mail", new Mail()));
     }
@@ -379,7 +379,7 @@ class CallsTest {
   }
 
   @Test
-  void a_mute_api_keeps_a_bounded_number_of_requests_open() {
+  void open_requests_to_an_unresponsive_service_stay_within_the_concurrency_limit() {
     for (int i = 0; i < 50; i++) {
       charge("m" + i);
     }
@@ -391,7 +391,7 @@ class CallsTest {
   }
 
   @Test
-  void the_retries_of_a_call_that_blocks_leave_places_for_other_calls() {
+  void a_call_that_blocks_its_thread_is_not_retried_meanwhile_and_does_not_starve_other_calls() {
     List<Runnable> blocked = new ArrayList<>();
     leaders.callThreads = blocked::add;
     charge("blocks");
@@ -414,7 +414,7 @@ class CallsTest {
   }
 
   @Test
-  void a_replaced_call_counts_while_it_runs_and_never_starts_otherwise() {
+  void a_replaced_call_counts_towards_the_concurrency_limit_if_running_and_never_starts_if_still_queued() {
     for (int i = 0; i < 10; i++) {
       charge("a");
       leaders.pass(50);
@@ -443,7 +443,7 @@ class CallsTest {
   }
 
   @Test
-  void a_leader_without_the_function_keeps_the_call_for_its_update() {
+  void a_leader_without_the_function_for_a_call_parks_the_call_until_an_upgrade() {
     charge("a");
     ExternalCalls newer = leaders.calls;
     leaders.calls = ExternalCalls.none();
@@ -474,7 +474,7 @@ class CallsTest {
   }
 
   @Test
-  void an_effect_that_would_lose_a_call_fails_its_command() {
+  void dropping_the_effect_builder_of_a_call_or_using_its_key_twice_fails_the_command() {
     UnaryOperator<Effect.Builder<Noted, String>> ignoresBuilder =
         it -> {
           it.call("mail", new Mail());
@@ -489,7 +489,7 @@ class CallsTest {
   }
 
   @Test
-  void a_handler_that_drops_a_builder_fails_with_the_name_of_the_lost_part() {
+  void dropping_an_effect_builder_fails_the_command_and_names_the_lost_event_or_message() {
     record Drop(boolean isEvent) implements Command<String, Boolean> {}
     orders.update(
         type()
@@ -512,7 +512,7 @@ class CallsTest {
   }
 
   @Test
-  void a_client_cannot_send_a_result() {
+  void a_call_result_forged_by_a_client_is_rejected() {
     Payload forged =
         new ResultCommand(0, ResultCommand.OUTSIDE, Payload.NONE, Payload.NONE).toCommand();
 
@@ -521,7 +521,7 @@ class CallsTest {
 
   @Test
   @Tag("long")
-  void a_full_partition_refuses_only_commands_that_add_calls() {
+  void a_partition_at_the_pending_call_limit_rejects_additional_calls_but_accepts_replacements() {
     for (int i = 0; i < 100_000; i++) {
       act("m" + i, it -> it.call("card", new Charge("visa")));
       if (i % 1_000 == 999) {

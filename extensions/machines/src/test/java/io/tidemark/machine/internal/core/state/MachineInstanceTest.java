@@ -187,7 +187,7 @@ class MachineInstanceTest {
   }
 
   @Test
-  void a_snapshot_in_chunks_heals_a_failed_event_and_keeps_the_events_between_its_chunks() {
+  void a_chunked_snapshot_repairs_a_failed_state_machine_and_keeps_the_events_between_its_chunks() {
     leaders = "a";
     event("!");
     part(MachineRecords.BEGIN, "");
@@ -213,7 +213,7 @@ class MachineInstanceTest {
   }
 
   @Test
-  void a_follower_whose_state_differs_reports_it_and_takes_the_snapshot() {
+  void a_follower_whose_state_differs_from_a_snapshot_reports_the_divergence_and_adopts_the_snapshot() {
     event("a");
     part(MachineRecords.WHOLE, "a");
     assertEquals(List.of(), warnings);
@@ -234,7 +234,7 @@ class MachineInstanceTest {
   }
 
   @Test
-  void the_partition_of_an_id_and_the_bytes_of_a_call_never_change() {
+  void the_partitioning_of_ids_and_the_encoding_of_requests_are_stable() {
     ByteBuffer call = new MachineCall("a", "k", new Payload("T", MachineRecords.key("x"))).encode();
 
     assertEquals("\2\0\2a\2k\2Tx", MachineRecords.text(call));
@@ -244,7 +244,7 @@ class MachineInstanceTest {
   }
 
   @Test
-  void a_leader_gives_up_the_states_between_the_events_of_a_machine() {
+  void a_leader_releases_the_previous_uncommitted_state_of_a_state_machine_when_it_appends_another_event() {
     List<Object> replaced = new ArrayList<>();
     ReplicatedStateLog log =
         (ReplicatedStateLog)

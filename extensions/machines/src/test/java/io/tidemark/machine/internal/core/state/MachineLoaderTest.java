@@ -86,7 +86,7 @@ class MachineLoaderTest {
   }
 
   @Test
-  void a_question_about_a_passivated_machine_is_answered_when_the_machine_is_loaded() {
+  void a_peer_request_about_a_passivated_state_machine_gets_its_response_after_the_load() {
     askAsPeer();
     assertEquals(List.of(), answers);
 
@@ -96,7 +96,7 @@ class MachineLoaderTest {
   }
 
   @Test
-  void a_question_is_turned_away_at_once_when_too_many_wait_for_a_load() {
+  void a_peer_request_is_rejected_immediately_when_too_many_requests_wait_for_a_load() {
     for (int i = 0; i < MAX_WAITERS; i++) {
       askAsPeer();
     }

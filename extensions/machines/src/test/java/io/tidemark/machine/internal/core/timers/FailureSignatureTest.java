@@ -18,7 +18,7 @@ class FailureSignatureTest {
   }
 
   @Test
-  void ids_numbers_quotations_and_the_values_of_the_request_do_not_split_a_cause() {
+  void failures_that_differ_only_in_ids_numbers_quoted_text_or_request_values_have_the_same_signature() {
     String form =
         "java.io.IOException: HTTP 503 for order %s to %s, trace=%s, user '%s' at shop.Api.ship(Api.java:%s)";
 
@@ -30,7 +30,7 @@ class FailureSignatureTest {
   }
 
   @Test
-  void status_codes_exception_classes_and_wording_tell_causes_apart() {
+  void failures_with_different_status_codes_exception_classes_or_wording_have_different_signatures() {
     assertThat(
             Stream.of(
                     "a.ApiException: HTTP 503",

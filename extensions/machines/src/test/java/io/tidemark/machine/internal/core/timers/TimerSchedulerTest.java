@@ -44,7 +44,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void the_last_start_of_each_timer_fires_once_in_order_and_never_early() {
+  void randomly_started_replaced_and_cancelled_timers_fire_once_in_order_and_never_early() {
     long seed = Long.getLong("tidemark.timers.seed", System.nanoTime());
     System.out.println("-Dtidemark.timers.seed=" + seed);
     Random random = new Random(seed);
@@ -81,7 +81,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void large_commands_stay_in_the_log_and_few_are_read_at_a_time() {
+  void large_timer_commands_are_not_kept_in_memory_and_at_most_four_are_read_from_the_log_at_a_time() {
     start(200, 100_000);
     assertEquals(200 * 50, leader.memory.used(MemoryCategory.TIMERS));
     leader.tick(10);
@@ -92,7 +92,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void short_delays_need_no_read_while_memory_is_plentiful_and_keep_their_order() {
+  void timers_with_short_delays_fire_from_a_bounded_cache_and_stay_in_order_with_timers_read_from_the_log() {
     IntStream.range(0, 100).forEach(i -> leader.change(timer(i, 5, -1, 0)));
     leader.change(timer(0, 5, -1, 0).cancellation());
     leader.commit();
@@ -107,7 +107,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void full_memory_refuses_only_more_timers() {
+  void full_memory_rejects_additional_timers_but_allows_replacing_and_cancelling_timers() {
     MachineFailure refusal = assertThrows(MachineFailure.class, () -> start(20_000, 0));
     assertEquals(ErrorCode.MEMORY_FULL, refusal.error);
     leader.commit();
@@ -123,7 +123,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void a_call_waits_for_few_slow_timers() {
+  void slow_timer_handlers_yield_to_waiting_requests_within_20_ms() {
     start(500, 0);
     leader.handler = it -> leader.clockMs += 5;
     leader.tick(10);
@@ -136,7 +136,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void timers_leave_room_in_a_slow_log() {
+  void timers_stop_firing_while_64_kib_of_records_are_uncommitted() {
     start(2_000, 0);
     for (int i = 0; i < 100; i++) {
       leader.tick(1);
@@ -148,7 +148,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void all_parked_timers_are_counted_few_are_listed_and_the_next_leader_fires_all() {
+  void all_parked_timers_are_counted_at_most_1000_are_listed_and_the_next_leader_fires_all() {
     start(1_500, 0);
     breakHandler();
     leader.pass(10);
@@ -164,7 +164,7 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void a_timer_that_was_parked_waits_again_if_the_time_has_gone_back() {
+  void a_new_leader_does_not_fire_a_parked_timer_early_if_the_clock_has_gone_back() {
     start(1, 0);
     breakHandler();
     leader.pass(10);
@@ -198,7 +198,7 @@ class TimerSchedulerTest {
 
   /** A job would take the answer "false" for a discard, and skip its failed run. */
   @Test
-  void a_retry_finds_a_due_timer_before_its_first_attempt() {
+  void a_retry_request_finds_a_due_timer_that_has_not_been_attempted_yet() {
     leader.tick(10);
     start(1, 0);
 
