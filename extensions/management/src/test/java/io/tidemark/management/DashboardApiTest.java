@@ -123,7 +123,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void the_status_has_the_versions_and_only_an_administrator_may_raise_the_level()
+  void the_status_shows_node_versions_and_only_an_administrator_may_raise_the_feature_level()
       throws Exception {
     int level = BuildVersion.CURRENT.maxLevel();
     bob.await("status", it -> it.get("featureLevel").asInt() == level);
@@ -185,7 +185,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_partition_has_its_offsets_and_leader_epochs_for_those_who_may_describe_it()
+  void partition_details_show_the_high_watermark_and_leader_epochs_and_need_describe_permission()
       throws Exception {
     String partition = "partition?topic=orders&partition=0";
     // The epochs are left out if the replica takes more than a second to report them.
@@ -229,7 +229,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void topics_have_their_size_and_retention_and_internal_ones_are_folded() throws Exception {
+  void the_topic_list_shows_size_and_retention_respects_acls_and_can_hide_internal_topics() throws Exception {
     Map<String, String> settings = Map.of("retention-time", "7 d");
     node.client().createTopic("weekly", 2, 1, settings).toCompletableFuture().join();
     ada.await("topic?id=weekly", it -> it.path("bytes").asInt(-1) == 0);
@@ -252,7 +252,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_group_is_reset_only_by_a_user_who_may_read_it_and_its_topics() throws Exception {
+  void resetting_group_offsets_needs_read_permission_on_the_group_and_its_topics() throws Exception {
     TopicPartition orders = new TopicPartition("orders", 0);
     var admin = node.client().admin();
     admin
@@ -306,7 +306,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_group_with_members_is_not_reset() throws Exception {
+  void resetting_the_offsets_of_a_group_with_active_members_is_rejected() throws Exception {
     var settings =
         ConsumerSettings.create(node.client(), Deserializer.string(), Deserializer.string());
     Consumer.Control member =
@@ -322,7 +322,7 @@ class DashboardApiTest {
 
   @Test
   @Tag("long")
-  void an_entitys_history_comes_in_pages_and_counts_in_the_metrics() throws Exception {
+  void the_events_of_an_entity_are_paginated_and_counted_in_the_journal_metrics() throws Exception {
     MeterRegistry registry = new SimpleMeterRegistry();
     new TidemarkMetrics(node).bindTo(registry);
     EventStore store = new EventStore(Node.of(node.system()).journal());
@@ -353,7 +353,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void wrong_requests_are_refused_with_the_reason() throws Exception {
+  void invalid_api_requests_are_rejected() throws Exception {
     assertEquals(400, ada.send("GET", ORDERS + "&time=noon").statusCode());
     assertEquals(400, ada.send("GET", "records?topic=orders&partition=1").statusCode());
     assertEquals(400, ada.send("DELETE", ORDERS).statusCode());
@@ -362,7 +362,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_log_level_changes_while_the_node_runs() throws Exception {
+  void a_log_level_can_be_changed_at_runtime() throws Exception {
     Logger logger = LoggerFactory.getLogger("shop");
     ada.send("PUT", "log-levels?logger=shop&level=TRACE");
     assertTrue(logger.isTraceEnabled());
@@ -371,7 +371,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void the_management_port_is_read_only_and_serves_no_foreign_name() throws Exception {
+  void the_management_port_is_read_only_by_default_and_rejects_a_foreign_host_header() throws Exception {
     AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
 
     assertEquals(200, new DashboardClient(PORT).send("GET", "status").statusCode());
@@ -402,7 +402,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_group_before_a_marker_is_not_stalled_but_one_before_a_record_is() throws Exception {
+  void a_group_is_stalled_by_an_unread_record_but_not_by_an_unread_transaction_marker() throws Exception {
     var settings = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());
     Producer.create(settings.withTransactionalId("payroll"))
         .transact(it -> it.send(new ProducerRecord<>("salaries", "100")))

@@ -45,7 +45,7 @@ class DashboardAuditTest {
   }
 
   @Test
-  void every_route_reaches_the_audit_log_unless_it_is_known_to_only_read() throws Exception {
+  void every_route_that_is_not_read_only_is_recorded_in_the_audit_log() throws Exception {
     Path source =
         Path.of("src/main/java/io/tidemark/management/internal/http/DashboardRoutes.java");
     List<String> reads =
@@ -104,7 +104,7 @@ class DashboardAuditTest {
   }
 
   @Test
-  void the_broker_recognizes_the_forced_release_of_a_lock() {
+  void the_forced_release_of_a_lock_is_recorded_in_the_audit_log() {
     Locks.get(TIDEMARK.node(1)).forceRelease("import").toCompletableFuture().join();
 
     assertThat(logged()).contains("requested: forced release of lock 'import'");

@@ -59,7 +59,7 @@ class DashboardLoginTest {
   }
 
   @Test
-  void with_a_password_each_request_needs_it() throws IOException {
+  void a_configured_password_is_required_as_basic_or_bearer_authentication() throws IOException {
     int port = serve("0.0.0.0", "password = " + PASSWORD);
 
     assertEquals(401, status(port, RECORDS, LOCAL));
@@ -72,7 +72,7 @@ class DashboardLoginTest {
   }
 
   @Test
-  void a_principal_without_a_password_gets_neither_records_nor_changes() throws IOException {
+  void a_principal_without_a_password_can_list_topics_but_cannot_read_data_or_make_changes() throws IOException {
     for (String host : new String[] {"127.0.0.1", "0.0.0.0"}) {
       int port = serve(host, "principal = ada");
 
@@ -88,7 +88,7 @@ class DashboardLoginTest {
   }
 
   @Test
-  void the_status_shows_exceptions_only_to_those_who_may_read_records() throws Exception {
+  void the_status_shows_exception_messages_only_to_users_who_may_read_records() throws Exception {
     BackgroundFailures.get(KIT.node(1)).report("outbox/mail", "card 4711 is invalid");
     new DashboardClient(serve("127.0.0.1", ""))
         .await("status", it -> it.toString().contains("card 4711"));
@@ -99,17 +99,17 @@ class DashboardLoginTest {
   }
 
   @Test
-  void a_port_on_loopback_serves_no_foreign_name_without_a_password() throws IOException {
+  void a_loopback_port_without_a_password_rejects_a_foreign_host_header() throws IOException {
     assertEquals(403, status(serve("127.0.0.1", "principal = ada"), TOPICS, FOREIGN));
   }
 
   @Test
-  void another_address_serves_nothing_by_default() throws IOException {
+  void a_non_loopback_port_rejects_api_requests_by_default() throws IOException {
     assertEquals(403, status(serve("0.0.0.0", ""), TOPICS, LOCAL));
   }
 
   @Test
-  void a_short_password_is_refused_and_not_shown() {
+  void a_short_password_is_rejected_without_appearing_in_the_error() {
     String error =
         assertThrows(IllegalArgumentException.class, () -> serve("0.0.0.0", "password = sesame"))
             .getMessage();

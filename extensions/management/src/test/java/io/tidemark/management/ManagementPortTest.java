@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ManagementPortTest {
   @Test
-  void idle_connections_are_closed_and_lock_out_no_health_check() throws Exception {
+  void idle_connections_are_closed_and_do_not_lock_out_health_checks() throws Exception {
     List<Socket> idle = new ArrayList<>();
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings("akka.management.http.port = 0").start()) {

@@ -136,7 +136,7 @@ class ManagementTest {
 
   @Test
   @Tag("long")
-  void the_sums_over_all_nodes_describe_the_cluster() throws Exception {
+  void metrics_summed_over_all_nodes_reflect_the_cluster_before_during_and_after_a_node_crash() throws Exception {
     for (int id = 1; id <= 3; id++) {
       bind(id);
     }
@@ -299,7 +299,7 @@ class ManagementTest {
   }
 
   @Test
-  void a_failing_readiness_probe_gives_its_reason_and_logs_it_once() throws Exception {
+  void a_failing_readiness_probe_returns_the_reason_without_logging_it_for_every_request() throws Exception {
     awaitStatus("ready", 200);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.list = new CopyOnWriteArrayList<>();
@@ -326,7 +326,7 @@ class ManagementTest {
   }
 
   @Test
-  void the_readiness_checks_of_the_application_still_count() throws Exception {
+  void a_failing_readiness_check_of_the_application_fails_the_readiness_probe() throws Exception {
     awaitStatus("ready", 200);
     ApplicationCheck.passes = false;
     try {

@@ -39,7 +39,7 @@ class ReleaseWithoutTypeTest {
               });
 
   @Test
-  void the_node_is_ready_only_when_the_type_is_started_or_retired_or_removed() {
+  void a_node_that_lacks_a_former_machine_type_is_not_ready_until_the_type_is_started_retired_or_removed() {
     try (TidemarkTestKit running = kit.start()) {
       Machines.get(running.node(1))
           .init(SWITCHES)

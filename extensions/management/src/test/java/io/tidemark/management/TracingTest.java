@@ -44,7 +44,7 @@ class TracingTest {
   private final ProducerRecord<String, String> order = new ProducerRecord<>("orders", "tea");
 
   @Test
-  void a_trace_goes_from_the_writer_through_the_log_to_the_reader() {
+  void the_trace_context_propagates_from_producer_to_consumer_in_a_record_header() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       TidemarkClient client = Tidemark.get(kit.node(1)).client();
       client.createTopic("orders", 1, 1, Map.of()).toCompletableFuture().join();
@@ -87,7 +87,7 @@ class TracingTest {
   }
 
   @Test
-  void a_forwarded_record_has_one_trace_and_keeps_it_while_tracing_is_off() {
+  void a_forwarded_record_has_one_trace_header_and_keeps_it_when_tracing_is_disabled() {
     var forwarded = tracing.traced(tracing.traced(order));
 
     assertEquals(1, forwarded.headers().size());
@@ -95,7 +95,7 @@ class TracingTest {
   }
 
   @Test
-  void a_malformed_header_starts_a_trace_and_a_failure_marks_its_span() {
+  void a_malformed_trace_header_starts_a_new_trace_and_a_processing_failure_sets_the_error_status() {
     var record =
         new ConsumerRecord<>(
             "orders",

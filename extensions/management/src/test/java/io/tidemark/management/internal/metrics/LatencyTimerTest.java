@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class LatencyTimerTest {
   @Test
-  void prometheus_gets_a_histogram_with_each_new_duration_once_and_in_its_bucket() {
+  void each_new_latency_is_exported_once_in_the_right_prometheus_histogram_bucket() {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     LatencyRecorder recorder = new LatencyRecorder();
     recorder.record(5);

@@ -36,14 +36,14 @@ class ClusterHealthTest {
   }
 
   @Test
-  void a_broker_is_in_sync_when_all_its_replicas_are() {
+  void a_broker_is_in_sync_only_if_all_its_replicas_are_in_the_isr() {
     assertTrue(NodeReadiness.isInSync(3, image(1, 1, 2, 3)));
     assertFalse(NodeReadiness.isInSync(3, image(1, 1, 2)));
     assertTrue(NodeReadiness.isInSync(4, image(1, 1, 2)));
   }
 
   @Test
-  void a_leader_counts_only_its_own_partitions() {
+  void health_filtered_by_leader_counts_only_the_partitions_of_that_leader() {
     assertEquals(1, ClusterHealth.of(image(1, 1, 2), leader -> leader == 1).underReplicated());
     assertEquals(
         new ClusterHealth(0, 0, 0, 0, 0, 0),

@@ -58,7 +58,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
+/** Each fault must be reported as exactly one kind of problem. Node 1 builds the report. */
 class ClusterStatusReportTest {
   private static final long NOW_MS = 1_800_000_000_000L;
 
@@ -145,7 +145,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_fork_holds_its_work_but_not_its_retention() {
+  void a_forked_cluster_reports_an_unfinished_restore_with_paused_projections_and_elections() {
     apply(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.with(RestoreOrder.NONE, true)));
 
     assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections are paused");
@@ -201,7 +201,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_silent_node_is_unreachable() {
+  void a_fenced_node_that_does_not_respond_is_reported_as_unreachable() {
     apply(new MetadataRecord.BrokerFenced(3, image.brokers().get(3).epoch(), true));
     peers.put(3, NodeObservation.without(Contact.SILENT));
     assertOnly(Kind.NODE_UNREACHABLE, "there is a network partition");
@@ -216,7 +216,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_replica_that_is_not_in_sync_is_explained_by_its_cause() {
+  void a_replica_outside_the_isr_is_reported_as_lagging_disk_full_disk_failed_or_damaged() {
     ledBy(1, 1, 2);
     reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 40, 40, null, false));
     assertOnly(Kind.FOLLOWER_BEHIND, "60 records behind");
@@ -231,7 +231,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_failed_or_overdue_pass_of_compaction_is_named_with_its_reason() {
+  void a_failed_or_overdue_compaction_is_reported_with_its_reason() {
     var failed = new CompactionStatus("no space", 0, null, 0, 0, 0, 0, 0);
     reports(
         3,
@@ -297,7 +297,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_single_node_says_that_it_is_alone() {
+  void a_cluster_with_one_storage_node_reports_only_the_single_node_problem() {
     assign(1);
     voters.subList(1, 3).clear();
     for (int id = 2; id <= 3; id++) {
@@ -308,7 +308,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_topic_or_a_quorum_that_needs_each_of_its_nodes_is_not_healthy() {
+  void too_few_replicas_or_voters_to_tolerate_a_node_failure_are_reported() {
     assign(1);
     assertOnly(Kind.TOO_FEW_REPLICAS, "lose records of topic 'orders'");
     assign(1, 2);
@@ -319,7 +319,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void the_first_node_of_a_grown_cluster_is_reminded_of_its_setting() {
+  void an_outdated_voters_setting_is_reported() {
     hasOutdatedVoters = true;
     reports(1, SOUND, WHOLE);
 
@@ -327,7 +327,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_state_is_healthy_only_when_a_second_replica_has_loaded_it() {
+  void a_journal_partition_is_reported_as_having_no_standby_until_a_second_replica_has_loaded_its_state() {
     var host =
         new StateMachineHosts.Host(1, image.brokers().get(1).incarnation(), DeclaredRetention.NONE);
     apply(new MetadataRecord.TopicCreated("__journal", SHOWS.topicId(), Map.of()));
@@ -389,7 +389,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void machines_are_counted_once_and_each_of_their_faults_is_named() {
+  void state_machines_are_counted_once_across_replicas_and_each_kind_of_fault_is_reported() {
     apply(new MetadataRecord.TopicCreated("__machines.show", SHOWS.topicId(), Map.of()));
     apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
     List.of(1, 2, 3).forEach(id -> runs(id, id < 3, 0, 0, 0));
@@ -439,14 +439,14 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_voter_with_another_directory_is_lost() {
+  void a_voter_whose_directory_id_has_changed_is_reported_as_lost() {
     voters.set(2, new Voter(3, new UUID(9, 9), "n3:1"));
     assertOnly(Kind.VOTER_LOST, "voter 3");
     assertFalse(status().nodes().get(2).voter());
   }
 
   @Test
-  void a_node_without_a_controller_does_not_call_the_cluster_healthy() {
+  void a_node_without_an_active_controller_reports_that_its_status_may_be_out_of_date() {
     controller = -1;
     assertOnly(Kind.NO_CONTROLLER, "out of date");
   }
@@ -491,7 +491,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void equal_changes_become_one_event() {
+  void identical_leader_and_isr_changes_are_merged_into_one_history_event_each() {
     MetadataImage before = image;
     ledBy(2, 2, 3);
     ClusterHistory history = new ClusterHistory();
@@ -516,7 +516,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void offsets_without_records_are_no_lag_but_later_records_are() {
+  void group_lag_excludes_offsets_without_records_but_includes_later_records() {
     unread = GroupLagTracker.Content.OPEN_TRANSACTION;
     groupAt(90, 0);
     assertEquals(10, groupAt(90, 90_000).lag());
@@ -530,7 +530,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_node_that_has_just_started_is_not_called_unreachable() {
+  void a_node_that_has_just_registered_is_reported_as_fenced_and_not_as_unreachable() {
     apply(
         new MetadataRecord.BrokerRegistered(
             3, new UUID(7, 7), new UUID(0, 3), "n3:1", 0, "", 1 << 20, "", 0, "", 0, 0));
@@ -539,7 +539,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_log_line_becomes_an_event_with_a_local_clock_timestamp() {
+  void a_notice_of_another_node_becomes_an_event_with_a_timestamp_corrected_for_clock_skew() {
     var notices =
         List.of(
             new BrokerStatus.Notice(
@@ -565,7 +565,7 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void application_data_is_hidden_whatever_the_punctuation_of_the_problem() {
+  void redaction_hides_application_data_regardless_of_punctuation_in_the_problem_text() {
     Problem problem = Kind.BACKGROUND_TASK_FAILED.of("Job 'a: b. c' fails.").withData("secret");
 
     assertEquals(
