@@ -144,7 +144,7 @@ class MigrationTest {
   }
 
   @Test
-  void an_entity_without_events_keeps_its_number_and_gets_no_event() {
+  void an_entity_whose_events_are_all_deleted_is_migrated_without_a_placeholder_event_and_can_continue() {
     old("Emptied|a").write(1, 2, 3).save("all").delete(3);
 
     result(migrate("Emptied|a", it -> {}));
@@ -156,7 +156,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void the_check_finds_events_that_the_copy_could_not_read() {
+  void verification_fails_the_migration_if_the_source_hid_events_from_the_copy() {
     old("Liar|a").write(1, 2, 3);
 
     assertSays(failureOf(migrate("Liar|a", it -> {})), "Liar|a", "is 3 in the source");
@@ -164,7 +164,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void a_write_after_an_entitys_check_fails_the_migration() {
+  void a_write_to_the_source_after_an_entity_was_verified_fails_the_migration() {
     Notebook running = old("Busy|a").write(1);
 
     var migration =
@@ -181,7 +181,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void a_late_run_brings_no_purged_entity_back() {
+  void repeating_a_finished_migration_does_not_restore_a_purged_entity() {
     List<String> ids = List.of("Again|purged", "Again|later");
     ids.forEach(it -> old(it).write(1));
     result(migrate("Again|purged", it -> {}));
@@ -197,7 +197,7 @@ class MigrationTest {
   }
 
   @Test
-  void a_run_after_the_finish_undoes_no_purge_snapshot_or_deletion_and_closes_nothing() {
+  void repeating_a_finished_migration_fails_and_leaves_the_changed_target_intact_and_writable() {
     AnyJournal old = AnyJournal.tidemark(() -> TIDEMARK.node(1), "retired");
     AnyJournal own = AnyJournal.tidemark(old.node(), "adopted");
     List.of("purged", "retained", "cleaned").forEach(it -> old.notebook(it).write(1, 2));
@@ -218,7 +218,7 @@ class MigrationTest {
   }
 
   @Test
-  void no_entity_recovers_from_an_unfinished_copy_or_from_the_journal_that_was_left() {
+  void recovery_fails_on_the_target_before_the_migration_finishes_and_on_the_source_afterwards() {
     AnyJournal old = AnyJournal.tidemark(() -> TIDEMARK.node(1), "ahead");
     AnyJournal own = AnyJournal.tidemark(old.node(), "behind");
     var options = JournalMigration.Options.of(Set.of());
@@ -237,7 +237,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void a_late_run_does_not_open_a_journal_whose_entities_have_moved_on() {
+  void repeating_an_old_migration_does_not_reopen_a_target_that_has_since_been_migrated_elsewhere() {
     AnyJournal first = AnyJournal.tidemark(() -> TIDEMARK.node(1), "first");
     AnyJournal second = AnyJournal.tidemark(first.node(), "second");
     AnyJournal third = AnyJournal.tidemark(first.node(), "third");
@@ -250,7 +250,7 @@ class MigrationTest {
   }
 
   @Test
-  void a_run_that_other_entities_in_the_target_will_fail_copies_nothing() {
+  void a_migration_into_a_target_with_unrelated_entities_fails_before_copying_anything() {
     AnyJournal stray = AnyJournal.tidemark(() -> TIDEMARK.node(1), "stray");
     AnyJournal own = AnyJournal.tidemark(stray.node(), "occupied");
     stray.notebook("a").write(1);
@@ -262,7 +262,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void an_entity_that_the_target_has_written_stays_as_it_is() {
+  void a_migration_fails_without_overwriting_an_entity_that_has_different_events_in_the_target() {
     old("Twin|a").write(1, 2, 3).delete(2);
     migrated("Twin|a").write("own");
 
@@ -271,7 +271,7 @@ class MigrationTest {
   }
 
   @Test
-  void a_snapshot_that_comes_and_goes_between_two_listings_is_not_taken_as_proven() {
+  void a_snapshot_saved_during_one_catch_up_round_and_then_deleted_does_not_remain_in_the_target() {
     AnyJournal source = new AnyJournal(() -> TIDEMARK.node(1), OLD, "");
     old("Brief|a").write(1);
     old("Brief|b").write(1);
@@ -296,7 +296,7 @@ class MigrationTest {
   }
 
   @Test
-  void another_plugin_can_be_the_target() {
+  void entities_can_be_migrated_from_tidemark_to_another_journal_plugin() {
     // The outboxes of other tests would be behind.
     AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "leaving");
     own.notebook("Leaving|a").write(1, 2).save("two").write(3).delete(2);
@@ -310,7 +310,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void outboxes_and_queries_continue_after_the_migrated_events() {
+  void outboxes_and_the_after_migration_query_skip_the_migrated_events() {
     old("Moved|a").write("old", "large".repeat(120_000));
     result(migrate("Moved|a", it -> {}));
     migrated("Moved|a").write("new");
@@ -335,7 +335,7 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void the_way_back_waits_for_outboxes() {
+  void a_migration_out_of_tidemark_cannot_finish_until_the_outboxes_have_caught_up() {
     AnyJournal own = AnyJournal.tidemark(() -> TIDEMARK.node(1), "left");
     var migration =
         own.migrationTo(

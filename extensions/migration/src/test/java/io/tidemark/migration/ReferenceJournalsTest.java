@@ -108,7 +108,7 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void random_changes_give_the_same_answers_also_after_a_migration_there_and_back_with_kills(
+  void tidemark_matches_the_reference_plugin_after_random_changes_and_interrupted_migrations_in_both_directions(
       String name) {
     boolean isJdbc = name.equals("jdbc");
     AnyJournal reference = emptied(name);
@@ -169,7 +169,7 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void the_copy_runs_beside_the_application_and_the_last_round_takes_only_the_rest(String name) {
+  void catch_up_rounds_run_beside_a_live_application_and_the_final_round_copies_only_the_remainder(String name) {
     boolean isJdbc = name.equals("jdbc");
     AnyJournal source = emptied(name);
     AnyJournal target = newJournal(isJdbc);
@@ -206,7 +206,7 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void the_way_back_adds_to_the_old_database_and_a_late_run_overwrites_nothing(String name) {
+  void a_reverse_migration_appends_to_the_old_database_and_a_repeated_migration_overwrites_nothing(String name) {
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
     old.notebook("long").write(IntStream.range(0, 2_250).boxed().toArray()).delete(2_000);
@@ -228,7 +228,7 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void an_edit_with_sql_after_the_check_is_copied_or_refused(String name) {
+  void after_a_catch_up_sql_edits_of_snapshots_and_states_are_copied_and_edits_of_events_fail_the_migration(String name) {
     boolean isJdbc = name.equals("jdbc");
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
@@ -265,7 +265,7 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void the_way_back_notices_another_writer_in_the_database(String name) {
+  void a_reverse_migration_fails_if_another_writer_has_changed_the_target_database(String name) {
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
     JournalMigration migration = own.migrationTo(old);
@@ -280,7 +280,7 @@ class ReferenceJournalsTest {
   }
 
   @Test
-  void offsets_and_snapshots_that_are_stored_elsewhere_are_missed_in_the_first_round() {
+  void the_first_catch_up_round_fails_if_expected_projection_offsets_or_snapshots_are_missing() {
     AnyJournal old = emptied("jdbc");
     AnyJournal own = newJournal(true);
     Notebook retained = old.notebook("a").write(1, 2, 3).delete(2);
@@ -294,7 +294,7 @@ class ReferenceJournalsTest {
   }
 
   @Test
-  void without_versions_of_rows_the_last_round_checks_everything() {
+  void without_row_versions_the_final_round_verifies_again_and_detects_an_edited_event() {
     AnyJournal old = emptied("jdbc");
     old.notebook("a").write("a", "b");
     postgres.sql(
@@ -314,7 +314,7 @@ class ReferenceJournalsTest {
   }
 
   @Test
-  void a_copy_of_some_entities_does_not_open_an_unfinished_journal() {
+  void migrating_a_subset_of_entities_does_not_open_the_target_of_an_unfinished_migration() {
     AnyJournal old = emptied("jdbc");
     AnyJournal own = newJournal(true);
     old.notebook("a").write(1);
@@ -330,7 +330,7 @@ class ReferenceJournalsTest {
 
   // <!-- r2dbc -->
   @Test
-  void a_missing_offset_counts_as_handled_only_if_the_projection_may_have_evicted_it() {
+  void a_missing_r2dbc_projection_offset_counts_as_processed_only_if_it_is_old_enough_to_have_been_evicted() {
     AnyJournal old = emptied("r2dbc");
     AnyJournal own = newJournal(true);
     JournalMigration migration = old.migrationTo(own);
@@ -382,7 +382,7 @@ class ReferenceJournalsTest {
 
   // <!-- akka -->
   @Test
-  void r2dbc_may_have_a_url_a_schema_columns_of_json_and_a_table_for_one_type() {
+  void migration_supports_r2dbc_with_a_connection_url_a_custom_schema_json_columns_and_a_custom_state_table() {
     postgres.sql("r2dbc", "create schema own");
     Map.of(
             "event_journal",
@@ -432,7 +432,7 @@ class ReferenceJournalsTest {
   }
 
   @Test
-  void a_tags_order_needs_a_choice_and_a_projection_must_be_at_its_end() {
+  void migration_requires_accepting_a_lost_tag_order_and_caught_up_projections_and_then_copies_their_offsets() {
     AnyJournal old = emptied("jdbc");
     AnyJournal own = newJournal(false);
     List.of("a", "b").forEach(it -> old.notebook(it).write(new Tagged(it, Set.of("carts-1"))));
@@ -484,7 +484,7 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void the_journal_that_was_left_refuses_a_forgotten_node(String name) {
+  void the_source_journal_rejects_writes_after_a_migration_in_either_direction(String name) {
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
     Notebook forgotten = old.notebook("a").write(1);
@@ -515,7 +515,7 @@ class ReferenceJournalsTest {
   }
 
   @Test
-  void a_row_that_is_too_large_for_the_heap_is_refused_before_it_is_read() {
+  void a_row_that_is_too_large_for_the_heap_fails_the_migration_with_an_explanation() {
     AnyJournal source = emptied("jdbc");
     postgres.sql(
         "jdbc",
