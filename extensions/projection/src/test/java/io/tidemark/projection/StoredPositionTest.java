@@ -52,7 +52,7 @@ class StoredPositionTest {
   }
 
   @Test
-  void offsets_and_epochs_below_the_first_are_refused() {
+  void a_negative_offset_or_a_leader_epoch_below_minus_one_is_rejected() {
     assertThrows(
         IllegalArgumentException.class, () -> TidemarkSourceProvider.offset(PARTITION, -1, 3));
     assertThrows(

@@ -312,7 +312,7 @@ class TidemarkProjectionTest {
 
   @ParameterizedTest
   @CsvSource({"old, new", "same, same"})
-  void a_deposed_instance_cannot_move_the_offset(String oldKey, String newKey) {
+  void a_projection_instance_cannot_save_its_offset_after_another_instance_has_taken_over(String oldKey, String newKey) {
     String type = "Deposed" + oldKey;
     entity(type + "|1").write("a");
     List<CompletableFuture<Done>> calls = new CopyOnWriteArrayList<>();
@@ -342,7 +342,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_pause_survives_a_restart() {
+  void a_paused_projection_stays_paused_after_a_restart() {
     ProjectionId id = ProjectionId.of("Paused", "0");
     startInstances("Paused", 1, recording());
     projections.awaitManageable(id);
@@ -363,7 +363,7 @@ class TidemarkProjectionTest {
 
   @ParameterizedTest
   @CsvSource({"BySlices", "ByTag"})
-  void an_operator_rewinds_to_an_offset_or_a_time_and_clears_the_offset(String name) {
+  void a_projection_reprocesses_events_after_a_rewind_to_an_offset_or_a_timestamp_or_a_cleared_offset(String name) {
     ProjectionId id = ProjectionId.of(name, "0");
     if (name.equals("BySlices")) {
       startInstances(name, 1, recording());
@@ -440,7 +440,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_time_that_was_set_for_some_slices_still_applies_after_the_instances_are_merged() {
+  void a_timestamp_offset_set_for_one_slice_range_still_applies_after_the_ranges_are_merged() {
     List<String> ids = idsInAllPartitions("Merged");
     writeToAll(ids, "old");
     Instant between = nextMillisecond();
@@ -460,7 +460,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_provider_that_starts_now_keeps_its_first_start_although_it_has_saved_no_event() {
+  void a_provider_that_starts_from_now_keeps_its_start_time_across_a_restart_before_the_first_event() {
     entity("Now|1").write("old");
     nextMillisecond();
     SourceProvider<Offset, EventEnvelope<String>> fromNow =
@@ -515,7 +515,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void an_applications_provider_receives_its_stored_offset_also_after_its_range_has_grown() {
+  void a_custom_provider_receives_its_stored_offset_even_after_its_slice_range_has_grown() {
     List<String> ids = idsInAllPartitions("Grown");
     writeToAll(ids, "a");
     List<Boolean> hadOffset = new CopyOnWriteArrayList<>();
@@ -536,7 +536,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_purge_waits_for_a_projection_that_has_begun_with_a_query_of_the_current_events() {
+  void a_projection_that_began_with_a_finite_query_is_still_tracked_as_lagging_behind_later_events() {
     ProjectionId id = ProjectionId.of("Backfilled", "0");
     SourceProvider<Offset, EventEnvelope<String>> current =
         new QueryProvider<>(
@@ -557,7 +557,7 @@ class TidemarkProjectionTest {
 
   @ParameterizedTest
   @CsvSource({"StartingBySlices", "StartingByTag"})
-  void a_purge_waits_for_a_new_projection_whose_handler_has_not_started_yet(String name) {
+  void a_new_projection_counts_as_lagging_for_purges_before_its_handler_has_started(String name) {
     entity(name + "|1").write(new Tagged("closed", Set.of(name)));
     ProjectionId id = ProjectionId.of(name, "0");
     CompletableFuture<Done> mayStart = new CompletableFuture<>();
@@ -592,7 +592,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void the_status_says_where_a_flow_or_a_group_fails() {
+  void the_status_names_the_event_at_which_a_flow_or_a_grouped_handler_fails() {
     entity("Located|1").write("good", "bad");
     Consumer<EventEnvelope<String>> check = it -> recordUnlessBad(it.event());
 
@@ -695,7 +695,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_range_that_splits_a_partition_is_refused() {
+  void a_slice_range_that_splits_a_journal_partition_is_rejected() {
     projections.start(
         projection(ProjectionId.of("Split", "0"), slices("Split", 0, 31), recording()));
 
@@ -703,7 +703,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void another_entity_type_is_refused_until_the_projection_is_removed() {
+  void a_projection_rejects_a_change_of_its_entity_type_until_the_projection_is_removed() {
     ProjectionId id = ProjectionId.of("Retyped", "0");
     entity("Right|1").write("right");
     entity("Wrong|1").write("wrong");

@@ -190,7 +190,7 @@ class TidemarkSourceProviderTest {
   record Deposit(long cents) implements Command<Long, Long> {}
 
   @Test
-  void a_projection_gets_the_events_of_a_machine() throws Exception {
+  void the_source_provider_reads_the_events_of_state_machines_from_their_topic() throws Exception {
     MachineType<Deposit, Long> type =
         MachineType.<Deposit, Long>of("account", 0L)
             .onCommand(Deposit.class, (sum, deposit, to) -> to.persist(deposit).thenReply(it -> it))
@@ -232,7 +232,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void a_group_whose_handler_fails_after_its_writes_is_handled_once() throws Exception {
+  void a_grouped_handler_that_fails_after_its_database_writes_still_applies_each_record_exactly_once() throws Exception {
     TIDEMARK.createTopic("grouped", 1);
     write("grouped", 0, 50);
     AtomicInteger failures = new AtomicInteger(3);
@@ -271,7 +271,7 @@ class TidemarkSourceProviderTest {
 
   @Test
   @Tag("long")
-  void a_record_that_another_leader_has_replaced_is_noticed_by_its_epoch() throws Exception {
+  void a_stored_offset_beyond_the_end_of_its_leader_epoch_fails_with_a_log_truncation_exception() throws Exception {
     TIDEMARK.createTopic("replaced", 1);
     write("replaced", 0, 3);
     int epoch = read("replaced", Optional.empty()).leaderEpoch();
@@ -299,7 +299,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void a_position_in_a_deleted_topic_skips_no_records_of_the_new_one() throws Exception {
+  void an_offset_from_a_deleted_topic_fails_instead_of_skipping_records_of_the_recreated_topic() throws Exception {
     TIDEMARK.createTopic("again", 1);
     write("again", 0, 1);
     var stored = provider("again").extractOffset(read("again", Optional.empty()));
@@ -314,7 +314,7 @@ class TidemarkSourceProviderTest {
 
   @Test
   @Tag("long")
-  void the_time_of_a_record_is_its_timestamp() throws Exception {
+  void the_creation_time_of_an_envelope_is_the_record_timestamp() throws Exception {
     TIDEMARK.createTopic("timed", 1);
     write("timed", 0, 1);
 
@@ -325,7 +325,7 @@ class TidemarkSourceProviderTest {
 
   @Test
   @Tag("long")
-  void a_deleted_transaction_marker_is_no_gap() throws Exception {
+  void a_projection_resumes_if_only_a_transaction_marker_after_its_offset_was_deleted() throws Exception {
     TIDEMARK.createTopic("marked", 1);
     Producer<String, String> producer =
         Producer.create(

@@ -12,7 +12,7 @@ class UnemittedProgressTest {
   private final UnemittedProgress progress = new UnemittedProgress();
 
   @Test
-  void a_passed_offset_is_saved_only_with_the_last_element_before_it() {
+  void the_offset_of_a_skipped_record_is_saved_only_after_all_earlier_elements_are_processed() {
     progress.emitted(sequence(1));
     progress.emitted(sequence(2));
 
@@ -23,7 +23,7 @@ class UnemittedProgressTest {
   }
 
   @Test
-  void one_save_covers_all_offsets_that_were_passed_while_it_waited() {
+  void one_pending_save_covers_all_records_that_are_skipped_meanwhile() {
     assertTrue(progress.passed(sequence(1)));
     assertFalse(progress.passed(sequence(2)));
 
@@ -32,7 +32,7 @@ class UnemittedProgressTest {
   }
 
   @Test
-  void a_waiting_save_does_not_pass_an_element_that_was_emitted_in_the_meantime() {
+  void a_pending_save_does_not_advance_past_an_unprocessed_element_that_was_emitted_meanwhile() {
     progress.passed(sequence(1));
     progress.emitted(sequence(2));
     progress.passed(sequence(3));
