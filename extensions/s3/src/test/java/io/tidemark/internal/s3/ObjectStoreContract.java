@@ -53,7 +53,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void an_object_has_the_remaining_bytes_of_buffers_of_any_kind_which_stay_unchanged() {
+  void put_stores_the_remaining_bytes_of_heap_direct_and_read_only_buffers_without_consuming_them() {
     List<ByteBuffer> parts =
         List.of(
             UTF_8.encode("..ab..").position(1).slice().position(1).limit(3),
@@ -80,7 +80,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void a_read_ends_at_the_end_of_the_object() {
+  void a_range_read_is_truncated_at_the_end_of_the_object() {
     put("digits", "0123456789");
     put("empty", "");
 
@@ -102,7 +102,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void a_read_and_a_copy_name_a_missing_object() {
+  void reading_or_copying_a_missing_object_fails_with_its_url() {
     put("a/other", "");
 
     for (Executable call :
@@ -114,7 +114,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void a_listing_is_sorted_and_begins_after_any_name() {
+  void a_listing_is_sorted_and_respects_the_prefix_the_start_after_name_and_the_limit() {
     putEach("c/t-1/30", "c/t-10/10", "c/t-1/10", "c/t-1/20", "d");
 
     assertEquals(List.of("c/t-1/10", "c/t-1/20", "c/t-1/30"), store().list("c/t-1/", "", ALL));
@@ -127,7 +127,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void a_listing_may_be_longer_than_a_page() {
+  void a_listing_of_more_than_1000_objects_is_complete() {
     ObjectStore opened = store();
     List<String> names =
         IntStream.range(0, 1_003).mapToObj(index -> "p/" + (1_000 + index)).toList();
@@ -138,7 +138,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void the_folders_are_those_directly_in_a_folder() {
+  void listing_folders_returns_only_direct_subfolders() {
     putEach("c/b/deep/1", "c/a/1", "c/a/2", "c/object", "d/1");
 
     assertEquals(List.of("c/", "d/"), store().folders(""));
@@ -147,7 +147,7 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void a_copy_outlasts_its_original_which_may_be_deleted_twice() {
+  void a_copy_survives_the_deletion_of_its_source_and_delete_is_idempotent() {
     put("a/1", "text");
 
     store().copy("a/1", "b/1");

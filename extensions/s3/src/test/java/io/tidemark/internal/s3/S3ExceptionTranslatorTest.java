@@ -25,7 +25,7 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
 
-/** Answers that a sound server with the right settings never gives. */
+/** Checks the errors for a faulty or misconfigured S3 server, which a stub imitates. */
 class S3ExceptionTranslatorTest {
   private final HttpServer server;
   private AwsCredentialsProvider credentials = () -> AwsBasicCredentials.create("key", "secret");
@@ -76,35 +76,35 @@ class S3ExceptionTranslatorTest {
     "301, PermanentRedirect, add ?region=NAME",
     "403, QuotaExceeded, answers with QuotaExceeded: full"
   })
-  void a_refusal_is_explained(int status, String code, String explanation) {
+  void s3_error_responses_are_translated_into_explanatory_messages(int status, String code, String explanation) {
     answer(status, "<Error><Code>" + code + "</Code><Message>full</Message></Error>", 0);
 
     assertReadFailsWith(explanation, 0);
   }
 
   @Test
-  void the_404_of_a_proxy_is_no_lost_object() {
+  void a_404_from_a_proxy_is_not_treated_as_a_missing_object() {
     answer(404, "Not Found", 0);
 
     assertReadFailsWith("HTTP 404", 0);
   }
 
   @Test
-  void an_answer_that_breaks_off_is_no_short_object() {
+  void a_truncated_response_fails_the_read_instead_of_returning_a_short_object() {
     answer(200, "abc", 7);
 
     assertReadFailsWith("has failed", 0);
   }
 
   @Test
-  void the_whole_object_is_not_taken_for_a_range() {
+  void a_range_read_fails_if_the_server_responds_with_the_whole_object() {
     answer(200, "abc", 0);
 
     assertReadFailsWith("does not support reads of a range", 1);
   }
 
   @Test
-  void missing_credentials_are_named() {
+  void a_read_without_credentials_reports_that_no_credentials_were_found() {
     AwsCredentialsProvider none =
         () -> {
           throw new IllegalStateException("none");
@@ -122,7 +122,7 @@ class S3ExceptionTranslatorTest {
     "s3://shop?password=secret, has the option 'password'",
     "s3://shop?endpoint=host:9000, needs an endpoint like"
   })
-  void a_wrong_url_is_rejected_and_not_repeated(String url, String reason) {
+  void an_invalid_url_is_rejected_without_leaking_its_secrets(String url, String reason) {
     String error =
         assertThrows(
                 IllegalArgumentException.class, () -> S3Location.parse(URI.create(url), Map.of()))
@@ -132,7 +132,7 @@ class S3ExceptionTranslatorTest {
   }
 
   @Test
-  void the_endpoint_of_the_url_comes_before_that_of_the_environment() {
+  void the_endpoint_in_the_url_overrides_the_endpoint_in_the_environment() {
     Map<String, String> environment = Map.of("AWS_ENDPOINT_URL", "http://usual");
 
     assertEquals(
@@ -145,7 +145,7 @@ class S3ExceptionTranslatorTest {
   }
 
   @Test
-  void a_huge_length_is_not_allocated() {
+  void a_huge_content_length_fails_the_read_without_allocating_a_buffer_of_that_size() {
     answer(200, "a", Integer.MAX_VALUE - 1);
 
     try (ObjectStore store = openStore()) {
@@ -155,7 +155,7 @@ class S3ExceptionTranslatorTest {
   }
 
   @Test
-  void a_listing_omits_keys_that_lead_out_of_the_folder_and_does_not_repeat_forever() {
+  void a_listing_omits_keys_outside_the_prefix_and_fails_on_a_repeated_continuation_token() {
     answer(
         200,
         """

@@ -55,7 +55,7 @@ class S3ObjectStoreTest extends ObjectStoreContract {
   }
 
   @Test
-  void a_wrong_bucket_is_named() {
+  void requests_to_a_nonexistent_bucket_fail_with_the_bucket_name() {
     String url = url().replaceFirst("//[^/]+", "//no-such-bucket");
     ObjectStore store =
         open(url, DefaultCredentialsProvider.builder().build(), Duration.ofMinutes(1));
@@ -64,14 +64,14 @@ class S3ObjectStoreTest extends ObjectStoreContract {
   }
 
   @Test
-  void wrong_credentials_are_named() {
+  void requests_with_wrong_credentials_fail_with_an_error_about_the_credentials() {
     assertEachCallFailsWith(
         "the credentials", open(url(), STRANGER, Duration.ofMinutes(1)), 8 << 20);
   }
 
   @Test
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void a_call_ends_although_the_server_neither_reads_nor_answers() throws IOException {
+  void requests_time_out_if_the_server_neither_reads_nor_responds() throws IOException {
     try (ServerSocket deaf = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String endpoint = "http://127.0.0.1:" + deaf.getLocalPort();
       ObjectStore store =
