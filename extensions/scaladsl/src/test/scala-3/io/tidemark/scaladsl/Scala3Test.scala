@@ -40,7 +40,7 @@ class Scala3Test:
 
   private def logicOf(of: MachineType[Step, Till]) = MachineTypeAccess.logicOf[Till](of.asJava, CodecContext(getClass.getClassLoader))
 
-  @Test def a_state_is_stored_with_the_names_of_its_constants_and_plain_numbers(): Unit =
+  @Test def a_snapshot_stores_enum_cases_by_name_and_opaque_types_as_their_underlying_values(): Unit =
     val stored = logicOf(tills).snapshot(till)
 
     assertEquals(till, logicOf(tills).restore(stored))
@@ -48,33 +48,33 @@ class Scala3Test:
       """{"steps":[{"Step":"Closed"},{"Paid":{"cents":[5]}}],"coins":[[{"Size":"Large"},{"Coin":"Dime"}]],"ids":{"1":2}}""",
       UTF_8.decode(stored.bytes.duplicate).toString)
 
-  @Test def a_reply_has_the_type_that_a_trait_passes_on(): Unit =
+  @Test def the_reply_type_of_a_command_is_resolved_through_an_intermediate_trait(): Unit =
     val reply = io.tidemark.machine.internal.codec.schema.TypeIntrospection.replyOf(classOf[Take], classOf[Command[?, ?]])
 
     assertEquals("scala.Option<java.lang.Long>", reply.toCanonical)
 
-  @Test def two_constants_are_different_values(): Unit = assertFalse(StructuralEquality.same(Step.Opened, Step.Closed))
+  @Test def different_parameterless_enum_cases_are_not_structurally_equal(): Unit = assertFalse(StructuralEquality.same(Step.Opened, Step.Closed))
 
-  @Test def a_constant_can_be_renamed(): Unit =
+  @Test def an_enum_case_can_be_renamed_by_a_schema_change(): Unit =
     val renamed = logicOf(tills.withSchemaChange(SchemaChange.toVersion(2).renameField[Step]("Shut", "Closed")))
     val stored = renamed.snapshot(till)
 
     assertEquals(till, renamed.restore(stored))
     assertTrue(UTF_8.decode(stored.bytes.duplicate).toString.contains("Shut"))
 
-  @Test def the_cases_of_an_enum_are_events(): Unit =
+  @Test def enum_cases_can_be_used_as_events(): Unit =
     val steps = Vector(Step.Opened, Step.Closed, Step.Paid(Some(7)))
 
     MachineTestKit.simulate[Till](tills.asJava, random => Take(steps(random.nextInt(3))), (old, now) => now.steps.endsWith(old.steps), 2)
 
-  @Test def enums_and_aliases_come_back_from_the_json_of_a_record(): Unit =
+  @Test def enums_and_type_aliases_survive_a_round_trip_through_the_json_record_serializer(): Unit =
     val plain = till.copy(steps = Nil)
     val json = Serializer.json[Till].serialize("t", plain)
 
     assertEquals("""{"steps":[],"coins":{"Large":"Dime"},"ids":{"1":2}}""", UTF_8.decode(json.duplicate).toString)
     assertEquals(plain, Deserializer.json[Till].deserialize("t", json))
 
-  @Test def a_record_that_jackson_could_not_read_again_is_refused(): Unit =
+  @Test def the_json_record_serializer_rejects_an_enum_with_a_parameterized_case(): Unit =
     val error = assertThrows(classOf[Exception], () => Serializer.json[Till].serialize("t", till))
 
     assertTrue(error.toString.contains("a case has parameters"), error.toString)

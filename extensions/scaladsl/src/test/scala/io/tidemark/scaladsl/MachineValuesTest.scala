@@ -57,14 +57,14 @@ class MachineValuesTest {
     logic.restore(logic.snapshot(state)).asInstanceOf[T]
   }
 
-  @Test def nested_cases_with_equal_fields_have_different_fingerprints(): Unit = {
+  @Test def nested_case_classes_with_equal_fields_but_different_types_have_different_fingerprints(): Unit = {
     val both = List[Verdict](Approved(1), Denied(1))
     val all = both.flatMap(last => both.map(it => Docket(last, Map("a" -> Some(it)))))
 
     assertEquals(4, all.map(StateFingerprint.of(_, 1L)).distinct.size)
   }
 
-  @Test def a_state_comes_back_with_its_classes_and_orders(): Unit = {
+  @Test def a_scala_state_keeps_its_runtime_classes_and_orderings_in_a_snapshot_round_trip(): Unit = {
     val hall = Hall(
       Map((1, 2) -> Free, (2, 1) -> Held("ann", Some(5))),
       TreeMap(1L -> BigDecimal("0.10"), 100L -> BigDecimal(2))(Ordering.Long.reverse),
@@ -84,14 +84,14 @@ class MachineValuesTest {
     assertEquals(classOf[java.lang.Long], back.loose("n").getClass)
   }
 
-  @Test def collections_of_each_size_keep_their_order(): Unit =
+  @Test def scala_collections_of_up_to_nine_elements_keep_their_iteration_order_in_a_round_trip(): Unit =
     for (size <- 0 to 9) {
       val pairs = (size to 1 by -1).map(it => it -> it.toLong)
       for (state <- List(pairs, pairs.toMap, pairs.toSet, pairs.toMap.keySet, HashMap.from(pairs), VectorMap.from(pairs)))
         assertEquals(state.toList, restored(state).toList)
     }
 
-  @Test def a_value_that_would_change_is_refused(): Unit = {
+  @Test def a_scala_value_that_a_round_trip_would_change_is_rejected(): Unit = {
     val counter = Counter("a")
     counter.count = 1
     val byLength = TreeSet("a")(Ordering.by[String, Int](_.length))
@@ -117,7 +117,7 @@ class MachineValuesTest {
       List[AnyRef](GetSeats, Ping, Count).map(it => logic.decodeReply(it, logic.query(0, logic.encodeCall(it)))))
   }
 
-  @Test def a_migration_works_in_both_directions_and_a_default_value_is_none(): Unit = {
+  @Test def a_schema_change_works_in_both_directions_and_a_default_argument_does_not_replace_add_field(): Unit = {
     val renamed = SchemaChange
       .toVersion(2)
       .renameClass[Wallet]("Account")

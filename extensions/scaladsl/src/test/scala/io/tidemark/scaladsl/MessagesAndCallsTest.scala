@@ -40,7 +40,7 @@ class MessagesAndCallsTest {
 
   private def await[T](future: Future[T]): T = Await.result(future, 1.minute)
 
-  @Test def results_keep_their_scala_types(): Unit = {
+  @Test def results_of_messages_and_external_calls_keep_their_scala_types(): Unit = {
     val kit = MachineTestKit.of(Wallet).withExternalCalls(Bank)
 
     assertEquals(Done, kit.ask(Wallet, "ann", Give("bob", "good")))
@@ -69,7 +69,7 @@ class MessagesAndCallsTest {
     assertEquals(-3L, kit.state(wallet, "ann"))
   }
 
-  @Test def the_kit_simulates_scala_types(): Unit =
+  @Test def the_test_kit_simulates_machine_types_defined_with_the_scala_api(): Unit =
     MachineTestKit
       .of(Wallet)
       .withExternalCalls(Bank)
@@ -78,7 +78,7 @@ class MessagesAndCallsTest {
       .simulate((kit, _) => kit.tell(Wallet, "ann", Give("bob", "good")))
 
   @Tag("long")
-  @Test def a_node_publishes_and_lists_machines(): Unit = Using.resource(TidemarkTestKit.singleNode().start()) { kit =>
+  @Test def outboxes_lists_and_replicated_maps_work_through_the_scala_api_on_a_real_node(): Unit = Using.resource(TidemarkTestKit.singleNode().start()) { kit =>
     implicit val system: ActorSystem[_] = kit.node(1)
     val client = Tidemark(system).client
     await(client.ensureTopic(NewTopic("added", partitions = 1, replicationFactor = 1)))

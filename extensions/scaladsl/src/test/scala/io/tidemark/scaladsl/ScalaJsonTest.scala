@@ -42,7 +42,7 @@ class ScalaJsonTest {
     assertTrue(error.contains(expected), error)
   }
 
-  @Test def numbers_in_collections_and_the_cases_of_sealed_traits_come_back_with_their_types(): Unit = {
+  @Test def numbers_in_collections_and_cases_of_sealed_traits_keep_their_types_in_a_round_trip(): Unit = {
     val hall = Hall(
       Map(1 -> Free, 2 -> Held("ann", Some(5)), 3 -> Sold),
       Some(Sold),
@@ -64,7 +64,7 @@ class ScalaJsonTest {
     assertEquals(5L, back.seats(2).asInstanceOf[Held].until.get)
   }
 
-  @Test def a_case_is_written_with_its_simple_name(): Unit = {
+  @Test def a_case_of_a_sealed_trait_is_written_with_its_simple_name_as_the_type_tag(): Unit = {
     assertEquals("""{"@type":"Sold"}""", write[Status](Sold))
     assertEquals("""{"@type":"Held","by":"ann","until":null}""", write[Status](Held("ann", None)))
     assertEquals(Held("ann", None), read[Held]("""{"by":"ann"}"""))
