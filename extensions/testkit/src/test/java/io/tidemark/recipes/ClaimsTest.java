@@ -81,7 +81,7 @@ class ClaimsTest {
   }
 
   @Test
-  void a_hand_over_wakes_only_the_next_waiter() throws Exception {
+  void handing_a_lock_through_100_waiters_needs_fewer_than_ten_requests_per_waiter() throws Exception {
     int waiters = 100;
     FencedLock holder = hold("herd");
     long before = sessionRequests();
@@ -101,7 +101,7 @@ class ClaimsTest {
   }
 
   @Test
-  void each_way_to_stop_waiting_withdraws_the_claim() throws Exception {
+  void cancelling_or_timing_out_the_wait_for_a_lock_withdraws_the_claim() throws Exception {
     FencedLock holder = hold("withdrawn");
     List<Consumer<CompletableFuture<Long>>> ways =
         List.of(
@@ -124,7 +124,7 @@ class ClaimsTest {
   }
 
   @Test
-  void a_cancelled_attempt_leaves_the_lock_free() throws Exception {
+  void a_cancelled_try_acquire_leaves_the_lock_free() throws Exception {
     var attempt = locks.tryAcquire("cancelled", DAY).toCompletableFuture();
     if (!attempt.cancel(true)) {
       attempt.join().orElseThrow().release();
@@ -135,7 +135,7 @@ class ClaimsTest {
   }
 
   @Test
-  void after_a_timed_wait_a_claim_lasts_only_if_its_caller_returns() throws Exception {
+  void after_a_timed_out_get_a_granted_lock_is_kept_only_if_the_caller_waits_for_it_again() throws Exception {
     List<FencedLock> holders = List.of(hold("returns"), hold("leaves"));
     FencedLock returns = locks.acquire("returns", DAY);
     FencedLock leaves = locks.acquire("leaves", DAY);
@@ -153,7 +153,7 @@ class ClaimsTest {
   }
 
   @Test
-  void a_time_out_of_the_work_under_a_lock_does_not_release_it() throws Exception {
+  void cancelling_the_work_under_a_granted_lock_does_not_release_the_lock() throws Exception {
     FencedLock lock = hold("working");
 
     lock.granted()
@@ -165,7 +165,7 @@ class ClaimsTest {
   }
 
   @Test
-  void an_orderly_stop_releases_holders_waiters_and_leases() throws Exception {
+  void a_graceful_shutdown_releases_held_locks_queued_claims_and_leases() throws Exception {
     Locks stopping = Locks.get(NODES.node(3));
     await(stopping.acquire("stopped", DAY).granted());
     stopping.acquire("stopped", DAY);
@@ -181,7 +181,7 @@ class ClaimsTest {
   }
 
   @Test
-  void a_holder_learns_of_its_loss_while_the_default_dispatcher_is_blocked() throws Exception {
+  void a_holder_is_notified_of_a_lost_lock_even_while_the_default_dispatcher_is_blocked() throws Exception {
     FencedLock lock = locks.acquire("busy", Duration.ofSeconds(2));
     await(lock.granted());
     Runnable unblock = blockDefaultDispatcher();
@@ -196,7 +196,7 @@ class ClaimsTest {
   }
 
   @Test
-  void an_operator_frees_the_lock_of_a_live_holder_and_of_a_dead_one() throws Exception {
+  void force_release_frees_the_lock_of_a_live_or_dead_holder_without_overlapping_holders() throws Exception {
     FencedLock live = hold("live");
     var dead = Machines.get(NODES.node(1)).init(LockMachine.TYPE).refFor("dead");
     long token = await(dead.ask(new LockMachine.Acquire("gone 1", DAY.toMillis(), true)));
@@ -215,7 +215,7 @@ class ClaimsTest {
   }
 
   @Test
-  void a_leader_that_throws_is_reported_and_gets_another_term() throws Exception {
+  void an_elected_leader_whose_behavior_factory_throws_is_reported_and_elected_again() throws Exception {
     Semaphore terms = new Semaphore(0);
     LeaderElection election =
         LeaderElection.start(

@@ -44,7 +44,7 @@ class LockOverloadTest {
 
   @Test
   @Tag("long")
-  void at_twice_its_capacity_the_lock_keeps_half_of_its_rate() {
+  void at_twice_its_capacity_the_lock_keeps_at_least_half_of_its_throughput() {
     runAtLoad(2);
 
     assertThat(holders).hasSizeGreaterThanOrEqualTo(CAPACITY / 2).isSorted();
@@ -52,7 +52,7 @@ class LockOverloadTest {
 
   @Test
   @Tag("long")
-  void at_ten_times_its_capacity_the_lock_keeps_half_of_its_rate_and_recovers_afterwards() {
+  void at_ten_times_its_capacity_the_lock_keeps_half_of_its_throughput_and_recovers_afterwards() {
     runAtLoad(10);
 
     assertThat(holders).hasSizeGreaterThanOrEqualTo(CAPACITY / 2).isSorted();
@@ -63,7 +63,7 @@ class LockOverloadTest {
 
   @Test
   @Tag("long")
-  void candidates_that_retry_behind_a_lasting_holder_do_not_prolong_the_overload() {
+  void retries_behind_a_long_lived_holder_do_not_keep_the_lock_rejecting_claims_as_overloaded() {
     for (int i = 0; i < 4; i++) {
       ask(acquire(i));
     }
@@ -82,7 +82,7 @@ class LockOverloadTest {
   }
 
   @Test
-  void waiters_that_leave_together_are_not_an_overload() {
+  void waiters_that_withdraw_together_do_not_trigger_overload_rejection() {
     for (int i = 0; i < 20; i++) {
       ask(acquire(i));
     }

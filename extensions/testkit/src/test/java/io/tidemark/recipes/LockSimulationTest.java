@@ -54,12 +54,12 @@ class LockSimulationTest {
 
   @Test
   @Tag("long")
-  void holders_never_overlap_and_their_tokens_rise() {
+  void lock_holders_never_overlap_and_fencing_tokens_increase_under_faults() {
     simulate(LockSimulationTest::shipped, SEEDS);
   }
 
   @Test
-  void the_mutant_lease_from_answer_is_caught() {
+  void the_simulation_finds_two_holders_if_a_lease_counts_from_the_response_instead_of_the_request() {
     AssertionError caught =
         assertThrows(
             AssertionError.class, () -> simulate(LockSimulationTest::leaseFromAnswer, 5_000));
@@ -67,8 +67,9 @@ class LockSimulationTest {
     assertTrue(caught.getMessage().contains("two holders"), caught::getMessage);
   }
 
+  /** Checks scenario m10. */
   @Test
-  void m10_a_paused_holder_loses_the_lock_to_a_higher_token() {
+  void a_paused_holder_loses_the_lock_to_a_holder_with_a_higher_fencing_token() {
     Run run = new Run(FIRST_SEED, LockSimulationTest::shipped);
     run.cluster.heal();
     Run.Contender first = run.new Contender(1);
@@ -91,7 +92,7 @@ class LockSimulationTest {
 
   @Test
   @Tag("long")
-  void the_lock_and_the_map_pass_the_checks_of_the_test_kit() {
+  void lock_tokens_and_map_revisions_increase_in_the_test_kit_simulation() {
     MachineTestKit.simulate(
         LockMachine.TYPE,
         random ->

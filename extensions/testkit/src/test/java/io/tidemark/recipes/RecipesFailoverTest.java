@@ -105,7 +105,7 @@ class RecipesFailoverTest {
   }
 
   @Test
-  void a_singleton_waits_for_its_lease_and_stops_when_its_node_is_cut_off() throws Exception {
+  void a_singleton_waits_for_its_lease_and_stops_when_its_node_is_isolated() throws Exception {
     String name = "tidemark-singleton-akka://tidemark/system/singletonManagerbilling";
     FencedLock blocker = locks(1).acquire(name, Duration.ofHours(1));
     await(blocker.granted());
@@ -136,7 +136,7 @@ class RecipesFailoverTest {
   }
 
   @Test
-  void a_leader_hands_over_when_it_stops_and_a_job_is_repeated_only_when_its_node_dies()
+  void an_elected_leader_hands_over_on_shutdown_and_a_job_run_repeats_only_after_a_failure_or_a_node_crash()
       throws Exception {
     Map<Integer, Long> tokens = new ConcurrentHashMap<>();
     for (int id : NODES) {
@@ -186,7 +186,7 @@ class RecipesFailoverTest {
   }
 
   @Test
-  void a_leader_that_is_cut_off_stops_and_its_lease_is_reported_as_lost() throws Exception {
+  void an_isolated_elected_leader_stops_and_its_lease_is_reported_as_lost() throws Exception {
     CompletableFuture<FencedLock> term = new CompletableFuture<>();
     LeaderElection.start(
         locks(1),

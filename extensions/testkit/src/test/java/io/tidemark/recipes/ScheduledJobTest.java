@@ -59,7 +59,7 @@ class ScheduledJobTest {
   }
 
   @Test
-  void a_stop_does_not_wait_for_the_run_of_another_node() throws Exception {
+  void stopping_a_job_does_not_wait_while_another_holder_has_the_job_lock() throws Exception {
     await(locks.acquire("tidemark.jobs.busy", Duration.ofHours(1)).granted());
     CompletableFuture<Done> due = new CompletableFuture<>();
     Schedule overdue =
@@ -79,7 +79,7 @@ class ScheduledJobTest {
 
   @Test
   @Tag("long")
-  void a_shutdown_waits_for_the_run_of_a_job_that_was_stopped_before() throws Exception {
+  void a_shutdown_waits_for_the_unfinished_run_of_a_stopped_job() throws Exception {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "worker");
     CompletableFuture<Done> work = new CompletableFuture<>();
     CompletableFuture<Done> nextPhase = new CompletableFuture<>();
@@ -115,7 +115,7 @@ class ScheduledJobTest {
 
   @Test
   @Tag("long")
-  void a_failed_run_is_repeated_and_shown_until_it_is_discarded() throws Exception {
+  void a_failed_run_is_retried_and_listed_as_parked_until_it_is_discarded() throws Exception {
     AtomicInteger attempts = new AtomicInteger();
     CompletableFuture<Instant> nextRun = new CompletableFuture<>();
     ScheduledJob job =
@@ -187,7 +187,7 @@ class ScheduledJobTest {
   }
 
   @Test
-  void a_name_is_refused_until_its_job_has_stopped() throws Exception {
+  void a_duplicate_job_name_is_rejected_until_the_first_job_has_stopped() throws Exception {
     Supplier<ScheduledJob> start =
         () -> ScheduledJob.start(locks, "twin", time -> Instant.MAX, run -> completedFuture(run));
     ScheduledJob first = start.get();

@@ -153,7 +153,7 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void a_counter_counts_and_an_idempotency_key_counts_once() throws Exception {
+  void the_counter_example_applies_a_command_with_a_repeated_idempotency_key_only_once() throws Exception {
     MachineRef<Long> visits = Machines.get(system).init(Counter.TYPE).refFor("visits");
 
     CompletionStage<Long> afterMyVisit = visits.ask(new Add(1));
@@ -188,7 +188,7 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void a_consumer_reads_only_the_events() throws Exception {
+  void a_consumer_of_the_state_machine_topic_decodes_only_the_persisted_events() throws Exception {
     TidemarkClient tidemark = Tidemark.get(system).client();
     MachineSet<Event, Station> stations = Machines.get(system).init(Station.TYPE);
 
@@ -211,7 +211,7 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void the_map_writes_only_with_the_current_revision_and_never_repeats_one() throws Exception {
+  void conditional_map_writes_need_the_current_revision_and_revisions_are_not_reused_after_a_removal() throws Exception {
     ReplicatedMap<String> owners = ReplicatedMap.of(Machines.get(system), "owners", String.class);
     String key = "tidemark.example";
 
@@ -253,7 +253,7 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void a_lock_passes_to_its_waiters_in_order_with_rising_tokens() throws Exception {
+  void a_lock_passes_to_the_next_waiter_with_an_increasing_fencing_token() throws Exception {
     Locks locks = Locks.get(system);
 
     FencedLock lock = locks.acquire("report", Duration.ofSeconds(10));
@@ -292,7 +292,7 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void an_election_and_a_job_start_and_stop() throws Exception {
+  void the_leader_election_and_scheduled_job_examples_start_and_stop_and_release_the_election_lock() throws Exception {
     Locks locks = Locks.get(system);
     LeaderElection election =
         LeaderElection.start(locks, "importer", Duration.ofSeconds(10), this::createImporter);

@@ -68,7 +68,7 @@ class SagaRecipesTest {
   }
 
   @Test
-  void a_refusal_and_a_failure_both_cancel_the_trip() {
+  void the_trip_saga_is_cancelled_if_a_booking_is_sold_out_or_its_call_keeps_failing() {
     MachineTestKit kit =
         MachineTestKit.of(Trip.TYPE).withExternalCalls(callsOf(new TravelAgency()));
 
@@ -102,7 +102,7 @@ class SagaRecipesTest {
   }
 
   @Test
-  void an_approval_counts_only_before_its_deadline() {
+  void an_approval_is_accepted_before_its_deadline_and_expires_afterwards() {
     MachineTestKit kit =
         MachineTestKit.of(Approval.TYPE)
             .withExternalCalls(
@@ -163,7 +163,7 @@ class SagaRecipesTest {
   }
 
   @Test
-  void a_fan_out_without_a_window_fails_the_test_and_names_the_remedy() {
+  void an_unbounded_fan_out_fails_the_test_with_advice_to_use_a_window() {
     Batch.ProcessItem item = new Batch.ProcessItem("import", 0);
     MachineType<Batch, Batch> type =
         MachineType.<Batch, Batch>of("batch", new Batch(0, 0, 0))

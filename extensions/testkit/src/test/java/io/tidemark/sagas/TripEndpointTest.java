@@ -20,7 +20,7 @@ class TripEndpointTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
   @Test
-  void a_request_gets_the_outcome_or_can_ask_again_later() {
+  void the_endpoint_returns_the_saga_outcome_or_202_while_pending_and_the_outcome_on_a_retry() {
     CompletableFuture<Trip.Booking> slow = new CompletableFuture<>();
     ExternalCalls calls =
         ExternalCalls.on(

@@ -87,7 +87,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_deleted_topic_leaves_all_disks_also_that_of_a_node_that_was_down() throws Exception {
+  void a_deleted_topic_is_erased_from_all_disks_including_a_node_that_was_down() throws Exception {
     UUID id = create(NewTopic.of("deleted", 3, 3));
     write("deleted", "a".repeat(2_000), "b".repeat(2_000));
     await(() -> hasFiles(3, id));
@@ -98,7 +98,7 @@ class AdministrationTest {
   }
 
   @Test
-  void running_clients_start_over_in_a_recreated_topic() throws Exception {
+  void a_running_producer_and_consumer_continue_from_the_start_of_a_recreated_topic() throws Exception {
     create(NewTopic.assigned("again", List.of(List.of(1, 2), List.of(2, 3), List.of(3, 1))));
     get(admin.reassignPartition("again", 0, List.of(2, 1)));
     get(admin.electPreferredLeader("again", 0));
@@ -120,7 +120,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_topic_is_changed_while_it_is_in_use() throws Exception {
+  void changed_topic_settings_and_added_partitions_take_effect_for_a_running_producer() throws Exception {
     get(admin.validateTopic(NewTopic.of("changed", 1, 3)));
     create(NewTopic.of("changed", 1, 3).withConfigs(Map.of("retention-time", "1 d")));
     write("changed", "x".repeat(2_000));
@@ -139,7 +139,7 @@ class AdministrationTest {
   }
 
   @Test
-  void an_operator_elects_a_replica_that_is_not_in_sync() throws Exception {
+  void an_unclean_election_makes_a_replica_outside_the_isr_the_leader() throws Exception {
     create(NewTopic.assigned("unclean", List.of(List.of(3))));
     write("unclean", "lost");
     KIT.stop(3);
@@ -166,7 +166,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_removed_voter_is_an_observer() throws Exception {
+  void a_removed_voter_becomes_an_observer_and_can_be_added_again() throws Exception {
     int follower = get(admin.describeQuorum()).leaderId() % 3 + 1;
     get(admin.removeVoter(follower));
     await(() -> get(admin.describeQuorum()).observers().size() == 1);

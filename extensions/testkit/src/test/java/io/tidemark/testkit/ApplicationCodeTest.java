@@ -155,7 +155,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void callbacks_of_machines_and_locks_may_block() throws Exception {
+  void a_blocking_callback_on_a_state_machine_or_lock_request_does_not_block_later_requests() throws Exception {
     Locks locks = Locks.get(NODE.node(1));
     Duration day = Duration.ofDays(1);
 
@@ -168,7 +168,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void more_callbacks_than_threads_may_wait_for_further_calls() throws Exception {
+  void more_blocking_callbacks_than_threads_can_wait_for_nested_requests_without_a_deadlock() throws Exception {
     List<CompletionStage<Integer>> all = new ArrayList<>();
     for (int i = 0; i < 1_100; i++) {
       all.add(
@@ -183,7 +183,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void callbacks_of_clients_may_block() throws Exception {
+  void a_blocking_callback_on_a_client_request_does_not_block_later_requests() throws Exception {
     var record = written("stages");
     var producer = Producer.create(producing);
     var transactional = Producer.create(producing.withTransactionalId("stages"));
@@ -203,7 +203,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void a_send_callback_that_blocks_stops_no_record() throws Exception {
+  void a_blocking_send_callback_does_not_block_later_records() throws Exception {
     var record = written("callbacks");
     var producer = Producer.create(producing);
 
@@ -241,7 +241,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void an_error_of_a_deserializer_fails_only_its_reader() throws Exception {
+  void an_out_of_memory_error_in_a_deserializer_fails_only_the_stream_or_table() throws Exception {
     written("unreadable");
     var settings =
         consuming((topic, bytes) -> run(Fault.OVERSIZED_ARRAY)).withGroupId("unreadable");
@@ -256,7 +256,7 @@ class ApplicationCodeTest {
 
   /** {@code bench limits --part maps} has the full size. */
   @Test
-  void idle_maps_need_no_threads() throws Exception {
+  void idle_replicated_maps_add_fewer_than_two_threads_each() throws Exception {
     await(machine.ask(new Run(Fault.NONE)));
     int before = Thread.activeCount();
 

@@ -40,7 +40,7 @@ class ApplicationInOneJvmTest {
   }
 
   @Test
-  void the_start_fails_with_the_applications_error() {
+  void starting_the_test_kit_fails_with_the_exception_of_the_on_start_hook() {
     RuntimeException error = new IllegalArgumentException("no database");
     TidemarkTestKit kit =
         TidemarkTestKit.singleNode()

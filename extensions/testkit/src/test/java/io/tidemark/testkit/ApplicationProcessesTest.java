@@ -69,7 +69,7 @@ class ApplicationProcessesTest {
   }
 
   @Test
-  void another_node_leads_while_the_leader_is_cut_off() throws IOException {
+  void another_node_leads_while_the_leader_is_isolated() throws IOException {
     int leader = NODES.leader(TOPIC, 0);
     long before = add(leader);
 

@@ -26,7 +26,7 @@ class ApplicationSettingsTest {
   }
 
   @Test
-  void nodes_and_client_do_not_read_the_settings_of_the_applications_real_cluster() {
+  void the_test_kit_ignores_the_configuration_file_of_the_application() {
     assertThrows(ConfigException.class, ConfigFactory::load);
 
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {

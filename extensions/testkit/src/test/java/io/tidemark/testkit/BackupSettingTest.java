@@ -14,7 +14,7 @@ class BackupSettingTest {
   @TempDir Path store;
 
   @Test
-  void a_node_without_the_url_is_reported_whichever_node_is_the_controller() {
+  void a_node_without_the_backup_url_of_the_other_nodes_is_reported() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.threeNodes()
             .withSettings(id -> id == 3 ? "" : BackupTest.settings(store))

@@ -178,8 +178,9 @@ class BackupTest {
         .until(() -> await(backups.status()).lastCompleteMs() > first.timeMs());
   }
 
+  /** Checks scenario a07. */
   @Test
-  void a07_a_deleted_topic_and_a_compacted_value_return_under_new_names() {
+  void a_deleted_topic_and_a_compacted_away_value_are_restored_under_new_topic_names() {
     RestoreOptions earlier = RestoreOptions.from("").at(first.time());
 
     await(backups.restore(earlier.topic("gone", "found"), progress -> {}));
@@ -193,7 +194,7 @@ class BackupTest {
   }
 
   @Test
-  void a_deleted_topic_returns_with_the_records_that_no_backup_had_before() {
+  void restoring_a_deleted_topic_includes_records_written_after_the_last_backup() {
     source.createTopic("mistake", 1);
     write(source, "mistake", "last");
 
@@ -204,7 +205,7 @@ class BackupTest {
   }
 
   @Test
-  void a_restore_that_would_overwrite_data_or_finds_no_backup_says_why() {
+  void a_restore_that_would_overwrite_data_or_finds_no_backup_fails_with_the_reason() {
     RestoreOptions own = RestoreOptions.from("");
 
     assertFails(backups.restore(own, it -> {}), "cannot restore into this cluster");
@@ -221,7 +222,7 @@ class BackupTest {
 
   @Test
   @Tag("long")
-  void a_compacted_topic_returns_from_its_base_without_the_replaced_values() {
+  void a_compacted_topic_is_restored_from_its_base_object_without_the_replaced_values() {
     source.createTopic("stock", 1, Map.of("cleanup-policy", "compact"));
     write(source, "stock", Collections.nCopies(20, "x".repeat(1_000)).toArray(String[]::new));
     write(source, "stock", "last");
@@ -242,9 +243,10 @@ class BackupTest {
     assertEquals(List.of("last"), read(source, "old-stock"));
   }
 
+  /** Checks scenario a10. */
   @Test
   @Tag("long")
-  void a10_verify_names_a_damaged_or_missing_object_and_the_leader_uploads_it_again()
+  void verify_reports_damaged_and_missing_objects_and_the_next_backup_repairs_a_damaged_object()
       throws IOException {
     Path object = objectsOf(store, ordersId).get(0);
     byte[] flipped = Files.readAllBytes(object);
@@ -272,7 +274,7 @@ class BackupTest {
 
   @Test
   @Tag("long")
-  void a_new_backup_completes_when_a_lost_object_is_uploaded_again() throws IOException {
+  void the_next_backup_uploads_a_lost_object_again() throws IOException {
     source.createTopic("ledger", 1);
     UUID id = await(source.client().admin().describeTopic("ledger")).topicId();
     write(source, "ledger", "entry");
@@ -287,7 +289,7 @@ class BackupTest {
 
   @Test
   @Tag("long")
-  void a_cluster_with_offsets_or_state_is_not_empty() {
+  void a_full_restore_is_rejected_if_the_cluster_has_state_machines_group_offsets_or_used_entities() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
       TidemarkAdmin admin = target.client().admin();
       RestoreOptions restore = RestoreOptions.from(store.toString()).at(first.time());
@@ -313,7 +315,7 @@ class BackupTest {
 
   @Test
   @Tag("long")
-  void a_cluster_whose_application_has_started_gets_the_whole_state_of_the_moment() {
+  void a_full_restore_into_a_started_but_empty_cluster_recovers_topics_acls_offsets_machines_and_entities() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
       TidemarkAdmin admin = target.client().admin();
       target.createTopic("orders", 1);

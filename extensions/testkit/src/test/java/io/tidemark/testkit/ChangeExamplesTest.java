@@ -88,7 +88,7 @@ class ChangeExamplesTest {
   }
 
   @Test
-  void the_stored_bytes_of_each_release_are_still_read() {
+  void the_serialized_samples_of_earlier_releases_are_still_readable() {
     MachineTestKit.of(WALLET)
         .checkSamples(
             Path.of("src/test/samples/wallet.txt"),
@@ -99,7 +99,7 @@ class ChangeExamplesTest {
   }
 
   @Test
-  void samples_find_undeclared_changes_and_grow_only_with_a_release(@TempDir Path directory)
+  void check_samples_detects_undeclared_schema_changes_and_extends_the_file_only_for_a_new_release(@TempDir Path directory)
       throws IOException {
     Path file = directory.resolve("new/wallet.txt");
     checkSamples(FIRST, file, new Pay(5));
@@ -133,7 +133,7 @@ class ChangeExamplesTest {
 
   @Test
   @Tag("long")
-  void balances_survive_undeclared_changes_the_migration_and_a_roll_back() {
+  void balances_survive_deploying_undeclared_schema_changes_then_the_declared_change_and_then_a_rollback() {
     try (TidemarkTestKit node = TidemarkTestKit.singleNode().start()) {
       MachineSet<?, ?> all = Machines.get(node.node(1)).init(FIRST);
       pay(all, "busy", 100, 60);

@@ -60,7 +60,7 @@ class ClientLifetimeTest {
   }
 
   @Test
-  void a_member_outside_of_the_nodes_leaves_in_the_coordinated_shutdown() {
+  void an_external_consumer_leaves_its_group_during_coordinated_shutdown() {
     create("stopped");
     var config =
         ConfigFactory.parseString(
@@ -77,7 +77,7 @@ class ClientLifetimeTest {
   }
 
   @Test
-  void the_member_of_a_killed_node_is_removed_before_its_session_ends() {
+  void a_consumer_on_a_crashed_node_is_removed_from_its_group_before_the_session_timeout() {
     create("killed");
     read(Tidemark.get(TIDEMARK.node(2)).client(), TIDEMARK.node(2), "killed");
 

@@ -57,7 +57,7 @@ class ClusterTest {
   }
 
   @Test
-  void a_node_that_is_stopped_has_handed_everything_over_before_it_ends() {
+  void a_gracefully_stopping_node_leads_no_partition_and_is_in_no_isr_before_it_terminates() {
     NumberedRecords records = cluster.createTopic(topic, 3);
     await(records.write(300));
     int stopped = cluster.awaitWhole(topic).partitions().get(0).leader();

@@ -102,7 +102,7 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_table_has_the_last_value_of_each_key_and_a_pass_frees_the_others() {
+  void a_table_has_the_latest_value_of_each_key_and_compaction_removes_older_values() {
     CompletionStage<UUID> created =
         tidemark.createTopic("prices", 3, 3, Map.of("cleanup-policy", "compact"));
 
@@ -145,7 +145,7 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_topic_gets_a_deadline_for_erasure() {
+  void after_enabling_compaction_on_a_topic_a_tombstone_and_a_forced_compaction_erase_the_value() {
     TIDEMARK.createTopic("customers", 1);
     put("customers", "customer-7", "Ada Lovelace");
     assertThat(
@@ -177,7 +177,7 @@ class CompactionExamplesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"NONE", "ZSTD"})
-  void a_record_without_a_key_is_rejected(Compression compression) {
+  void a_compacted_topic_rejects_a_record_without_a_key(Compression compression) {
     String topic = "keys-" + compression;
     TIDEMARK.createTopic(topic, 1, COMPACT);
     var compressing = Producer.create(producerSettings.withCompression(compression));
@@ -237,7 +237,7 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_table_that_was_too_slow_for_a_tombstone_deletes_the_key() throws Exception {
+  void a_slow_table_deletes_a_key_even_if_compaction_removed_the_tombstone_before_it_was_read() throws Exception {
     TIDEMARK.createTopic("sessions", 1, COMPACT);
     put("sessions", "ended", "1");
     CountDownLatch hangs = new CountDownLatch(1);
@@ -269,7 +269,7 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_bad_value_fails_a_table_or_deletes_its_key() {
+  void an_undeserializable_value_fails_a_table_or_deletes_its_key_if_bad_records_are_skipped() {
     TIDEMARK.createTopic("counts", 1, COMPACT);
     List.of("1", "many").forEach(value -> put("counts", "a", value));
     put("counts", "b", "2");
@@ -286,7 +286,7 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_consumer_that_has_read_everything_has_no_lag() {
+  void a_group_has_no_lag_if_all_records_after_its_offset_were_compacted_away() {
     TIDEMARK.createTopic("seats", 1, COMPACT);
     put("seats", "1A", "Ada");
     put("seats", "1B", "Bob");
@@ -309,7 +309,7 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_pass_skips_a_dead_node_and_a_table_survives_its_leaders_death_and_return() {
+  void compaction_skips_a_crashed_replica_and_a_table_stays_correct_across_failover_and_failback() {
     TIDEMARK.createTopic("rooms", 1, COMPACT);
     put("rooms", "101", "Ada");
     try (var table = Table.of(reading, "rooms")) {

@@ -82,7 +82,7 @@ class ConsumerFailuresTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_group_that_began_at_the_end_skips_nothing_at_its_second_start(boolean transactional) {
+  void a_group_with_reset_to_latest_reads_records_written_between_its_first_and_second_run(boolean transactional) {
     write("1");
     var latest = latest();
     var values =
@@ -105,7 +105,7 @@ class ConsumerFailuresTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void the_second_run_of_a_partitions_source_continues_after_the_last_commit(boolean byHand) {
+  void a_rematerialized_partition_source_resumes_after_the_last_committed_offset(boolean byHand) {
     write("1", "2");
     var subscription =
         byHand
@@ -126,7 +126,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void dead_letters_are_new_and_have_their_origin_if_it_fits() {
+  void dead_letters_get_a_new_timestamp_and_origin_headers_unless_the_headers_exceed_the_size_limit() {
     KIT.createTopic("dead", 1, Map.of("max-message-bytes", "10000"));
     write("x".repeat(6_000), "x".repeat(9_800), "1");
 
@@ -161,7 +161,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void a_group_that_began_at_the_end_reads_all_of_an_added_partition() {
+  void a_group_with_reset_to_latest_reads_an_added_partition_from_the_beginning() {
     commitZero();
     await(KIT.client().admin().createPartitions(name, 2, List.of()));
     write(1, "7");
@@ -170,7 +170,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void a_group_that_began_at_the_end_reads_all_that_the_retention_has_left() {
+  void a_group_with_reset_to_latest_resumes_at_the_log_start_if_its_offset_was_deleted() {
     commitZero();
     write("1", "2");
     await(KIT.client().admin().deleteRecords(name, 0, 1));
@@ -179,7 +179,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void the_second_run_of_a_source_from_the_end_begins_where_the_first_did() {
+  void a_rematerialized_source_from_latest_starts_at_the_same_offset_as_the_first_materialization() {
     var running =
         Consumer.committablePartitionedSource(
                 numbers().withDrainTimeout(Duration.ofMillis(100)),
@@ -203,7 +203,7 @@ class ConsumerFailuresTest {
 
   @ParameterizedTest
   @ValueSource(ints = {-1, 0})
-  void a_group_whose_offset_was_beyond_the_end_skips_nothing_at_its_second_start(int epoch) {
+  void a_group_whose_offset_was_reset_from_beyond_the_log_end_skips_nothing_after_a_restart(int epoch) {
     write("1");
     var owner =
         Transactional.partitions(numbers(), name)
@@ -232,7 +232,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void what_an_earlier_run_of_a_source_still_emits_is_no_gap_in_the_next() {
+  void late_records_of_an_earlier_materialization_do_not_disturb_the_commits_of_the_next() {
     write("1", "2", "3");
     var running =
         Consumer.committablePartitionedSource(numbers(), Subscriptions.topics(name))
@@ -258,7 +258,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void the_failure_of_one_partitions_stream_is_logged() {
+  void the_failure_of_a_partition_source_is_logged() {
     write("x");
     var consumer =
         Consumer.committablePartitionedSource(numbers(), Subscriptions.topics(name))
@@ -283,7 +283,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void an_overtaken_record_is_not_committed() {
+  void committing_out_of_order_fails_the_stream_without_committing_the_unprocessed_record() {
     write("1", "2", "3", "4");
 
     var running =
@@ -304,7 +304,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void the_records_of_one_message_cannot_be_split_among_transactions() {
+  void calling_produce_twice_on_one_transactional_message_fails_the_stream() {
     write("1");
     var result = new ProducerRecord<String, String>(name, "2");
 
@@ -321,7 +321,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void a_dead_letter_is_not_copied_to_its_own_topic() {
+  void a_bad_record_read_from_the_dead_letter_topic_is_not_written_to_that_topic_again() {
     write("x", "1");
 
     assertEquals(1, firstValue(numbers().withDeadLetterTopic(name)));

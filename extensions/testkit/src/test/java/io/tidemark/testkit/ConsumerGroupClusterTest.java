@@ -67,7 +67,7 @@ class ConsumerGroupClusterTest {
   private static ActorSystem<Void> system;
   private static int tests;
 
-  /** Each test has its own. */
+  /** Each test has its own topic and group. */
   private final String topic = "orders-" + ++tests;
 
   private final String group = "billing-" + tests;
@@ -139,7 +139,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void members_come_and_go_and_share_all_partitions_without_losing_a_record() {
+  void partitions_are_rebalanced_without_losing_records_when_members_join_and_leave() {
     NumberedRecords records = cluster.createTopic(topic, PARTITIONS);
     Set<Integer> done = new ConcurrentSkipListSet<>();
     Worker first = new Worker(done);
@@ -262,7 +262,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void chosen_partitions_are_read_from_an_offset_a_time_the_start_and_the_end() {
+  void a_manual_assignment_starts_at_an_offset_a_timestamp_the_earliest_or_the_latest_position() {
     NumberedRecords records = cluster.createTopic(topic, 1);
     await(records.write(10));
     TopicPartition partition = new TopicPartition(topic, 0);
@@ -294,7 +294,7 @@ class ConsumerGroupClusterTest {
             .runWith(Sink.seq(), system));
   }
 
-  /** They cannot read one of the records. */
+  /** Returns settings whose deserializer fails on the value 2. */
   private ConsumerSettings<ByteBuffer, Integer> withoutTwo() {
     return ConsumerSettings.create(
         cluster.client(),
@@ -373,7 +373,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void a_client_cannot_create_the_internal_topic() {
+  void a_client_cannot_create_the_consumer_offsets_topic() {
     CompletionException failure =
         assertThrows(
             CompletionException.class,
@@ -401,7 +401,7 @@ class ConsumerGroupClusterTest {
     await(control.shutdown());
   }
 
-  /** Within a moment. */
+  /** Returns whether the latch opens within 500 ms. */
   private static boolean comes(CountDownLatch latch) {
     try {
       return latch.await(500, TimeUnit.MILLISECONDS);
@@ -411,7 +411,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void each_partition_has_a_source_of_its_own() {
+  void a_partitioned_source_emits_a_separate_source_for_each_partition() {
     NumberedRecords records = cluster.createTopic(topic, PARTITIONS);
     await(records.write(60));
     Set<Integer> done = new ConcurrentSkipListSet<>();

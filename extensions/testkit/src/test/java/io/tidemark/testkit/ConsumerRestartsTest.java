@@ -89,7 +89,7 @@ class ConsumerRestartsTest {
 
   @Test
   @Tag("long")
-  void a_drain_after_a_restart_commits_the_record_under_way() {
+  void draining_after_a_restart_commits_the_record_in_flight() {
     var consumer =
         consume("again", Duration.ofMillis(10), () -> starts.get() == 1 ? fail() : handleSlowly());
     await(handling);
@@ -107,7 +107,7 @@ class ConsumerRestartsTest {
   }
 
   @Test
-  void a_drain_does_not_wait_for_the_back_off() {
+  void draining_does_not_wait_for_the_restart_backoff() {
     var consumer = consume("waiting", Duration.ofHours(1), ConsumerRestartsTest::fail);
     await(firstConsumerEnded);
 
@@ -119,7 +119,7 @@ class ConsumerRestartsTest {
 
   @Test
   @Tag("long")
-  void a_failure_during_the_drain_ends_the_stream_and_the_consumer() {
+  void a_failure_while_draining_stops_the_consumer_without_a_restart() {
     var consumer = consume("draining", Duration.ofHours(1), this::handleSlowly);
     await(handling);
     await(consumer.control().stop());

@@ -27,7 +27,7 @@ class DeposedLeaderTest {
           .withNetworkFaults()
           .withSettings("akka.cluster.split-brain-resolver.stable-after = 10 minutes");
 
-  /** It still answers clients, and its log ends before what the group has committed. */
+  /** The deposed leader still serves clients, and its log ends before the group's offset. */
   @Test
   void a_deposed_leader_does_not_make_a_group_reset_its_offsets() {
     TIDEMARK.createTopic("deposed", 1);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Java in the documentation is Java that a test has run. */
+/** Checks that the guides' code examples are copies of code in tests or example projects. */
 class DocExamplesTest {
   private static final Pattern JAVA = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
   private static final Pattern SCALA = Pattern.compile("```scala\\R(.*?)```", Pattern.DOTALL);
@@ -38,7 +38,7 @@ class DocExamplesTest {
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
         + " ThreeNodesTest, 3"
   })
-  void every_example_of_a_page_is_in_a_test(String page, String test, int least)
+  void every_java_example_of_a_guide_appears_in_a_test(String page, String test, int least)
       throws IOException {
     StringBuilder all = new StringBuilder();
     for (String name : test.split(" ")) {
@@ -62,7 +62,7 @@ class DocExamplesTest {
     "scala.md, examples/scala/src",
     "messages-and-calls.md, examples/checkout/src extensions/testkit/src/test/java/io/tidemark/sagas"
   })
-  void every_example_of_a_page_is_in_its_example_project(String name, String project)
+  void every_code_example_of_a_guide_appears_in_its_example_project(String name, String project)
       throws IOException {
     StringBuilder all = new StringBuilder();
     for (String directory : project.split(" ")) {

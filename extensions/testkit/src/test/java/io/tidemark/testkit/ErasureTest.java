@@ -52,7 +52,7 @@ class ErasureTest {
   }
 
   @Test
-  void no_file_of_any_replica_keeps_a_deleted_value_while_writes_go_on() {
+  void a_deleted_value_is_erased_from_all_files_of_all_replicas_under_continuous_writes() {
     create("busy");
     await()
         .atMost(Duration.ofMinutes(1))
@@ -69,7 +69,7 @@ class ErasureTest {
   }
 
   @Test
-  void a_replica_that_was_down_erases_a_value_that_an_earlier_pass_has_kept() throws IOException {
+  void a_replica_that_was_down_during_a_deletion_erases_the_value_from_its_compacted_log_after_a_restart() throws IOException {
     create("idle");
     write("idle", "person", "old address");
     write("idle", "person", SECRET);

@@ -89,7 +89,7 @@ class ExternalCallSamplesTest {
   }
 
   @Test
-  void a_renamed_field_is_found_in_the_event_of_a_failure_handler() {
+  void check_samples_detects_a_renamed_field_in_the_event_of_a_failure_handler() {
     checkFailure(new Abandoned("outage"));
     checkFailure(new Abandoned("outage"));
 
@@ -98,7 +98,7 @@ class ExternalCallSamplesTest {
   }
 
   @Test
-  void a_renamed_field_is_found_in_a_call_in_a_result_and_in_the_event_of_a_result() {
+  void check_samples_detects_a_renamed_field_in_a_call_its_result_and_the_event_of_its_result_handler() {
     Charge charge = new Charge(1);
     Receipt receipt = new Receipt("r");
     Paid paid = new Paid("r");

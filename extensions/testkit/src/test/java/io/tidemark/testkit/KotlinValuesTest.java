@@ -26,7 +26,7 @@ class KotlinValuesTest {
   @TempDir Path directory;
 
   @Test
-  void each_value_comes_back_equal_or_is_rejected_with_the_remedy() throws Exception {
+  void kotlin_values_survive_a_round_trip_or_are_rejected_with_advice() throws Exception {
     Files.copy(SOURCES.resolve("dependencies.xml"), directory.resolve("pom.xml"));
     run(
         "mvn",

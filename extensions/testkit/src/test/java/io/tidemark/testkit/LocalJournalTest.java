@@ -44,7 +44,7 @@ class LocalJournalTest {
   private final CompletableFuture<String> recovery = new CompletableFuture<>();
 
   @Test
-  void a_sharded_entity_is_refused() {
+  void a_sharded_entity_cannot_recover_from_the_local_journal() {
     EntityTypeKey<String> key = EntityTypeKey.create(String.class, "cart");
     for (int id = 1; id <= 3; id++) {
       ClusterShardingSettings settings =
@@ -59,7 +59,7 @@ class LocalJournalTest {
   }
 
   @Test
-  void a_singleton_is_refused() {
+  void a_cluster_singleton_cannot_recover_from_the_local_journal() {
     for (int id = 1; id <= 3; id++) {
       ClusterSingleton.get(TIDEMARK.node(id)).init(SingletonActor.of(persistent("till"), "till"));
     }
@@ -68,14 +68,14 @@ class LocalJournalTest {
   }
 
   @Test
-  void an_actor_that_stays_on_its_node_recovers() {
+  void a_node_local_actor_recovers_from_the_local_journal() {
     TIDEMARK.node(1).systemActorOf(persistent("local"), "local", Props.empty());
 
     assertEquals(RECOVERED, await(recovery));
   }
 
   @Test
-  void the_replicas_are_not_remembered_in_the_applications_journal() throws Exception {
+  void remember_entities_does_not_store_partition_replicas_in_the_journal_of_the_application() throws Exception {
     TIDEMARK.createTopic("orders", 1);
     await(await(TIDEMARK.client().reader("orders", 0)).latest());
 

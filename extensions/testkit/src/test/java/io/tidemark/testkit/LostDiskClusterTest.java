@@ -65,7 +65,7 @@ class LostDiskClusterTest {
   }
 
   @Test
-  void a_log_that_is_removed_while_all_nodes_are_down_is_filled_again_by_the_others()
+  void a_log_that_is_deleted_while_all_nodes_are_down_is_restored_from_the_other_replicas()
       throws IOException {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic("orders", 1);

@@ -79,7 +79,7 @@ class MachineAccessTest {
   }
 
   @Test
-  void a_caller_outside_needs_read_for_queries_and_write_for_commands() {
+  void an_external_client_needs_read_permission_for_queries_and_write_permission_for_commands() {
     await(inside("guarded").ask(new Write("", 1, 1)));
     MachineRef<Integer> outside =
         Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(TEXTS).refFor("guarded");
@@ -95,7 +95,7 @@ class MachineAccessTest {
   }
 
   @Test
-  void a_command_an_event_or_an_answer_that_is_too_large_fails_only_its_call() {
+  void an_oversized_command_event_reply_or_query_result_fails_only_its_own_request() {
     MachineRef<Integer> machine = inside("large");
     int tooLarge = 1 << 20;
 
@@ -111,7 +111,7 @@ class MachineAccessTest {
   }
 
   @Test
-  void small_calls_with_large_results_need_many_batches_and_keep_their_order() {
+  void many_small_requests_with_large_replies_all_succeed_and_commands_keep_their_order() {
     MachineRef<Integer> machine = inside("many");
     int bytes = 80_000;
 

@@ -73,7 +73,7 @@ class MachineTestKitTest {
 
   @Test
   @Tag("long")
-  void a_correct_machine_passes_also_when_it_must_be_loaded_from_the_log() {
+  void a_correct_state_machine_passes_the_simulation_even_with_frequent_passivation() {
     MachineTestKit.simulate(
         LIST.withMaxInMemory(1),
         random -> new Add(random.nextInt(100)),
@@ -82,7 +82,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void a_fault_behind_a_long_timer_is_found_and_its_seed_repeats_the_same_steps() {
+  void an_invariant_violation_after_a_week_long_timer_is_detected_and_reproducible_from_its_seed() {
     BiPredicate<Numbers, Numbers> neverShrinks =
         (before, after) -> after.all().size() > before.all().size();
     String message = failureOf(LIST, neverShrinks, "The invariant is false after Clear[]");
@@ -105,7 +105,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void a_handler_that_changes_its_state_is_found() {
+  void the_simulation_detects_an_event_handler_that_mutates_the_state() {
     failureOf(
         list(
             (state, it) -> {
@@ -117,7 +117,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void an_event_handler_that_reads_a_clock_is_found() {
+  void the_simulation_detects_an_event_handler_that_reads_the_clock() {
     failureOf(
         list((state, it) -> state.plus((int) System.currentTimeMillis())),
         (before, after) -> true,
@@ -125,7 +125,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void a_handler_that_throws_is_found() {
+  void the_simulation_detects_an_event_handler_that_throws() {
     failureOf(
         list((state, it) -> state.plus(100 / it.number())),
         (before, after) -> true,
@@ -133,7 +133,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void a_serializer_that_loses_a_field_of_an_event_is_found() {
+  void the_simulation_detects_a_serializer_that_loses_a_field_of_an_event() {
     failureOf(
         MachineType.<Tagged, Integer>of("event", 0)
             .onCommand(
@@ -146,7 +146,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void a_serializer_that_loses_a_field_of_the_state_is_found() {
+  void the_simulation_detects_a_serializer_that_loses_a_field_of_the_state() {
     failureOf(
         MachineType.<Added, Tagged>of("state", new Tagged(0, null))
             .onCommand(
@@ -181,7 +181,7 @@ class MachineTestKitTest {
   }
 
   @Test
-  void the_serializers_of_an_actor_system_are_checked() {
+  void the_simulation_detects_a_lossy_serializer_bound_in_the_given_actor_system() {
     String bindings =
         "akka.actor { serializers.one-byte = \"%s\", serialization-bindings { \"%s\" = one-byte } }"
             .formatted(OneByte.class.getName(), Added.class.getName());

@@ -164,7 +164,7 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void an_added_list_is_filled_and_then_paged_through_evictions_and_a_fail_over() {
+  void a_list_added_in_a_rolling_upgrade_is_backfilled_and_paged_correctly_despite_passivation_and_failover() {
     var old = counter("listed").withPartitions(2).withMaxInMemory(5);
     var type = old.withVersion(2).withList("odd", it -> it % 2 == 1);
     var deployed = new AtomicReference<>(old);
@@ -211,7 +211,7 @@ class MachinesTest {
   }
 
   @Test
-  void each_node_and_a_caller_outside_run_commands_and_read_them() {
+  void commands_from_any_node_or_an_external_client_are_visible_to_later_local_and_leader_reads() {
     everywhere(COUNTER);
     MachineRef<Long> outside =
         Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(COUNTER).refFor("visits");
@@ -229,7 +229,7 @@ class MachinesTest {
   }
 
   @Test
-  void a_read_follows_the_callers_earlier_commands_and_replies_reach_an_actor() {
+  void a_query_sees_the_earlier_commands_of_its_caller_and_tell_delivers_replies_in_order() {
     MachineRef<Long> counter = everywhere(COUNTER).refFor("told");
     List<Long> replies = new CopyOnWriteArrayList<>();
     ActorRef<StatusReply<Long>> actor =
@@ -256,7 +256,7 @@ class MachinesTest {
   }
 
   @Test
-  void an_idempotency_key_gives_another_caller_the_first_reply() {
+  void repeating_an_idempotency_key_from_another_node_returns_the_original_reply() {
     assertEquals(5, await(everywhere(COUNTER).refFor("paid").ask(new Add(5), "order-1")));
 
     assertEquals(5, await(on(2, COUNTER).refFor("paid").ask(new Add(5), "order-1")));
@@ -264,7 +264,7 @@ class MachinesTest {
   }
 
   @Test
-  void a_key_refuses_another_command_until_it_expires() {
+  void reusing_an_idempotency_key_for_a_different_command_is_rejected_until_the_key_expires() {
     MachineRef<Long> kept = everywhere(COUNTER).refFor("refund");
     MachineRef<Long> brief =
         everywhere(counter("brief").withIdempotencyRetention(Duration.ofMillis(1)))
@@ -278,7 +278,7 @@ class MachinesTest {
   }
 
   @Test
-  void a_watch_sees_the_event_of_a_timer() {
+  void a_watch_emits_the_state_change_caused_by_a_timer() {
     MachineRef<Long> counter = everywhere(COUNTER).refFor("watched");
     List<Long> seen = new CopyOnWriteArrayList<>();
     var watch = counter.watch(new Get()).take(2).runForeach(seen::add, TIDEMARK.system());
@@ -291,7 +291,7 @@ class MachinesTest {
   }
 
   @Test
-  void a_handler_that_throws_fails_only_its_command_and_the_error_names_it() {
+  void a_throwing_handler_fails_only_its_command_with_an_error_that_names_the_command_and_state_machine() {
     MachineRef<Long> counter = everywhere(COUNTER).refFor("faulty");
 
     for (boolean withError : List.of(false, true)) {
@@ -310,7 +310,7 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void a_handler_that_blocks_disturbs_no_other_type_and_its_outcome_is_unknown() throws Exception {
+  void a_blocking_handler_times_out_later_commands_with_an_unknown_outcome_but_does_not_affect_other_types() throws Exception {
     MachineRef<Long> blocking = everywhere(counter("blocking")).refFor("a");
     await(blocking.ask(new Add(1)));
 
@@ -333,7 +333,7 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void idle_machines_leave_the_heap_and_come_back_from_the_log() {
+  void idle_machines_are_passivated_and_reloaded_from_the_log() {
     int count = Integer.getInteger("tidemark.machines.count", 300);
     MachineType<Added, Long> many = counter("many").withMaxInMemory(Math.max(10, count / 100));
     MachineSet<?, Long> set = everywhere(many);
@@ -363,7 +363,7 @@ class MachinesTest {
   }
 
   @Test
-  void a_topic_of_machines_rejects_what_could_lose_their_state() {
+  void a_state_machine_topic_rejects_delete_cleanup_unclean_elections_and_added_partitions() {
     await(everywhere(COUNTER).refFor("any").ask(new Get()));
     TidemarkAdmin admin = TIDEMARK.client().admin();
 
@@ -379,7 +379,7 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void only_the_node_that_has_started_a_type_leads_it() {
+  void a_type_that_only_one_node_has_started_still_serves_commands() {
     MachineType<Added, Long> type = counter("lonely").withPartitions(3);
     MachineSet<?, Long> set = on(2, type);
 
@@ -410,7 +410,7 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void a_state_larger_than_a_record_frees_the_log_and_is_restored_from_its_chunks() {
+  void a_state_larger_than_a_record_is_snapshotted_so_that_the_log_compacts_and_survives_a_follower_restart() {
     MachineType<Put, Notes> type =
         MachineType.<Put, Notes>of("notes", new Notes(HashTreePMap.empty()))
             .withPartitions(1)

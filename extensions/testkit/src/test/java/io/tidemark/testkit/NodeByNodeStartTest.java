@@ -27,7 +27,7 @@ class NodeByNodeStartTest {
   @TempDir private Path dir;
 
   @Test
-  void one_node_forms_the_quorum_and_the_others_join_it() {
+  void with_manual_bootstrap_one_node_creates_the_quorum_and_later_nodes_join_as_voters() {
     try (LocalCluster cluster =
         LocalCluster.notStarted(dir, Map.of("tidemark.controller.bootstrap", "manual"))) {
       Tidemark.get(cluster.start(1)).createQuorum();

@@ -50,7 +50,7 @@ class NodeMemoryTest {
   }
 
   @Test
-  void a_map_may_be_larger_than_the_memory_also_after_a_restart() {
+  void a_replicated_map_larger_than_the_memory_budget_is_readable_before_and_after_a_restart() {
     String value = "x".repeat(90_000);
     for (int i = 0; i < 200; i++) {
       await(map("large").put("k" + i, value + i));
@@ -67,7 +67,7 @@ class NodeMemoryTest {
   }
 
   @Test
-  void a_type_without_room_refuses_only_its_new_machines() {
+  void a_type_at_its_memory_limit_rejects_new_state_machines_but_not_updates_or_other_types() {
     await(map("full").put("old", "1"));
     MemoryAccount keys =
         MemoryBudgetExtension.of(TIDEMARK.node(1)).open(MemoryCategory.KEYS, map("full").topic());

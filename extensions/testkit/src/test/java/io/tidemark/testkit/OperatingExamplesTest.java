@@ -121,7 +121,7 @@ class OperatingExamplesTest {
   }
 
   @Test
-  void a_node_is_ready() {
+  void the_readiness_example_reports_a_running_node_as_ready() {
     Tidemark node = Tidemark.get(TIDEMARK.node(1));
 
     // The example gives up after 2 s, so the test repeats it, as a readiness probe would.
@@ -144,7 +144,7 @@ class OperatingExamplesTest {
   }
 
   @Test
-  void all_replicas_are_in_sync() {
+  void the_isr_example_reports_that_all_replicas_are_in_sync() {
     TIDEMARK.createTopic("orders", 1);
     // docs: sync
     CompletionStage<Boolean> inSync =

@@ -70,14 +70,14 @@ class OrderlyStopTest {
   }
 
   @Test
-  void nodes_stop_cleanly_one_after_the_other() {
+  void nodes_that_shut_down_one_after_the_other_log_no_warnings() {
     // On a busy machine, the others need more than the usual 3 s to confirm that a node leaves.
     startWithAReaderOnEachNode("akka.coordinated-shutdown.phases.cluster-exiting.timeout = 30 s");
     List.of(1, 2, 3).forEach(tidemark::stop);
   }
 
   @Test
-  void nodes_stop_cleanly_all_at_once() {
+  void nodes_that_shut_down_simultaneously_log_no_warnings() {
     startWithAReaderOnEachNode("");
     Stream.of(1, 2, 3)
         .map(

@@ -162,7 +162,7 @@ class PlantedBugsTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> each_bug_is_found() {
+  Stream<DynamicTest> the_simulation_detects_each_planted_bug_for_the_expected_reason() {
     String differs = "is not deterministic";
     return Stream.of(
         bug("a timer is not cancelled", "invariant", of(seats(false)).withInvariant(PAID_STAYS)),
@@ -252,7 +252,7 @@ class PlantedBugsTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> each_sound_machine_passes() {
+  Stream<DynamicTest> the_simulation_passes_each_correct_state_machine() {
     return Stream.of(
         sound("seats", of(seats(true)).withInvariant(PAID_STAYS)),
         sound(

@@ -26,7 +26,7 @@ class ProcessLifeTest {
   @TempDir private Path dir;
 
   @Test
-  void no_process_outlives_a_killed_test_not_even_a_paused_one_or_its_child() throws Exception {
+  void killing_the_test_jvm_terminates_all_node_processes_including_paused_nodes_and_child_processes() throws Exception {
     List<String> command = new ArrayList<>(ApplicationLaunchSpec.java());
     command.addAll(List.of("-cp", ApplicationLaunchSpec.of(Doomed.class).classPath()));
     command.addAll(List.of(Doomed.class.getName(), dir.toString()));
@@ -54,7 +54,7 @@ class ProcessLifeTest {
   }
 
   @Test
-  void an_exit_fails_the_start_with_the_code_and_the_log() {
+  void a_node_process_that_exits_during_startup_fails_the_start_with_its_exit_code_and_log() {
     TidemarkProcesses nodes = TidemarkProcesses.singleNode(Failing.class).withSeedNodes("shop");
 
     String error = assertThrows(IllegalStateException.class, nodes::start).getMessage();
@@ -64,7 +64,7 @@ class ProcessLifeTest {
   }
 
   @Test
-  void a_node_that_exits_after_a_pause_starts_again_and_a_stopped_one_does_not() throws Exception {
+  void a_node_process_that_dies_after_a_pause_is_restarted_but_a_stopped_process_is_not() throws Exception {
     ApplicationNodes nodes = startIdle(dir, 1);
     try {
       Process first = nodes.process(1);

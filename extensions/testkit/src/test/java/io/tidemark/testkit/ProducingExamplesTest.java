@@ -64,7 +64,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void a_sink() {
+  void the_sink_example_completes_successfully() {
     List<Order> orders = ORDERS;
     // docs: sink
     CompletionStage<Done> written =
@@ -76,7 +76,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void a_flow() {
+  void the_flow_example_emits_one_result_per_record() {
     List<Ticket> tickets = ORDERS.stream().map(order -> new Ticket(order, "Ada")).toList();
     // docs: flow
     CompletionStage<List<String>> results =
@@ -94,7 +94,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void the_example_resumes_after_a_record_that_was_not_written() {
+  void the_supervision_example_resumes_after_an_oversized_record_is_rejected() {
     List<Order> orders = List.of(ORDERS.get(0), new Order("customer-9", "x".repeat(2_000_000)));
     // docs: supervision
     CompletionStage<Done> written =
@@ -114,7 +114,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void a_send() {
+  void the_send_example_gets_an_acknowledgement_and_closes_the_producer() {
     Order order = ORDERS.get(0);
     // docs: send
     Producer<String, Order> producer = Producer.create(settings);
@@ -144,7 +144,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void an_actor() {
+  void the_producer_actor_example_replies_with_sent() {
     Order order = ORDERS.get(0);
     ActorRef<ProducerBehavior.Command<String, Order>> producer =
         system.systemActorOf(
@@ -163,7 +163,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void a_serializer_and_a_header() throws Exception {
+  void the_serializer_example_encodes_a_uuid_and_the_header_example_adds_a_header() throws Exception {
     UUID id = UUID.randomUUID();
     // docs: serializer
     Serializer<UUID> uuidSerializer =

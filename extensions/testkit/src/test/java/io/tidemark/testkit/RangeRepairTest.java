@@ -171,7 +171,7 @@ class RangeRepairTest {
   }
 
   @Test
-  void three_replicas_that_are_damaged_in_different_places_become_whole() throws IOException {
+  void three_replicas_that_are_damaged_in_different_segments_repair_each_other() throws IOException {
     create("running", RECORDS);
 
     List<Path> damaged =
@@ -186,7 +186,7 @@ class RangeRepairTest {
   }
 
   @Test
-  void three_replicas_that_cannot_be_recovered_become_whole() throws IOException {
+  void three_replicas_that_all_lose_segments_while_stopped_repair_each_other_after_a_restart() throws IOException {
     create("stopped", RECORDS);
     NODES.forEach(TIDEMARK::stop);
     List<Path> damaged =
@@ -201,7 +201,7 @@ class RangeRepairTest {
   }
 
   @Test
-  void three_replicas_that_are_damaged_in_the_results_of_different_passes_become_whole()
+  void three_damaged_replicas_repair_each_other_even_if_they_are_compacted_to_different_points()
       throws IOException {
     create(
         "compacted",
@@ -223,7 +223,7 @@ class RangeRepairTest {
   }
 
   @Test
-  void a_flipped_bit_costs_a_small_part_of_the_log_in_traffic() throws IOException {
+  void repairing_a_flipped_bit_transfers_less_than_an_eighth_of_the_log() throws IOException {
     int records = MIB * ((1 << 20) / RECORD_BYTES);
     create("large", records);
     int leader = TIDEMARK.leader(topic, 0);

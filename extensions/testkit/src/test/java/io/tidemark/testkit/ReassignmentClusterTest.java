@@ -75,7 +75,7 @@ class ReassignmentClusterTest {
   }
 
   @Test
-  void a_partition_moves_under_load_with_its_leader_and_back_and_loses_nothing() {
+  void reassigning_the_leader_replica_away_and_back_under_load_loses_no_records() {
     createWithTwoReplicas("orders");
     refusesUnknownBroker();
     await(records.write(500));
@@ -110,7 +110,7 @@ class ReassignmentClusterTest {
    * unknown.
    */
   @Test
-  void a_topic_can_be_moved_as_soon_as_it_is_created() {
+  void a_partition_can_be_reassigned_immediately_after_its_topic_is_created() {
     for (int i = 0; i < 30; i++) {
       String name = "new-" + i;
       await(cluster.client().createTopic(name, 1, 1, Map.of()));
@@ -119,7 +119,7 @@ class ReassignmentClusterTest {
   }
 
   @Test
-  void replicas_that_were_chosen_by_hand_are_pinned_until_the_topic_is_unpinned() {
+  void manually_assigned_replicas_are_pinned_until_the_topic_is_unpinned() {
     createWithTwoReplicas("pinned");
     await(cluster.client().admin().reassignPartition(topic, 0, List.of(before.get(0), other())));
     cluster.awaitTopic(topic, it -> only(it).pinned() && only(it).adding().isEmpty());

@@ -55,7 +55,7 @@ class RecreatedTopicTest {
   }
 
   @Test
-  void a_consumer_does_not_commit_new_records_to_the_old_topic() throws InterruptedException {
+  void a_committable_source_fails_with_unknown_topic_id_when_its_topic_is_recreated() throws InterruptedException {
     create("committed");
     CountDownLatch read = new CountDownLatch(1);
     var done =
@@ -78,7 +78,7 @@ class RecreatedTopicTest {
 
   @Test
   @Tag("long")
-  void a_transactional_stream_copies_each_record_of_the_new_topic_once() {
+  void a_transactional_stream_copies_each_record_exactly_once_when_its_input_topic_is_recreated() {
     var producing = ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string());
     var consuming =
         ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string())

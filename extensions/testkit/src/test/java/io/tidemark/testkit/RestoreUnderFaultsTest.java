@@ -121,8 +121,9 @@ class RestoreUnderFaultsTest {
     return read(kit, topic).stream().map(Integer::valueOf).sorted().toList();
   }
 
+  /** Checks scenarios a01 and a02. */
   @Test
-  void a01_a02_each_moment_has_whole_transfers_and_a_copier_continues_exactly_once() {
+  void backups_under_load_contain_only_whole_transactions_and_a_restored_stream_resumes_exactly_once() {
     List<Backup> moments = new ArrayList<>();
     List<List<Integer>> copies = new ArrayList<>();
     try (TidemarkTestKit source =
@@ -181,8 +182,9 @@ class RestoreUnderFaultsTest {
     return await(answer);
   }
 
+  /** Checks scenario a08. */
   @Test
-  void a08_an_old_backup_survives_a_kill_and_retention_and_fences_old_clients() throws IOException {
+  void a_restore_resumes_after_a_crash_pauses_retention_and_fences_clients_of_the_old_cluster() throws IOException {
     PartitionId orders;
     try (TidemarkTestKit source =
         TidemarkTestKit.threeNodes().withSettings(settings(store)).start()) {
@@ -246,7 +248,7 @@ class RestoreUnderFaultsTest {
   }
 
   @Test
-  void old_backups_expire_with_the_objects_that_only_they_have_needed() throws IOException {
+  void expired_backups_are_deleted_together_with_the_objects_that_no_other_backup_needs() throws IOException {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode()
             .withSettings(settings(store))

@@ -84,7 +84,7 @@ class RetentionClusterTest {
   }
 
   @Test
-  void retention_gives_disk_space_back_on_all_replicas_and_the_rest_is_read_also_after_a_restart() {
+  void retention_frees_disk_space_on_all_replicas_and_the_log_stays_usable_after_a_rolling_restart() {
     // More than a producer has in flight: a replica that restarts at the log's start can tell
     // each of its retries from a gap.
     cluster.createTopic(TOPIC, 1, Map.of("retention-bytes", String.valueOf(4 << 20)));
@@ -110,7 +110,7 @@ class RetentionClusterTest {
   }
 
   @Test
-  void records_are_deleted_on_all_replicas_and_the_rest_is_found_by_timestamp() {
+  void delete_records_advances_the_log_start_on_all_replicas_and_timestamp_lookups_respect_it() {
     cluster.createTopic(TOPIC, 1, Map.of());
     Instant before = Instant.now();
     writeLargeRecords();

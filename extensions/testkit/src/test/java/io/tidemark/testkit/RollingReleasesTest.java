@@ -45,7 +45,7 @@ class RollingReleasesTest {
   }
 
   @Test
-  void all_balances_and_timers_are_exact_and_no_payment_fails() {
+  void rolling_upgrades_and_a_rollback_keep_balances_and_timers_correct_and_fail_no_compatible_payment() {
     CompletableFuture<Void> load = CompletableFuture.runAsync(this::pay);
     try {
       deploy(2, load);

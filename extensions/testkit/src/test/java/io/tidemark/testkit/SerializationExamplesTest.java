@@ -60,7 +60,7 @@ class SerializationExamplesTest {
   record Rename(Name name) implements Command<Name, Integer> {}
 
   @Test
-  void a_json_tree_passes_through_a_command_an_event_a_state_and_a_reply() {
+  void a_converter_lets_a_json_node_be_used_in_commands_events_states_and_replies() {
     JsonNode content = parse("{\"tags\":[1,null,\"a\"]}");
 
     assertThat(MachineTestKit.of(DOCUMENT).ask(DOCUMENT, "a", new Save(content)).content())

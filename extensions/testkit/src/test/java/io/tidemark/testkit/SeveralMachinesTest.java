@@ -87,7 +87,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void settling_runs_the_messages_in_almost_no_time_and_checks_the_rules() {
+  void settle_delivers_messages_in_almost_no_virtual_time_and_checks_the_rules() {
     Instant start = kit.now();
     assertEquals(-5, kit.ask(ACCOUNT, "ada", new Move("ben", 5)));
 
@@ -101,12 +101,12 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void handlers_see_their_own_version() {
+  void a_handler_sees_the_version_of_its_own_machine_type() {
     assertEquals(2, kit.ask(DIARY, "all", new Note("x")));
   }
 
   @Test
-  void a_timer_fires_exactly_after_its_delay_and_its_successors_too() {
+  void advancing_virtual_time_fires_a_repeating_timer_exactly_when_it_is_due() {
     kit.ask(ACCOUNT, "ada", new Later(Duration.ofDays(1).toMillis(), 1));
 
     kit.advance(Duration.ofDays(1));
@@ -116,7 +116,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void a_failing_call_stays_pending_until_time_passes() {
+  void a_failing_external_call_is_retried_only_when_virtual_time_advances() {
     kit.withExternalCalls(
         ExternalCalls.on(
             Loan.class,
@@ -130,7 +130,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void the_test_completes_more_calls_than_may_run_at_once() {
+  void settle_completes_more_external_calls_than_their_concurrency_limit() {
     CompletableFuture<Integer> answer = new CompletableFuture<>();
     kit.withExternalCalls(
         ExternalCalls.on(Loan.class, RetryPolicy.defaults().withConcurrency(2), it -> answer));
@@ -169,7 +169,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void a_receiver_that_throws_fails_the_test() {
+  void an_exception_in_the_receiver_of_a_message_fails_settle() {
     kit.tell(ACCOUNT, "ada", new Report(0));
 
     failureOf(kit::settle, "ArithmeticException");
@@ -177,7 +177,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void a_missing_type_or_stub_is_named() {
+  void settle_fails_with_the_name_of_a_missing_machine_type_or_call_stub() {
     MachineTestKit alone = MachineTestKit.of(ACCOUNT);
     alone.tell(ACCOUNT, "ada", new Report(1));
     kit.tell(ACCOUNT, "ada", new Borrow());
@@ -187,7 +187,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void each_message_and_result_counts_once_under_faults_and_beside_a_periodic_timer() {
+  void each_message_and_call_result_is_applied_once_under_faults_and_with_a_periodic_timer() {
     kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
         .withRule("sum", it -> it.states(ACCOUNT).values().stream().mapToInt(n -> n).sum() == 70)
         .withRule("notes", it -> it.state(DIARY, "all").length() == 10)
@@ -208,7 +208,7 @@ class SeveralMachinesTest {
 
   @Test
   @Tag("long")
-  void a_stub_that_is_not_idempotent_is_found_and_the_seed_repeats_the_same_steps() {
+  void a_non_idempotent_stub_is_detected_and_the_failure_is_reproducible_from_its_seed() {
     kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(++attempts)))
         .withRule("once", it -> attempts == 1);
     Executable test =
@@ -233,7 +233,7 @@ class SeveralMachinesTest {
 
   @Test
   @Tag("long")
-  void a_message_on_a_detour_overtakes_a_direct_one() {
+  void the_simulation_finds_an_interleaving_in_which_an_indirect_message_overtakes_a_direct_message() {
     record Fork() implements Command<Integer, Integer> {}
     var type =
         ACCOUNT
@@ -256,7 +256,7 @@ class SeveralMachinesTest {
 
   @Test
   @Tag("long")
-  void rules_wait_for_the_end_of_a_long_series_of_timers() {
+  void rules_are_checked_after_a_long_timer_chain_ends_and_a_failure_mentions_remaining_timers() {
     record Save() implements Command<Integer, Integer> {}
     var type =
         ACCOUNT.onCommand(
@@ -279,7 +279,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void a_condition_that_reads_more_than_the_state_is_found() {
+  void a_list_predicate_that_depends_on_external_state_is_reported_as_not_deterministic() {
     var type = ACCOUNT.withList("rich", it -> it > attempts);
     MachineTestKit own = MachineTestKit.of(type);
     own.ask(type, "ada", new Add(1));
@@ -289,7 +289,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void a_call_that_never_ends_fails_a_simulation() {
+  void an_external_call_that_never_completes_fails_the_simulation() {
     kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> new CompletableFuture<>()));
 
     failureOf(
@@ -298,7 +298,7 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void a_type_that_sends_and_calls_can_be_simulated_alone() {
+  void a_type_with_messages_and_external_calls_can_be_simulated_without_receivers_or_stubs() {
     List<Command<Integer, ?>> all = List.of(new Move("ben", 1), new Borrow(), new Report(1));
 
     MachineTestKit.simulate(

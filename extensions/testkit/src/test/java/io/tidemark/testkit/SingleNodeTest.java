@@ -103,7 +103,7 @@ class SingleNodeTest {
 
   @Test
   @Tag("long")
-  void an_isolated_node_is_not_reached_until_it_is_healed() {
+  void an_isolated_node_is_unreachable_until_the_network_is_healed() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().withNetworkFaults().start();
         Numbers numbers = new Numbers(kit, "isolated")) {
       kit.createTopic("isolated", 1);
@@ -162,7 +162,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_failed_node_start_is_reported_and_leaves_nothing_behind() {
+  void an_invalid_setting_fails_the_start_and_leaves_the_test_kit_not_running() {
     TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings("tidemark.replication.flush = never");
 
@@ -197,7 +197,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_nested_test_class_shares_its_nodes() {
+  void a_nested_test_class_reuses_the_nodes_of_the_outer_class() {
     ActorSystem<Void> node = TIDEMARK.node(1);
 
     TIDEMARK.beforeAll(null);
@@ -207,7 +207,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_node_whose_actors_have_ended_does_not_claim_to_have_waited_for_a_controller() {
+  void stopping_a_node_whose_actors_have_terminated_logs_no_warning_besides_the_node_failure() {
     Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.cluster");
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.start();
@@ -239,7 +239,7 @@ class SingleNodeTest {
 
   @Test
   @Tag("long")
-  void a_topic_is_ensured_again_after_a_restart_and_the_kits_address_stays_valid() {
+  void a_client_reconnects_after_a_node_restart_and_ensure_topic_returns_the_existing_topic() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       TidemarkClient client = TidemarkClient.connect(kit.system(), kit.addresses());
       UUID created = InProcessNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1)));
@@ -262,7 +262,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_stopped_client_has_written_its_records_and_rejects_further_work() {
+  void stopping_a_client_flushes_pending_records_and_rejects_further_requests() {
     TIDEMARK.createTopic("last", 1);
     var client = TidemarkClient.connect(TIDEMARK.node(1).classicSystem(), TIDEMARK.addresses());
     var writing = ProducerSettings.create(client, Serializer.string(), Serializer.string());

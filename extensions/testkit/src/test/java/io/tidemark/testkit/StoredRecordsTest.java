@@ -61,7 +61,7 @@ class StoredRecordsTest {
   }
 
   @Test
-  void deleted_records_and_machines_replaced_values_and_purged_entities_leave_the_store() {
+  void deleted_records_and_state_machines_replaced_values_and_purged_entities_are_erased_from_backups() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode()
             .withSettings(
@@ -106,7 +106,7 @@ class StoredRecordsTest {
   }
 
   @Test
-  void a_node_whose_store_lacks_its_tiered_records_is_not_ready_until_they_return()
+  void a_node_reports_tiered_records_that_are_missing_from_the_object_store_until_they_are_put_back()
       throws IOException {
     Path store = Files.createDirectory(dir.resolve("store"));
     try (TidemarkTestKit kit =

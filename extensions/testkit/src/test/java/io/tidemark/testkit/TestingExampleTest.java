@@ -72,7 +72,7 @@ class TestingExampleTest {
   }
 
   @Test
-  void by_default_cut_and_isolate_are_refused_and_heal_is_harmless() {
+  void without_network_faults_disconnect_and_isolate_are_rejected_and_heal_is_harmless() {
     String cut =
         assertThrows(IllegalStateException.class, () -> TIDEMARK.disconnect(1, 2)).getMessage();
     String isolate =

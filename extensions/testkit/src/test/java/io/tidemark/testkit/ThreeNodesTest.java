@@ -11,7 +11,7 @@ class ThreeNodesTest {
   private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes().withNetworkFaults();
 
   @Test
-  void the_leader_is_killed_while_records_are_written() {
+  void no_acknowledged_record_is_lost_when_the_leader_is_killed_during_writes() {
     TIDEMARK.createTopic("killed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "killed")) {
       InProcessNodes.await(numbers.write(100));
@@ -32,7 +32,7 @@ class ThreeNodesTest {
 
   @Test
   @Tag("long")
-  void the_leader_is_isolated_and_rejoins() {
+  void an_isolated_leader_is_replaced_and_rejoins_the_isr_without_losing_records() {
     TIDEMARK.createTopic("cut", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "cut")) {
       InProcessNodes.await(numbers.write(100));
@@ -51,7 +51,7 @@ class ThreeNodesTest {
 
   @Test
   @Tag("long")
-  void a_node_that_is_stopped_hands_over() {
+  void writes_continue_after_the_leader_stops_gracefully_and_the_node_rejoins_the_isr_after_a_restart() {
     TIDEMARK.createTopic("stopped", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "stopped")) {
       int leader = TIDEMARK.leader("stopped", 0);

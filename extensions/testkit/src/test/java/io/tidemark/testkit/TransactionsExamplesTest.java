@@ -68,7 +68,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
-  void a_transfer_counts_on_both_accounts_or_on_none() {
+  void consumers_see_all_records_of_a_committed_transfer_and_none_of_an_aborted_transfer() {
     TIDEMARK.createTopic("accounts", 3);
 
     Producer<String, String> bank = Producer.create(producerSettings.withTransactionalId("bank-1"));
@@ -148,7 +148,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
-  void api_misuse_errors_explain_the_fix() {
+  void misuse_of_the_transactional_producer_api_is_rejected() {
     assertThrows(
         IllegalStateException.class, () -> Producer.create(producerSettings).transact(tx -> {}));
     assertThrows(
@@ -181,7 +181,7 @@ class TransactionsExamplesTest {
 
   @Test
   @Tag("long")
-  void a_stream_that_restarts_writes_each_result_once() {
+  void a_transactional_stream_that_restarts_after_an_abort_writes_each_result_exactly_once() {
     TIDEMARK.createTopic("orders", 3);
     TIDEMARK.createTopic("invoices", 2);
     List<String> orders = IntStream.range(0, 300).mapToObj(String::valueOf).sorted().toList();
@@ -213,7 +213,7 @@ class TransactionsExamplesTest {
 
   @Test
   @Tag("long")
-  void a_transaction_of_a_flow_is_limited_in_bytes() {
+  void a_transactional_flow_commits_before_a_transaction_exceeds_the_buffer_memory() {
     TIDEMARK.createTopic("small", 1);
     TIDEMARK.createTopic("large", 1);
     write("small", 200);
@@ -238,7 +238,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
-  void a_consumer_leaves_its_group_when_its_stream_has_failed_during_an_assignment() {
+  void a_consumer_shuts_down_when_its_stream_fails_during_a_partition_assignment() {
     TIDEMARK.createTopic("assigned", 1);
     SharedKillSwitch failure = KillSwitches.shared("failure");
     CompletableFuture<Done> ended = new CompletableFuture<>();
@@ -286,7 +286,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
-  void a_message_that_overtakes_another_fails_the_stream() {
+  void a_gap_in_the_offsets_of_incoming_messages_fails_the_transactional_flow() {
     TIDEMARK.createTopic("overtaken", 1);
     write("overtaken", 3);
 
@@ -306,7 +306,7 @@ class TransactionsExamplesTest {
 
   @Test
   @Tag("long")
-  void a_record_whose_transaction_fails_before_it_has_the_offset_is_read_again() {
+  void a_record_whose_transaction_aborts_before_sending_its_offset_is_consumed_again() {
     TIDEMARK.createTopic("early", 1);
     TIDEMARK.createTopic("early-copies", 1);
     write("early", 3);

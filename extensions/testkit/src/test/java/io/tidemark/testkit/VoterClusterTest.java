@@ -27,7 +27,7 @@ class VoterClusterTest {
   @TempDir private Path dir;
 
   @Test
-  void the_controller_is_removed_as_a_voter_and_added_again_under_write_load() {
+  void the_active_controller_can_be_removed_as_a_voter_and_added_again_without_losing_records() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic("orders", 3);
       int controller = await(cluster.client().describeCluster()).controllerId();
@@ -49,7 +49,7 @@ class VoterClusterTest {
   }
 
   @Test
-  void no_removal_of_a_voter_leaves_the_cluster_without_a_controller() {
+  void a_voter_removal_that_would_lose_the_majority_is_rejected_and_an_unreplicated_removal_blocks_no_election() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       int controller = await(cluster.client().describeCluster()).controllerId();
       int dead = controller % 3 + 1;
@@ -71,7 +71,7 @@ class VoterClusterTest {
     }
   }
 
-  /** Its log has the record of its own removal, and no other voter's has: it crashed too early. */
+  /** Imitates a controller that crashed before it replicated the record of its own removal. */
   private void removesItselfUnseen(int controller) {
     StoppedNodeLog log = new StoppedNodeLog(dir.resolve("node-" + controller));
     log.change(

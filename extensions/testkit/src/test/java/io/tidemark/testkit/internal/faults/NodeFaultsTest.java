@@ -81,7 +81,7 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_slow_disk_delays_flushes_and_no_writes() throws Exception {
+  void a_slow_disk_delays_flushes_but_not_writes() throws Exception {
     Runnable end = faults.slowDisk(DAY);
     awaitFollowed();
 
@@ -96,7 +96,7 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_full_disk_has_no_space_and_only_overwrites() throws Exception {
+  void a_full_disk_reports_no_free_space_and_fails_appends_but_allows_overwrites() throws Exception {
     ask("append");
     faults.fillDisk();
     awaitFollowed();
@@ -107,7 +107,7 @@ class NodeFaultsTest {
   }
 
   @Test
-  void slow_dns_delays_a_look_up() throws Exception {
+  void slow_dns_delays_a_host_name_lookup() throws Exception {
     assertBlocksUntil(faults.slowDns(DAY), "look-up");
   }
 
@@ -118,7 +118,7 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_shifted_clock_is_ahead_however_it_is_read() throws Exception {
+  void a_clock_shift_affects_current_time_millis_its_method_reference_and_instant_now() throws Exception {
     faults.shiftClock(DAY);
     awaitFollowed();
     long earliest = System.currentTimeMillis() + DAY.toMillis();
@@ -127,7 +127,7 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_link_is_cut_in_one_direction_and_a_closed_port_still_refuses() throws Exception {
+  void a_one_way_network_partition_blocks_only_that_direction_and_a_closed_port_still_refuses_connections() throws Exception {
     NodeFaults peer = new NodeFaults(dir.resolve("peer"));
     int port;
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ApplicationLaunchSpecTest {
   @Test
-  void settings_become_system_properties_also_lists_and_their_objects() {
+  void settings_including_lists_and_nested_objects_are_converted_to_system_properties() {
     assertEquals(
         List.of("-Da.0=x y", "-Da.1.b.c=2", "-Dd=5 s", "-De./f=5 s"),
         ApplicationLaunchSpec.properties(

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class InProcessNodesTest {
   @Test
-  void a_port_in_the_settings_is_that_of_node_1_and_the_others_follow_it() {
+  void a_port_in_the_shared_settings_is_used_by_node_1_and_incremented_for_the_other_nodes() {
     InProcessNodes nodes =
         new InProcessNodes(
             Path.of("unused"),
@@ -27,7 +27,7 @@ class InProcessNodesTest {
   }
 
   @Test
-  void the_settings_of_a_node_override_those_for_all_and_its_ports_stay_as_they_are() {
+  void per_node_settings_override_shared_settings_and_their_ports_are_not_incremented() {
     TestNodeSettings settings =
         TestNodeSettings.NONE
             .plus(id -> id == 2 ? "shop.name = second, tidemark.ports.client = 7000" : "")

@@ -117,7 +117,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_change_in_place_fails_and_reaches_no_machine_that_shares_the_list() {
+  void mutating_a_state_in_place_fails_the_command_and_affects_no_state_machine_that_shares_the_object() {
     deploy(node -> mutable());
     ask("ben", new Put("Ben"));
 
@@ -129,7 +129,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_change_in_place_is_undone_in_uncommitted_states_after_an_exception_and_in_a_query() {
+  void in_place_mutations_by_commands_on_uncommitted_state_and_by_queries_are_rejected_and_undone() {
     deploy(node -> mutable());
 
     List<MachineReply> replies =
@@ -143,7 +143,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_replica_that_differs_after_one_event_reports_it_and_gets_the_leaders_state() {
+  void a_replica_that_diverges_after_an_event_reports_the_divergence_and_adopts_the_state_of_the_leader() {
     deploy(node -> type("", (s, it) -> it + node));
 
     assertEquals("tea1", ask("ada", new Put("tea")));
@@ -155,7 +155,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void an_event_handler_with_other_results_needs_a_higher_version() {
+  void a_changed_event_handler_makes_existing_state_machines_unavailable_until_the_version_is_raised() {
     deploy(node -> type("", String::concat));
     ask("ada", new Put("tea"));
     MachineType<?, ?> changed = type("", (s, it) -> s + it + ",");
@@ -170,7 +170,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void older_code_keeps_the_events_from_which_newer_code_computes_more() {
+  void a_rolled_back_release_keeps_the_events_that_the_newer_release_needs_to_recompute_its_state() {
     MachineType<?, ?> newer = type(0, (count, it) -> count + 1).withVersion(2);
     deploy(node -> newer);
     ask("deleted", new Put("tea"));
@@ -194,7 +194,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_failure_keeps_its_stack_trace_and_its_causes() {
+  void the_reply_for_a_failed_handler_includes_the_stack_trace_and_the_causes() {
     deploy(node -> type("", (s, it) -> priceOfTea()));
 
     MachineReply reply = send("ada", new Put("tea")).get(0);
@@ -213,7 +213,7 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_change_in_place_fails_also_in_a_state_that_is_too_large_for_a_fingerprint() {
+  void an_in_place_mutation_is_detected_even_in_a_state_that_is_too_large_for_a_full_fingerprint() {
     deploy(
         node ->
             type(
