@@ -37,7 +37,7 @@ class DocSnippetsTest {
     "how-to/projections.md, PopularityProjection.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
-  void each_java_block_of_a_page_stands_in_its_sources(String page, String sources)
+  void each_java_block_of_a_guide_appears_in_a_compiled_source_file(String page, String sources)
       throws IOException {
     StringBuilder code = new StringBuilder();
     for (String source : sources.split(" ")) {

@@ -33,7 +33,7 @@ class FailedStartTest {
   @TempDir private Path dir;
 
   @Test
-  void an_unusable_directory_ends_the_process_with_an_error() throws Exception {
+  void an_unusable_storage_directory_makes_the_process_exit_with_code_1_and_name_the_setting() throws Exception {
     Path settings = dir.resolve("application.conf");
     Files.writeString(
         settings,

@@ -107,7 +107,7 @@ class OneAkkaClusterTest {
   }
 
   @Test
-  void after_a_crash_of_all_nodes_those_that_return_form_a_new_cluster() {
+  void after_a_crash_of_all_nodes_the_restarted_voter_forms_a_new_cluster_with_the_next_epoch() {
     startWithJoinCluster(1);
     await(startWithJoinCluster(2).whenReady());
     stopAll();

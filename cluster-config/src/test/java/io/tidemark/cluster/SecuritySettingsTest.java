@@ -56,7 +56,7 @@ class SecuritySettingsTest {
     "include \"tidemark-tls\", 0",
     "'akka.remote.artery.transport = tls-tcp, tidemark.security.authorization = on', 2"
   })
-  void tls_or_the_setting_insecure_allows_any_address(String settings, int warnings) {
+  void tls_or_the_insecure_setting_allows_a_non_loopback_address(String settings, int warnings) {
     Config config = node("10.0.0.1", settings);
 
     TidemarkSettings.check(config);

@@ -73,7 +73,7 @@ class StaleDnsAnswerTest {
   }
 
   @Test
-  void the_new_node_stays_outside_until_the_peer_has_learned_its_address() {
+  void a_joining_node_becomes_ready_only_after_every_peer_can_resolve_its_host_name() {
     resolveNewNodeTo(stalePeer, List.of(InetAddress.getLoopbackAddress()));
 
     await(() -> systems.stream().allMatch(StaleDnsAnswerTest::isReady));

@@ -60,7 +60,7 @@ class StandaloneSettingsTest {
   }
 
   @Test
-  void the_waits_of_standalone_nodes_are_shorter_than_the_defaults() {
+  void the_membership_and_shutdown_timings_of_standalone_nodes_are_shorter_than_the_defaults() {
     assertThat(SHORTENED_WAITS)
         .allSatisfy(
             path -> assertThat(standalone.getDuration(path)).isLessThan(akka.getDuration(path)));

@@ -17,7 +17,7 @@ class StoriesTest {
   private final StoryRunner runner = new StoryRunner(StoriesTest::begin);
 
   @TestFactory
-  List<DynamicTest> the_protocol_runs_as_its_stories_say() throws IOException {
+  List<DynamicTest> each_story_transcript_matches_the_output_of_the_real_code() throws IOException {
     return runner.tests();
   }
 

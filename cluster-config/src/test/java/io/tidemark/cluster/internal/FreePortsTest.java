@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class FreePortsTest {
   @Test
-  void ports_that_are_not_bound_yet_are_not_given_again_nor_are_the_next_two() {
+  void a_port_and_its_two_successors_are_never_handed_out_twice_even_while_unbound() {
     Set<Integer> ports = new HashSet<>();
     for (int i = 0; i < 100; i++) {
       int port = FreePorts.find(1).get(0);
@@ -24,7 +24,7 @@ class FreePortsTest {
   }
 
   @Test
-  void nobody_else_can_claim_the_block_of_this_process() {
+  void the_first_port_of_the_reserved_block_stays_bound_so_that_no_other_process_claims_the_block() {
     int first = FreePorts.find(1).get(0) / 500 * 500;
 
     assertThrows(

@@ -64,7 +64,7 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void a_name_server_that_hangs_does_not_delay_the_detection_of_an_exit() throws Exception {
+  void a_hanging_dns_server_does_not_prevent_the_detection_of_a_peer_exit() throws Exception {
     UUID incarnation = UUID.randomUUID();
     ServerSocket peer = listen(0);
     Peer known = peerAt(incarnation, peer.getLocalPort());
@@ -115,7 +115,7 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void the_name_is_resolved_again_if_something_else_accepts_at_the_former_address()
+  void the_host_name_is_resolved_again_if_another_process_accepts_connections_at_the_former_address()
       throws Exception {
     try (ServerSocket stranger = listen(0);
         ServerSocket peer = listen(0)) {
@@ -132,7 +132,7 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void a_lost_connection_to_a_living_process_is_no_death() throws Exception {
+  void a_lost_connection_to_a_running_peer_is_reopened_and_not_reported_as_a_crash() throws Exception {
     try (ServerSocket peer = listen(0)) {
       watcher.watch(Map.of(2, peerAt(UUID.randomUUID(), peer.getLocalPort())));
 
@@ -145,7 +145,7 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void a_peer_that_never_answered_is_not_reported_and_is_found_when_it_comes() throws Exception {
+  void a_peer_that_starts_late_is_reported_as_crashed_only_after_it_has_connected_and_exited() throws Exception {
     int port = FreePorts.find(1).get(0);
     UUID incarnation = UUID.randomUUID();
     watcher.watch(Map.of(2, peerAt(incarnation, port)));

@@ -22,7 +22,7 @@ class TidemarkSettingsTest {
       """;
 
   @Test
-  void only_the_broker_id_and_the_voters_have_no_default() {
+  void a_valid_configuration_is_parsed_without_warnings_and_with_the_default_rack_and_journal() {
     TidemarkSettings settings = TidemarkSettings.from(config(""));
 
     assertEquals(7, settings.brokerId());
@@ -114,7 +114,7 @@ class TidemarkSettingsTest {
   }
 
   @Test
-  void an_unknown_setting_is_reported_before_startup() {
+  void an_unknown_setting_is_rejected_with_a_spelling_suggestion() {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,
@@ -126,7 +126,7 @@ class TidemarkSettingsTest {
   }
 
   @Test
-  void a_wrong_setting_of_consumers_is_reported_before_anything_starts() {
+  void an_invalid_consumer_setting_is_rejected_before_startup() {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,

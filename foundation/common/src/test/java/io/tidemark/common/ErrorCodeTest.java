@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ErrorCodeTest {
 
   @Test
-  void an_error_has_kafkas_name_and_number_or_a_number_that_kafka_does_not_use() {
+  void each_error_code_matches_kafka_by_name_and_number_or_is_in_the_tidemark_range() {
     Map<String, Errors> kafka = Stream.of(Errors.values()).collect(toMap(Errors::name, identity()));
 
     for (ErrorCode error : ErrorCode.values()) {
@@ -25,7 +25,7 @@ class ErrorCodeTest {
   }
 
   @Test
-  void an_error_is_found_by_its_number() {
+  void error_codes_are_looked_up_by_number_and_an_unknown_number_maps_to_unknown_server_error() {
     for (ErrorCode error : ErrorCode.values()) {
       assertEquals(error, ErrorCode.of(error.code()));
     }

@@ -26,14 +26,14 @@ class ArchiveListingTest {
   }
 
   @Test
-  void a_base_replaces_no_object_of_a_backup_that_starts_below_it() {
+  void an_object_replaced_by_a_base_object_is_kept_while_a_backup_starts_below_that_base() {
     ArchiveListing.list(folder).deleteUnneeded(folder, FROM_THE_BASE, OF_A_LATER_LEADER);
 
     assertLaterLeaderFindsAllFrom(2);
   }
 
   @Test
-  void a_mark_explains_the_offsets_that_were_deleted_with_a_replaced_object() {
+  void after_a_replaced_object_is_deleted_a_later_leader_finds_a_complete_archive_from_the_new_start_offset() {
     ArchiveListing.list(folder).deleteUnneeded(folder, FROM_THE_BASE, FROM_THE_BASE);
 
     assertLaterLeaderFindsAllFrom(4);

@@ -99,7 +99,7 @@ class RangePrefetcherTest {
   }
 
   @Test
-  void reading_ahead_is_three_times_as_fast_with_the_same_requests() {
+  void prefetching_is_three_times_as_fast_with_the_same_number_of_requests() {
     long oneByOne = read(0, RANGES);
     int requestsOneByOne = requests;
     prefetcher.start(memory);
@@ -110,7 +110,7 @@ class RangePrefetcherTest {
   }
 
   @Test
-  void what_was_read_ahead_is_counted_until_the_turn_ends() {
+  void prefetched_ranges_count_against_the_memory_budget_until_the_prefetcher_stops() {
     prefetcher.start(memory);
     read(0, 2);
     assertThat(memory.bytes()).isGreaterThan(16_000_000);
@@ -122,7 +122,7 @@ class RangePrefetcherTest {
   }
 
   @Test
-  void no_range_is_read_ahead_without_room_in_the_budget() {
+  void no_range_is_prefetched_without_room_in_the_memory_budget() {
     prefetcher.start(new MemoryBudget(16 << 20).open(MemoryCategory.ARCHIVE, "test"));
 
     read(0, 2);
@@ -131,7 +131,7 @@ class RangePrefetcherTest {
   }
 
   @Test
-  void an_outage_fails_only_the_first_read_that_it_has_affected() {
+  void an_object_store_outage_during_prefetching_fails_only_the_first_affected_read() {
     prefetcher.start(memory);
     read(0, 2);
     isDown = true;

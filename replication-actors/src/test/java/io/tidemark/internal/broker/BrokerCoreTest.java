@@ -101,7 +101,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void an_idle_broker_ticks_seldom_until_its_disk_works() {
+  void an_idle_broker_ticks_less_often_until_a_disk_operation_is_in_progress() {
     passTo(4_500);
     assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosToTick(now));
 
@@ -111,7 +111,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_request_of_a_new_level_is_refused_here_while_an_older_node_may_be_the_controller() {
+  void the_broker_rejects_a_request_above_the_cluster_feature_level_without_forwarding_it() {
     apply(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)));
 
     give(new BrokerInput.Requested(7, ControllerRequest.AlterSettings.pauseMoves(true)));
@@ -135,7 +135,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_broker_says_that_its_disk_hangs_unless_its_process_was_paused() {
+  void a_hanging_disk_is_reported_only_at_the_second_check_so_that_a_process_pause_is_not_blamed_on_it() {
     give(new BrokerInput.DiskChecked(6_000 * MS, false, 1 << 30));
     assertEquals(
         List.of(), effects.stream().filter(BrokerEffect.Report.class::isInstance).toList());
@@ -147,7 +147,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_broker_blames_its_disk_for_late_writes_only_if_the_disk_itself_takes_long() {
+  void slow_writes_are_reported_as_a_slow_disk_only_if_the_disk_check_also_measures_high_latency() {
     give(new BrokerInput.DiskChecked(20 * MS, false, 1 << 30));
     give(new ReplicaNotice.DiskIsSlow());
     give(new BrokerInput.DiskChecked(150 * MS, false, 1 << 30));
@@ -229,7 +229,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_replica_that_comes_back_starts_only_after_its_old_log_is_deleted() {
+  void a_replica_reassigned_back_to_the_broker_starts_only_after_its_old_log_is_deleted() {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
@@ -265,7 +265,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_damaged_log_that_is_not_wanted_any_more_is_deleted() {
+  void the_damaged_log_of_a_replica_that_was_reassigned_away_is_deleted() {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
     give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", true));
@@ -312,7 +312,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void damage_that_is_found_again_and_again_is_repaired_and_logged_once() {
+  void repeatedly_detected_damage_is_reported_once_and_the_unrepairable_log_is_quarantined_once() {
     List<Integer> both = List.of(SELF, 4);
     apply(
         BrokerFixtures.registered(4, new UUID(4, 4), new UUID(4, 5), "host:4", 0, "", 1 << 20),
@@ -358,7 +358,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_damaged_log_is_not_quarantined_by_metadata_that_are_older_than_the_newest() {
+  void stale_metadata_does_not_cause_a_damaged_log_to_be_quarantined() {
     List<Integer> both = List.of(SELF, 4);
     PartitionState abandoned =
         new PartitionState(
@@ -379,7 +379,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_replica_is_reported_online_until_the_metadata_says_so() {
+  void a_recovered_replica_is_reported_repeatedly_until_the_metadata_shows_it_online() {
     give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
     apply(led(BAD, 2, List.of(SELF)));
     passTo(1_100);
@@ -400,7 +400,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_late_answer_to_a_report_lets_the_next_report_go() {
+  void a_late_response_to_a_replica_report_allows_the_next_report_to_be_sent() {
     give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
     long first = ((BrokerEffect.AskController) effects.get(1)).requestId();
     passTo(1_200);
@@ -414,7 +414,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_broker_reports_that_the_cluster_cannot_grow_yet_and_does_not_give_up() {
+  void a_registration_rejected_with_inconsistent_voter_set_is_reported_but_is_not_fatal() {
     BrokerCore joining =
         new BrokerCore(
             new BrokerCore.Setup(

@@ -62,7 +62,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_late_response_to_a_repeated_registration_counts() {
+  void a_late_response_to_a_retried_registration_is_accepted() {
     Ask slow = ask(0);
     broker.due(8, SECOND).orElseThrow();
 
@@ -85,7 +85,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_late_response_to_a_heartbeat_counts_even_after_a_refusal_of_its_repetition() {
+  void a_late_heartbeat_response_is_accepted_even_after_its_retry_has_failed() {
     register();
     broker.leave(0);
     Ask slow = ask(0);
@@ -106,7 +106,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_broker_unknown_to_the_controller_registers_with_a_new_incarnation() {
+  void a_broker_whose_heartbeat_is_rejected_as_stale_registers_with_a_new_incarnation() {
     register();
 
     answer(ask(0), new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, "another one"), 0);
@@ -133,7 +133,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_broker_that_never_registered_has_nothing_to_hand_over() {
+  void a_broker_that_never_registered_shuts_down_immediately() {
     broker.leave(0);
 
     assertEquals(Phase.GONE, broker.phase());

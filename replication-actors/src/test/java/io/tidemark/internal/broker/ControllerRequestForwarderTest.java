@@ -31,7 +31,7 @@ class ControllerRequestForwarderTest {
   }
 
   @Test
-  void a_request_is_repeated_for_another_controller_but_not_for_an_unknown_topic() {
+  void a_request_is_retried_after_not_controller_but_not_after_unknown_topic() {
     AlterPartitionReassignment request = new AlterPartitionReassignment("none", 0, List.of(1));
     ControllerResponse unknown = new Failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
     link.ask(7, request, 0, out);
@@ -49,7 +49,7 @@ class ControllerRequestForwarderTest {
   }
 
   @Test
-  void the_outcome_is_unknown_if_only_a_deposed_controller_answers() {
+  void a_retried_request_fails_with_a_timeout_if_only_a_deposed_controller_responds() {
     link.ask(7, new AlterPartitionReassignment("orders", 0, List.of(1)), 0, out);
     link.timePassed(3 * SECOND, out);
     link.answered(1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing"), 3 * SECOND, out);
@@ -71,7 +71,7 @@ class ControllerRequestForwarderTest {
   }
 
   @Test
-  void a_proposal_without_an_answer_is_repeated_and_then_given_back_to_its_leader_as_unknown() {
+  void an_isr_proposal_without_a_response_is_retried_and_then_fails_with_a_timeout() {
     link.ask(7, proposal(0), 0, out);
 
     link.timePassed(2 * SECOND, out);
@@ -84,7 +84,7 @@ class ControllerRequestForwarderTest {
   }
 
   @Test
-  void proposals_wait_for_the_batch_in_flight_and_each_gets_its_own_answer() {
+  void isr_proposals_wait_for_the_batch_in_flight_and_each_gets_its_own_response() {
     ControllerResponse first = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
     ControllerResponse second = new Failed(ErrorCode.FENCED_LEADER_EPOCH, "");
     link.ask(7, proposal(0), 0, out);
@@ -106,7 +106,7 @@ class ControllerRequestForwarderTest {
   }
 
   @Test
-  void leaders_that_repeat_their_proposals_cause_no_further_requests_and_get_the_late_answer() {
+  void retried_isr_proposals_cause_no_extra_controller_requests_and_receive_the_late_response() {
     ControllerResponse answer = new Failed(ErrorCode.INELIGIBLE_REPLICA, "");
     for (int token = 0; token < 6; token++) {
       link.ask(token, proposal(token % 2), 0, out);

@@ -104,7 +104,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void the_only_log_is_replaced_while_it_is_read_from_a_backup() {
+  void an_unrepairable_log_without_a_leader_is_replaced_only_while_its_topic_is_being_restored() {
     state(PartitionState.NO_LEADER, List.of(), List.of(), List.of(SELF));
     cannotBeRepaired();
     assertEquals(List.of(), repairs.step(image, 0, out));
@@ -116,7 +116,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_late_answer_mends_the_log_after_the_next_broker_was_asked() {
+  void a_late_response_repairs_the_log_even_after_the_range_was_requested_from_the_next_broker() {
     repairs.found(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
     assertAsked(OTHER);
@@ -135,7 +135,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_batch_of_another_epoch_or_offset_or_with_a_wrong_checksum_is_not_taken() {
+  void a_replacement_batch_with_a_wrong_epoch_offset_or_checksum_is_rejected() {
     ByteBuffer flipped = batch(5, 3);
     flipped.put(flipped.limit() - 3, (byte) 1);
     for (ByteBuffer wrong : List.of(batch(5, 2), batch(6, 3), flipped, ByteBuffer.allocate(7))) {
@@ -150,7 +150,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void the_next_broker_is_asked_when_cleaned_batches_do_not_fit_the_log() {
+  void the_range_is_requested_from_the_next_broker_if_the_log_rejects_the_supplied_batches() {
     repairs.found(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
     answer(OTHER, batch(5, 3));
@@ -161,7 +161,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_late_answer_that_does_not_fit_leaves_the_next_broker_its_turn() {
+  void a_late_response_that_the_log_rejects_does_not_skip_the_next_broker() {
     repairs.found(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
     repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
@@ -173,7 +173,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_replica_stays_stopped_from_the_request_of_its_log_until_the_end_of_the_next_attempt() {
+  void a_replica_that_must_stop_for_a_repair_stays_stopped_until_the_next_attempt_ends() {
     repairs.found(ID);
     attempt(0, new RepairProgress.NeedsStop());
     assertTrue(repairs.holdsBack(ID));
@@ -189,7 +189,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_working_log_stays_in_service_and_keeps_asking_for_a_record_that_nobody_has() {
+  void a_usable_log_stays_in_service_and_retries_the_repair_if_no_replica_has_the_missing_records() {
     repairs.found(ID);
 
     nobodyHasTheRange();
@@ -222,7 +222,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_long_pause_ends_when_another_replica_catches_up() {
+  void a_long_repair_backoff_is_shortened_when_another_replica_joins_the_isr() {
     long now = failOften() + LogRepairAttempts.LAST_PAUSE_NANOS / 2;
     repairs.step(image, now, out);
     assertEquals(List.of(), out);
@@ -235,7 +235,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_long_wait_for_an_answer_ends_when_another_replica_catches_up() {
+  void a_long_response_timeout_is_shortened_when_another_replica_joins_the_isr() {
     long now = failOften() + LogRepairAttempts.LAST_PAUSE_NANOS;
     attempt(now, new RepairProgress.NeedsRecords(RANGE));
     out.clear();
@@ -257,7 +257,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_working_log_is_replaced_when_its_leader_has_compacted_the_lost_batches() {
+  void a_usable_log_is_replaced_when_the_leader_has_compacted_the_lost_batches() {
     repairs.found(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
 
@@ -270,7 +270,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_log_is_not_replaced_because_its_leader_is_silent_or_its_disk_is_full() {
+  void a_log_is_not_replaced_merely_because_the_leader_does_not_respond_or_the_disk_is_full() {
     repairs.failed(ID);
     attempt(0, new RepairProgress.NeedsRecords(RANGE));
     repairs.step(image, LogRepairAttempts.ANSWER_NANOS, out);
@@ -283,7 +283,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_mended_log_that_still_cannot_be_recovered_is_replaced() {
+  void a_repaired_log_that_still_fails_recovery_is_replaced() {
     repairs.failed(ID);
     attempt(0, new RepairProgress.Finished());
 
@@ -293,7 +293,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void only_a_replica_of_the_partition_gets_its_records() {
+  void records_for_a_repair_are_supplied_only_to_replicas_of_the_partition() {
     image =
         image.apply(
             image.nextOffset(),
@@ -307,7 +307,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_damaged_log_is_kept_while_the_partition_may_still_need_it() {
+  void a_damaged_log_is_quarantined_only_when_another_replica_leads_and_it_is_outside_the_isr_and_elr() {
     cannotBeRepaired();
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
@@ -324,7 +324,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_replica_stays_offline_until_its_damaged_log_is_quarantined() {
+  void quarantining_a_damaged_log_is_retried_until_it_is_confirmed() {
     cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
 
@@ -339,7 +339,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_full_disk_deletes_only_those_old_records_that_the_new_log_has() {
+  void on_a_full_disk_a_quarantined_log_is_trimmed_once_instead_of_deleted() {
     repairs.onQuarantined(ID);
 
     repairs.makeRoom(0, out);
@@ -350,7 +350,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void the_old_log_is_deleted_when_the_replica_is_in_sync_again() {
+  void the_quarantined_log_is_deleted_when_the_replica_rejoins_the_isr() {
     cannotBeRepaired();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
     repairs.step(image, 0, out);
@@ -367,7 +367,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void an_old_log_is_kept_for_ever_when_its_half_filled_replacement_is_elected() {
+  void a_quarantined_log_is_kept_permanently_if_its_incomplete_replacement_becomes_the_leader() {
     repairs.onQuarantined(ID);
     state(SELF, List.of(SELF), List.of(), List.of());
     repairs.step(image, 0, out);
@@ -380,7 +380,7 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_working_follower_stays_in_sync_when_the_writes_need_it() {
+  void a_damaged_but_usable_replica_at_min_isr_goes_offline_as_leader_but_not_as_follower() {
     image =
         MetadataImage.EMPTY.apply(
             0, new TopicCreated("orders", ID.topicId(), Map.of("min-insync-replicas", "2")));

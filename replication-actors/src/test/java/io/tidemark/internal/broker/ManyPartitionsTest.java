@@ -66,29 +66,29 @@ class ManyPartitionsTest {
   }
 
   @Test
-  void messages_and_steps_of_a_fail_over_grow_linearly() {
+  void messages_and_core_steps_of_a_failover_grow_linearly_with_the_partition_count() {
     assertGrowsAtMost(11, it -> it.kill().messages());
     assertGrowsAtMost(11, it -> it.kill().steps());
   }
 
   @Test
-  void messages_and_steps_of_a_restart_grow_linearly() {
+  void messages_and_core_steps_of_a_restart_grow_linearly_with_the_partition_count() {
     assertGrowsAtMost(11, it -> it.restart().messages());
     assertGrowsAtMost(11, it -> it.restart().steps());
   }
 
   @Test
-  void a_node_returns_to_10000_isrs_with_far_fewer_requests_to_the_controller() {
+  void a_restarted_node_rejoins_10000_isrs_with_fewer_than_2500_controller_requests() {
     assertThat(large.restart().controllerRequests()).as(large::toString).isLessThan(2_500);
   }
 
   @Test
-  void the_cost_of_one_changed_partition_does_not_grow() {
+  void the_allocation_for_one_isr_change_does_not_grow_with_the_partition_count() {
     assertGrowsAtMost(1.5, Story::bytesOfAChange);
   }
 
   @Test
-  void idle_replicas_do_nothing_for_a_minute() {
+  void idle_replicas_send_no_messages_and_do_no_work_for_a_minute() {
     assertEquals(new Counts(0, 0, 0), large.idleMinute());
   }
 }

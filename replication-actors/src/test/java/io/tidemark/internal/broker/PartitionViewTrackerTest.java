@@ -113,7 +113,7 @@ class PartitionViewTrackerTest {
   }
 
   @Test
-  void a_batch_fits_the_smallest_frame_of_all_brokers() {
+  void the_maximum_batch_size_fits_the_smallest_frame_size_of_all_brokers() {
     topic();
 
     int largest = views.due(image, 0, 0).get(PARTITION).topic().maxBatchBytes();
@@ -122,7 +122,7 @@ class PartitionViewTrackerTest {
   }
 
   @Test
-  void views_beyond_the_limit_wait_for_confirmations_and_silent_replicas_starve_no_other() {
+  void unconfirmed_updates_are_limited_and_unresponsive_replicas_do_not_starve_the_others() {
     topic();
     for (int i = 1; i < PartitionViewTracker.MAX_UNCONFIRMED + 2; i++) {
       apply(new PartitionChanged(new PartitionId(TOPIC, i), state(0).state()));
@@ -162,7 +162,7 @@ class PartitionViewTrackerTest {
   }
 
   @Test
-  void a_replica_that_comes_back_is_started_and_not_removed() {
+  void a_replica_reassigned_back_to_the_broker_is_started_and_its_removal_is_cancelled() {
     topic();
     views.due(image, 0, 0);
     moveAway(1);

@@ -27,7 +27,7 @@ class ReadinessReporterTest {
   private MetadataImage image = MetadataImage.EMPTY;
 
   @Test
-  void a_node_is_ready_once_when_its_replicas_are_in_sync_and_all_nodes_run() {
+  void readiness_is_reported_once_when_the_replicas_are_in_sync_and_all_nodes_are_running() {
     long epoch = starts(1);
     starts(2);
     partition(0, List.of(1, 2));
@@ -43,7 +43,7 @@ class ReadinessReporterTest {
   }
 
   @Test
-  void a_node_that_is_down_delays_the_report_of_the_others_by_5_s_only() {
+  void a_node_that_is_down_delays_the_readiness_report_of_other_nodes_by_only_5_seconds() {
     long epoch = starts(1);
     starts(2);
 
@@ -53,7 +53,7 @@ class ReadinessReporterTest {
   }
 
   @Test
-  void a_node_that_the_controller_has_fenced_reports_that_and_its_return() {
+  void a_fenced_node_reports_that_it_is_out_of_service_and_reports_readiness_again_when_unfenced() {
     long epoch = starts(1);
     starts(2);
     starts(3);

@@ -9,7 +9,7 @@ class TruncationSummarizerTest {
   private final TruncationSummarizer summarizer = new TruncationSummarizer();
 
   @Test
-  void thousands_of_truncations_take_eleven_lines_and_the_next_interval_starts_afresh() {
+  void only_ten_truncations_per_interval_are_logged_and_the_rest_are_summarized() {
     assertThat(IntStream.range(0, 3_000).filter(it -> summarizer.add(2))).hasSize(10);
     assertThat(summarizer.endInterval(1).orElseThrow())
         .contains("truncations: 2990, records: 5980");

@@ -31,7 +31,7 @@ class BackupManifestTest {
 
   @ParameterizedTest
   @CsvSource({"1, 0, format version 1", "4, 4, an older kind of checksum"})
-  void a_backup_of_an_older_build_is_refused_but_not_called_damaged(
+  void a_backup_from_an_older_build_is_rejected_but_not_reported_as_damaged(
       byte version, int uncheckedBytes, String difference) {
     MemoryStore store = new MemoryStore();
     BackupCatalog catalog = new BackupCatalog(store);
@@ -49,7 +49,7 @@ class BackupManifestTest {
   }
 
   @Test
-  void an_oversized_manifest_is_damaged(@TempDir Path dir) throws IOException {
+  void an_oversized_manifest_is_reported_as_damaged(@TempDir Path dir) throws IOException {
     var catalog = new BackupCatalog(ObjectStores.open(dir.toString(), ConfigFactory.empty()));
     try (var file = new RandomAccessFile(dir.resolve(writeEmptyBackup(catalog)).toFile(), "rw")) {
       file.setLength(3L << 30);
@@ -59,7 +59,7 @@ class BackupManifestTest {
   }
 
   @Test
-  void a_wrong_count_is_damage_even_if_the_checksum_is_forged() {
+  void a_manifest_with_a_wrong_count_is_reported_as_damaged_even_with_a_matching_checksum() {
     MemoryStore store = new MemoryStore();
     BackupCatalog catalog = new BackupCatalog(store);
     ByteBuffer stored = ByteBuffer.wrap(store.bytesOf(writeEmptyBackup(catalog)));
@@ -71,7 +71,7 @@ class BackupManifestTest {
   }
 
   @Test
-  void compressed_metadata_is_damage() {
+  void a_manifest_with_compressed_metadata_is_reported_as_damaged() {
     BackupCatalog catalog = catalogWithOnePartition(Compression.GZIP, 0);
 
     assertThatThrownBy(() -> catalog.read(BACKUP))
@@ -79,7 +79,7 @@ class BackupManifestTest {
   }
 
   @Test
-  void a_gap_in_the_partition_numbers_is_damage() {
+  void a_manifest_with_a_gap_in_its_partition_numbers_is_reported_as_damaged() {
     BackupCatalog catalog = catalogWithOnePartition(Compression.NONE, 1_000);
 
     assertThatThrownBy(() -> catalog.read(BACKUP))

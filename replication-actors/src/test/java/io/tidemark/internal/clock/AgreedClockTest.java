@@ -73,7 +73,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_wrong_clock_is_logged_once_and_so_is_its_return() {
+  void clock_skew_is_logged_once_when_it_appears_and_once_when_it_is_corrected() {
     start(3, 3);
     errors[0] = 60_000;
     pass(20);
@@ -86,7 +86,7 @@ class AgreedClockTest {
 
   @ParameterizedTest
   @ValueSource(longs = {DAY, -DAY})
-  void of_two_clocks_the_one_that_jumps_loses_also_after_its_restart_as_controller(long error) {
+  void with_two_nodes_a_clock_that_jumps_is_ignored_even_after_its_node_restarts_as_controller(long error) {
     start(2, 3);
     errors[0] = error;
     assertRightFor(100);
@@ -97,7 +97,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void two_clocks_that_never_agreed_give_a_range_and_both_are_named() {
+  void two_clocks_that_never_agreed_yield_a_time_range_and_both_nodes_report_skew() {
     errors[0] = DAY;
     start(2, 2);
     pass(100);
@@ -120,7 +120,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_single_node_believes_a_jump_ahead_only_after_a_minute_and_recovers_in_seconds() {
+  void a_single_node_accepts_a_forward_clock_jump_only_after_a_minute_and_a_correction_within_seconds() {
     start(1, 1);
     errors[0] = DAY;
     assertRightFor(59);
@@ -133,7 +133,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_single_node_ignores_a_short_jump_back_and_recovers_from_a_long_one_in_seconds() {
+  void a_single_node_ignores_a_brief_backward_clock_jump_and_recovers_from_a_lasting_jump_within_seconds() {
     start(1, 1);
     errors[0] = -DAY;
     assertRightFor(4);
@@ -144,7 +144,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_late_answer_does_not_set_the_time_back() {
+  void a_late_heartbeat_response_does_not_move_the_agreed_time_back() {
     start(3, 3);
 
     running.get(0).answered(new MedianTime(trueMs() - 30_000, trueMs() - 30_000, 3), now);
@@ -153,7 +153,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void heartbeats_that_wait_for_long_are_not_taken_for_a_wrong_clock() {
+  void delayed_heartbeats_are_not_mistaken_for_clock_skew() {
     start(1, 1);
     AgreedClock node = running.get(0);
 
@@ -170,7 +170,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void heartbeats_that_have_waited_for_a_paused_controller_do_not_count() {
+  void clock_readings_queued_during_a_controller_pause_are_excluded_from_the_median() {
     start(3, 3);
     ClockReading old = running.get(0).reading(now);
 
@@ -187,7 +187,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_lone_jump_of_days_pauses_deletion_for_one_hour_in_total_across_restarts() {
+  void clock_jumps_of_days_on_a_single_node_pause_deletion_for_one_hour_in_total_across_restarts() {
     ClockCheckpoint stored = new ClockCheckpoint(trueMs(), 0);
     for (int run = 1; run <= 4; run++) {
       var clock =
@@ -209,7 +209,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_lone_clock_that_starts_hours_ahead_is_doubted_for_an_hour() {
+  void a_single_node_that_restarts_with_its_clock_hours_ahead_pauses_deletion_for_an_hour() {
     errors[0] = DAY / 2;
     start(1, 1);
 
@@ -220,7 +220,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_lone_jump_is_doubted_until_it_is_corrected() {
+  void a_clock_jump_on_a_single_node_pauses_deletion_until_the_clock_is_corrected() {
     start(1, 1);
     ClockJumpGuard doubt = doubtAfter(ClockJumpGuard.NONE, 1);
     errors[0] = 8 * DAY;
@@ -232,7 +232,7 @@ class AgreedClockTest {
   }
 
   @Test
-  void several_clocks_are_believed_after_a_long_outage() {
+  void deletion_is_not_paused_after_a_long_outage_if_several_clocks_agree() {
     start(2, 3);
 
     assertFalse(doubtAfter(stoppedAt(trueMs() - 8 * DAY), 1).isPaused());

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 class ControllerCoreTest {
 
   @Test
-  void a_quorum_control_record_takes_an_offset_and_changes_nothing_else() {
+  void a_quorum_control_record_advances_the_offset_from_which_broker_epochs_are_assigned() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     long offset = controller.image.nextOffset();
     controller.image = controller.image.apply(offset, new LeaderStarted(-1, 1));
@@ -50,7 +50,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void an_inactive_controller_rejects_everything() {
+  void an_inactive_controller_rejects_requests_with_not_controller() {
     ControllerFixture controller = new ControllerFixture();
     controller.send(new Deactivated());
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(new InitProducerId()));
@@ -58,7 +58,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_directory_of_another_cluster_is_rejected_and_one_of_this_cluster_is_not() {
+  void a_registration_with_a_foreign_cluster_id_is_rejected_and_the_own_cluster_id_is_accepted() {
     ControllerFixture controller = new ControllerFixture();
     UUID foreign = new UUID(9, 9);
     assertEquals(
@@ -80,7 +80,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void an_answer_waits_for_its_records_to_be_committed() {
+  void a_response_is_sent_only_after_its_records_are_committed() {
     ControllerFixture controller = new ControllerFixture();
     controller.holdCommits();
     long token = controller.post(new InitProducerId());
@@ -112,7 +112,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_session_is_confirmed_by_a_record_that_the_quorum_commits() {
+  void a_session_is_confirmed_only_after_the_quorum_commits_a_record() {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.holdCommits();
     long token = controller.post(new ConfirmSession(1, new UUID(1, 1)));
@@ -122,7 +122,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_foreign_epoch_is_confirmed_by_a_record_that_the_quorum_commits() {
+  void a_leader_epoch_is_confirmed_as_foreign_only_after_the_quorum_commits_a_record() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId orders = controller.create("orders", 1, Map.of());
     int next = controller.state(orders).leaderEpoch() + 1;
@@ -147,7 +147,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_session_timeout_restarts_at_the_confirmation() {
+  void confirming_a_session_restarts_its_timeout() {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.now += SECOND;
     controller.ask(new ConfirmSession(1, new UUID(1, 1)));
@@ -158,7 +158,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void no_session_is_confirmed_for_a_silent_broker_or_another_incarnation() {
+  void an_expired_session_and_the_session_of_another_incarnation_are_not_confirmed() {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
@@ -204,7 +204,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void pending_answers_are_bounded_and_brokers_keep_their_sessions_at_the_bound() {
+  void pending_responses_are_bounded_and_heartbeats_still_renew_sessions_at_the_limit() {
     ControllerFixture controller =
         new ControllerFixture(
             new ControllerSettings(
@@ -225,7 +225,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_controller_with_a_full_queue_unfences_a_healthy_node_before_it_is_ended() {
+  void a_heartbeat_unfences_a_broker_even_when_the_queue_of_pending_responses_is_full() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.tickAt(controller.now + 60 * SECOND);
     controller.holdCommits();
@@ -241,7 +241,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void the_same_incarnation_registers_once() {
+  void a_repeated_registration_of_the_same_incarnation_is_idempotent() {
     ControllerFixture controller = new ControllerFixture();
     BrokerRegistered first = (BrokerRegistered) controller.register(1, 1, true);
     assertEquals(first, controller.register(1, 1, true));
@@ -259,7 +259,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_new_node_is_refused_for_good_when_the_owner_of_its_id_goes_on_for_a_session() {
+  void a_duplicate_broker_id_is_rejected_permanently_once_the_original_stays_alive_for_a_full_session() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     var copy =
         BrokerFixtures.registration(
@@ -319,7 +319,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_silent_broker_is_fenced_and_its_partitions_move() {
+  void a_broker_that_misses_its_heartbeats_is_fenced_and_loses_its_leaderships() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
@@ -352,7 +352,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void the_death_of_an_older_incarnation_is_ignored() {
+  void a_crash_report_for_an_older_incarnation_is_ignored() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     UUID old = controller.image.brokers().get(1).incarnation();
     controller.restart(1, 2, true);
@@ -385,7 +385,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void the_only_isr_member_may_shut_down_and_is_eligible_once_it_is_fenced() {
+  void the_only_isr_member_may_shut_down_and_joins_the_elr_once_it_is_fenced() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
     assertEquals(answered(false, true), controller.leave(1));

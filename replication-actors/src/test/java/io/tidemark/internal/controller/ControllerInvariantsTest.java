@@ -33,13 +33,13 @@ class ControllerInvariantsTest {
   private static final int STEPS = 150;
 
   @Property(tries = 15, shrinking = ShrinkingMode.OFF)
-  void elections_keep_their_invariants_in_a_few_runs(@ForAll long seed) {
+  void election_invariants_hold_in_15_random_runs(@ForAll long seed) {
     new Run(seed).steps();
   }
 
   @Property(tries = 200, shrinking = ShrinkingMode.OFF)
   @Tag("long")
-  void elections_keep_their_invariants(@ForAll long seed) {
+  void election_invariants_hold_in_200_random_runs(@ForAll long seed) {
     new Run(seed).steps();
   }
 

@@ -20,7 +20,7 @@ class UnregisterBrokerTest {
   }
 
   @Test
-  void a_stopped_broker_is_forgotten_and_may_register_again() {
+  void a_stopped_broker_can_be_unregistered_and_may_register_again() {
     stopForLong();
 
     assertEquals(ErrorCode.NONE, cluster.error(request));
@@ -32,14 +32,14 @@ class UnregisterBrokerTest {
   }
 
   @Test
-  void a_broker_stays_until_its_session_has_ended() {
+  void a_broker_cannot_be_unregistered_before_its_session_has_expired() {
     assertThat(cluster.message(request)).contains("may still run");
     cluster.die(2);
     assertThat(cluster.message(request)).contains("may still run");
   }
 
   @Test
-  void a_broker_with_replicas_stays() {
+  void a_broker_with_replicas_cannot_be_unregistered() {
     cluster.create("orders", 2, Map.of());
     stopForLong();
 

@@ -65,7 +65,7 @@ class AclsImageTest {
   }
 
   @Test
-  void a_rule_that_denies_wins_and_implies_nothing() {
+  void a_deny_rule_overrides_allow_rules_but_does_not_deny_implied_operations() {
     create(
         Acl.allow("User:*", ALL, TOPIC, "*"),
         READS,
@@ -77,7 +77,7 @@ class AclsImageTest {
   }
 
   @Test
-  void a_writer_gets_a_producer_id_and_a_rule_for_the_cluster_creates_topics() {
+  void topic_write_permission_implies_idempotent_write_and_cluster_create_implies_topic_create() {
     create(
         Acl.allow(ALICE, WRITE, TOPIC, "a").prefixed(),
         Acl.deny(ALICE, WRITE, TOPIC, "a"),

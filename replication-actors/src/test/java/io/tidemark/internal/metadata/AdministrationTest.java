@@ -61,7 +61,7 @@ class AdministrationTest {
   }
 
   @Test
-  void an_assignment_needs_different_known_brokers_of_which_one_runs() {
+  void an_assignment_with_duplicate_unknown_or_only_fenced_brokers_is_rejected() {
     cluster.die(3);
     for (List<Integer> wrong : List.of(List.of(1, 1), List.of(1, 9), List.of(3))) {
       changesNothing(ErrorCode.INVALID_REPLICA_ASSIGNMENT, assigned("other", wrong, false));
@@ -69,7 +69,7 @@ class AdministrationTest {
   }
 
   @Test
-  void validation_changes_nothing() {
+  void validate_only_requests_do_not_change_the_metadata() {
     changesNothing(ErrorCode.NONE, assigned("other", List.of(3), true));
     changesNothing(ErrorCode.TOPIC_ALREADY_EXISTS, assigned("orders", List.of(3), true));
     changesNothing(ErrorCode.NONE, new CreatePartitions("orders", 5, List.of(), true));
@@ -99,7 +99,7 @@ class AdministrationTest {
   }
 
   @Test
-  void only_the_last_deletions_are_remembered() {
+  void the_oldest_deleted_topic_id_is_forgotten_when_the_limit_is_exceeded() {
     MetadataImage image = MetadataImage.EMPTY;
     for (int i = 0; i <= MetadataImage.MAX_DELETED_TOPICS; i++) {
       image = image.apply(i, new TopicDeleted(new UUID(1, i)));
@@ -115,7 +115,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_topic_grows_but_never_shrinks() {
+  void the_partition_count_can_be_increased_but_not_decreased() {
     succeeds(new CreatePartitions("orders", 2, List.of(List.of(3, 1)), false));
     assertEquals(3, cluster.state(new PartitionId(orders.topicId(), 1)).leader());
     changesNothing(ErrorCode.NONE, new CreatePartitions("orders", 2, List.of(), false));
@@ -124,7 +124,7 @@ class AdministrationTest {
   }
 
   @Test
-  void compaction_suspends_the_retention_until_the_setting_is_reset() {
+  void the_compact_cleanup_policy_disables_retention_until_the_policy_is_reset() {
     succeeds(set("retention-time", "1 s"));
     succeeds(set("cleanup-policy", "compact"));
     assertEquals(TopicConfig.UNLIMITED, config().retentionMs());
@@ -134,7 +134,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_lower_minimum_ends_the_eligibility_of_replicas_that_will_miss_commits() {
+  void lowering_min_isr_to_the_isr_size_clears_the_elr() {
     cluster.die(2);
     assertEquals(List.of(2), cluster.state(orders).elr());
     succeeds(set("min-insync-replicas", "1"));
@@ -142,7 +142,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_leader_that_has_not_seen_a_higher_minimum_cannot_shrink_the_isr() {
+  void an_isr_shrink_proposed_before_min_isr_was_raised_is_rejected() {
     succeeds(set("min-insync-replicas", "1"));
     AlterPartition shrink = cluster.proposal(orders, List.of(1));
     succeeds(set("min-insync-replicas", "2"));
@@ -160,7 +160,7 @@ class AdministrationTest {
   }
 
   @Test
-  void an_unclean_election_by_command_takes_the_longest_log_once() {
+  void a_requested_unclean_election_picks_the_longest_log_and_does_not_apply_to_later_outages() {
     ElectLeader election = new ElectLeader("orders", 0, true);
     cluster.die(1);
     cluster.die(2);
@@ -180,7 +180,7 @@ class AdministrationTest {
   }
 
   @Test
-  void a_drain_moves_all_replicas_or_none() {
+  void a_drain_is_rejected_unless_all_replicas_can_move_and_then_empties_the_broker() {
     PartitionId wide = cluster.create("wide", 3, Map.of());
     changesNothing(ErrorCode.INVALID_REPLICA_ASSIGNMENT, new DrainBroker(1));
     cluster.start(4);
@@ -194,7 +194,7 @@ class AdministrationTest {
   }
 
   @Test
-  void tiering_stays_on_once_records_can_have_left_the_disks() {
+  void tiered_storage_cannot_be_disabled_once_records_may_exist_only_in_the_object_store() {
     succeeds(set("remote.storage.enable", "true"));
     succeeds(set("remote.storage.enable", "false"));
     succeeds(set("remote.storage.enable", "true"));

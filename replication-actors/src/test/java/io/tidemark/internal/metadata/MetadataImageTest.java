@@ -25,7 +25,7 @@ class MetadataImageTest {
   private static final PartitionId PARTITION = new PartitionId(TOPIC, 0);
 
   @Test
-  void a_broker_is_fenced_until_it_is_unfenced_and_its_epoch_is_the_offset() {
+  void a_registered_broker_starts_fenced_and_its_epoch_is_the_offset_of_its_registration() {
     MetadataImage image = fold(new LeaderStarted(1, 1), registered(1, 100));
     assertEquals(1, image.brokers().get(1).epoch());
     assertEquals(true, image.brokers().get(1).fenced());
@@ -73,7 +73,7 @@ class MetadataImageTest {
   }
 
   @Test
-  void replicas_of_the_log_build_equal_images() {
+  void applying_the_same_records_builds_equal_images() {
     MetadataRecord[] log = {
       registered(1, 100), new TopicCreated("t", TOPIC, Map.of()), new ProducerIdsGiven(1_000)
     };

@@ -137,7 +137,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void a_failing_brokers_partitions_fit_one_batch_of_two_mebibytes() {
+  void changes_to_the_maximum_number_of_partitions_fit_one_batch_of_two_mebibytes() {
     PartitionState large =
         new PartitionState(
             List.of(1_001, 1_002, 1_003),

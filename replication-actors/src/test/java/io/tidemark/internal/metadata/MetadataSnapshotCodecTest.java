@@ -22,7 +22,7 @@ class MetadataSnapshotCodecTest {
   }
 
   @Test
-  void an_image_comes_back_equal() {
+  void a_metadata_image_survives_a_snapshot_round_trip() {
     controller.create("orders", 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1"));
     controller.create("payments", 2, Map.of());
     controller.ask(new InitProducerId());
@@ -33,14 +33,14 @@ class MetadataSnapshotCodecTest {
   }
 
   @Test
-  void an_empty_image_comes_back_equal() {
+  void an_empty_metadata_image_survives_a_snapshot_round_trip() {
     MetadataImage empty = MetadataImage.EMPTY;
 
     assertEquals(empty, MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(empty), 0));
   }
 
   @Test
-  void a_controller_restored_from_a_snapshot_behaves_as_if_it_had_read_all_records() {
+  void a_controller_started_from_a_snapshot_removes_a_crashed_leader_from_the_isr() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     MetadataImage image = loaded();
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Node 2 judges. Its cluster runs at a1, a2 and a3, and has seen node 1's log at offset 100. */
+/** Node 2 checks its peers. Its cluster runs at a1, a2 and a3, and has seen node 1's log at offset 100. */
 class ClusterIdentityCheckTest {
   private static final UUID OWN = new UUID(1, 1);
   private static final UUID OTHER = new UUID(2, 2);
@@ -76,7 +76,7 @@ class ClusterIdentityCheckTest {
     "a recovered copy with the original's settings, 7, 1, b1, a1 a2 a3, 999, false",
     "a recovered copy at a reused address, 7, 1, a3, a1 a2 a3, 999, false"
   })
-  void a_copy_is_told_from_a_member_also_without_a_controller(
+  void members_are_accepted_and_nodes_with_copied_directories_are_rejected_even_without_a_controller(
       String who,
       long generation,
       int id,
@@ -89,14 +89,14 @@ class ClusterIdentityCheckTest {
   }
 
   @Test
-  void a_survivor_at_a_new_address_counts_when_the_settings_name_it() {
+  void a_force_recovered_node_at_a_new_address_is_accepted_if_the_local_settings_list_that_address() {
     self = node(OWN, 0, 2, "a2", "b1 a2 a3", 100);
 
     assertTrue(accepts(node(OWN, 7, 1, "b1", "b1", 999)));
   }
 
   @Test
-  void a_node_without_metadata_follows_no_survivor_that_only_its_own_settings_name() {
+  void a_node_without_metadata_rejects_a_moved_force_recovered_peer_that_the_local_settings_do_not_list() {
     image = MetadataImage.EMPTY;
     NodeIdentity moved = node(OWN, 7, 1, "b1", "b1 a2 a3", 999);
 
@@ -110,12 +110,12 @@ class ClusterIdentityCheckTest {
   }
 
   @Test
-  void only_the_quorum_talks_to_another_generation() {
+  void a_peer_of_another_generation_fails_the_check_for_non_quorum_connections() {
     assertTrue(check().check(node(OWN, 7, 1, "a1", HOME, 999)).isPresent());
   }
 
   @Test
-  void a_fresh_copy_waits_while_its_original_runs_but_a_moved_voter_stays_accepted() {
+  void a_voter_at_a_new_address_is_rejected_while_its_original_runs_unless_it_is_known_to_have_moved() {
     apply(new MetadataRecord.BrokerUnfenced(1, 0));
     works = true;
     NodeIdentity elsewhere = node(OWN, 0, 1, "b1", HOME, 100);
@@ -126,7 +126,7 @@ class ClusterIdentityCheckTest {
   }
 
   @Test
-  void a_new_node_prefers_the_cluster_of_its_settings_and_follows_no_invitation_of_another() {
+  void a_new_node_accepts_a_cluster_with_different_voter_settings_only_if_most_voters_vouch_for_it() {
     self = node(null, 0, 2, "a2", HOME, 0);
     NodeIdentity atOneVoter = node(OTHER, 0, 1, "a3", "a3", 100);
 
@@ -148,7 +148,7 @@ class ClusterIdentityCheckTest {
     "a copy that ran elsewhere and is ahead, 500, 7, b1, 999, 999, false",
     "a copy that ran elsewhere and is behind, 3, 7, b1, 4, 4, false"
   })
-  void a_copy_that_has_run_apart_is_rejected_at_the_address_of_its_original(
+  void a_copied_directory_that_has_run_separately_is_rejected_even_at_the_address_of_the_original(
       String who, long epoch, long process, String ranAt, long until, long end, boolean accepted) {
     UUID directory = new UUID(9, 1);
     apply(new MetadataRecord.BrokerRegistered(1, OWN, directory, "a1", 0, "", 1, "", 0, "", 1, 1));

@@ -75,7 +75,7 @@ class ElectionReasonTest {
   }
 
   @Test
-  void a_false_alarm_is_forgotten_when_the_leader_answers_again() {
+  void a_refused_connection_is_dropped_as_the_election_reason_when_the_leader_responds_again() {
     LoneMember member = follower().give(new QuorumInput.Suspected(3)).pass(100);
     member.give(
         new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 3, 5, 3, false, true)));
@@ -86,7 +86,7 @@ class ElectionReasonTest {
   }
 
   @Test
-  void the_failed_election_of_another_voter_is_reported() {
+  void a_failed_election_of_another_voter_is_reported_as_a_newer_epoch() {
     LoneMember member = follower();
     member.vote(request(6, 2, 5, 0, false));
 
@@ -94,7 +94,7 @@ class ElectionReasonTest {
   }
 
   @Test
-  void a_restarted_voter_does_not_blame_the_leader_that_it_knew_before() {
+  void a_restarted_voter_reports_startup_as_the_reason_instead_of_a_fetch_timeout() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3)).pass(1_300);
 
     assertEquals(new ElectionReason.Startup(), win(member));

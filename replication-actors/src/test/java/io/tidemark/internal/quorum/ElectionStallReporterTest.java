@@ -29,7 +29,7 @@ class ElectionStallReporterTest {
   }
 
   @Test
-  void a_node_that_calls_itself_otherwise_than_the_voters_list_reports_both_names() {
+  void a_node_whose_address_is_not_in_the_voters_setting_reports_its_address_and_the_setting() {
     LoneMember member = LoneMember.withEmptyDisk("127.0.0.1:1");
 
     List<String> reports = reportsOf(member, 10);
@@ -75,7 +75,7 @@ class ElectionStallReporterTest {
   }
 
   @Test
-  void a_node_without_a_vote_reports_where_it_looks_for_the_controller() {
+  void an_observer_without_a_controller_reports_which_voters_it_is_asking() {
     LoneMember member = LoneMember.restarted(new UUID(9, 9));
 
     List<String> reports = reportsOf(member, 10);

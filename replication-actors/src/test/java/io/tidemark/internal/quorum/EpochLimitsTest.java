@@ -35,7 +35,7 @@ class EpochLimitsTest {
   private static final int NEAR_THE_END = Integer.MAX_VALUE - 1;
 
   @Test
-  void an_answer_to_a_request_that_was_never_sent_is_dropped() {
+  void a_response_to_a_request_that_was_never_sent_is_ignored() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     long sent = member.sent(FetchRequest.class).get(0).requestId();
 
@@ -58,7 +58,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void a_leader_takes_no_epoch_from_an_answer() {
+  void a_leader_ignores_a_higher_epoch_in_an_unsolicited_fetch_response() {
     LoneMember leader = LoneMember.leading();
 
     leader.give(
@@ -130,7 +130,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void no_epoch_follows_the_highest_one() {
+  void the_epoch_does_not_overflow_beyond_integer_max_value() {
     int highest = Integer.MAX_VALUE;
     LoneMember voted = LoneMember.restartedWith(records(highest, 0, 1, 1), votedFor(highest, 2));
     LoneMember led =
@@ -198,7 +198,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void a_quorum_whose_voters_are_all_damaged_elects_a_leader_when_two_of_three_are_repaired() {
+  void if_all_three_voters_have_damaged_epochs_a_leader_is_elected_once_two_are_repaired() {
     QuorumSimulation simulation = withRecords();
     for (int id = 1; id <= 3; id++) {
       damage(simulation, id);

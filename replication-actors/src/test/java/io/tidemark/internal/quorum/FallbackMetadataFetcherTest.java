@@ -67,12 +67,12 @@ class FallbackMetadataFetcherTest {
   }
 
   @Test
-  void a_leader_whose_answers_always_take_2_s_is_still_read() {
+  void fetching_continues_from_a_leader_whose_responses_always_take_2_seconds() {
     assertThat(answerAfter(2_000, 30_000)).isGreaterThanOrEqualTo(10);
   }
 
   @Test
-  void the_time_out_is_short_again_when_the_leader_has_become_fast() {
+  void the_request_timeout_shrinks_again_when_the_leader_responds_quickly() {
     answerAfter(2_000, 30_000);
     answerAfter(10, 1_000);
 
@@ -87,7 +87,7 @@ class FallbackMetadataFetcherTest {
   }
 
   @Test
-  void a_voter_whose_vote_waits_for_its_disk_refers_an_observer_to_the_successor() {
+  void a_voter_whose_vote_is_not_flushed_yet_refers_an_observer_to_the_new_leader() {
     LoneMember slow = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
     answerFetch(slow, FetchResponse.of(0, 0, LEADER, EPOCH));
     slow.core.applied(1);
@@ -111,12 +111,12 @@ class FallbackMetadataFetcherTest {
   }
 
   @Test
-  void a_late_answer_counts_although_other_voters_were_asked_meanwhile() {
+  void a_late_fetch_response_is_accepted_even_after_other_voters_were_tried() {
     assertEquals(1, answerAfter(1_000, 1_000));
   }
 
   @Test
-  void a_late_part_of_a_snapshot_counts_although_fetches_are_answered_at_once() {
+  void a_late_snapshot_chunk_is_accepted_even_after_newer_fetches_have_completed() {
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, LEADER, EPOCH);
     member.give(new QuorumInput.Answered(unanswered.poll().send().requestId(), needed));
     long slow = member.sent(FetchSnapshotRequest.class).get(0).requestId();

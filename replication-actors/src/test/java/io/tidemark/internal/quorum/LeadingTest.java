@@ -37,7 +37,7 @@ class LeadingTest {
   }
 
   @Test
-  void leadership_is_usable_once_the_first_own_record_is_on_a_majority() {
+  void a_leader_becomes_active_once_the_first_record_of_its_epoch_is_on_a_majority() {
     LoneMember leader = LoneMember.leading();
     assertEquals(1, leader.core.leaderId());
     assertFalse(leader.core.isLeader());
@@ -72,7 +72,7 @@ class LeadingTest {
   }
 
   @Test
-  void a_voters_id_with_another_directory_follows_but_does_not_count() {
+  void fetches_from_observers_or_from_a_voter_id_with_another_directory_do_not_advance_the_high_watermark() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(2, new UUID(8, 8), 1));
     assertEquals(0, leader.core.highWatermark());
@@ -98,7 +98,7 @@ class LeadingTest {
   }
 
   @Test
-  void unflushed_records_of_the_leader_do_not_count_towards_the_commit() {
+  void an_appended_record_is_not_committed_until_a_follower_has_also_fetched_it() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(2, directory(2), 1));
     leader.flushesAtOnce = false;
@@ -128,7 +128,7 @@ class LeadingTest {
   }
 
   @Test
-  void a_leader_that_is_about_to_stop_hands_over_to_the_longest_log() {
+  void a_resigning_leader_names_the_voter_with_the_longest_log_as_first_successor_and_does_not_run_again() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(3, directory(3), 1)).give(fetched(2, directory(2), 0));
     leader.give(new QuorumInput.ResignRequested());
@@ -149,7 +149,7 @@ class LeadingTest {
   }
 
   @Test
-  void a_member_whose_log_stays_failed_says_when_it_drops_further_requests() {
+  void a_member_with_a_failed_log_signals_that_it_drops_inputs_after_10000_queued_requests() {
     LoneMember leader = LoneMember.leading();
     leader.give(new QuorumInput.LogFailed());
     for (int i = 0; i < 10_000; i++) {

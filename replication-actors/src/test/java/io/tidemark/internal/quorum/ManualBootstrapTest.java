@@ -19,7 +19,7 @@ class ManualBootstrapTest {
   private final LoneMember member = LoneMember.withEmptyDisk("host1:1", Bootstrap.MANUAL);
 
   @Test
-  void one_voter_forms_the_quorum_alone_on_command() {
+  void a_single_voter_bootstraps_the_quorum_only_when_create_quorum_is_requested() {
     member.pass(1_000);
     assertEquals(List.of(), member.core.voters());
 
@@ -30,9 +30,9 @@ class ManualBootstrapTest {
     assertTrue(member.core.isLeader());
   }
 
-  /** All of them may have lost their disks, and only an operator knows. */
+  /** All voters may have lost their disks. Only an operator can tell that from a first start. */
   @Test
-  void empty_voters_form_no_quorum_by_themselves() {
+  void voters_with_empty_directories_do_not_bootstrap_a_quorum_automatically() {
     member.pass(100);
     member.give(new QuorumInput.HelloAnswered(answer(2, List.of())));
     member.give(new QuorumInput.HelloAnswered(answer(3, List.of())));
@@ -41,7 +41,7 @@ class ManualBootstrapTest {
     assertEquals(List.of(), member.core.voters());
   }
 
-  /** It has lost its disk, and an operator takes that for a first start. */
+  /** The voter has lost its disk, and an operator mistakes that for the cluster's first start. */
   @Test
   void a_voter_joins_an_existing_quorum_instead_of_forming_a_second_one() {
     List<Voter> existing = VOTERS.subList(1, 3);
@@ -54,7 +54,7 @@ class ManualBootstrapTest {
   }
 
   @Test
-  void the_log_says_how_to_form_the_quorum() {
+  void a_voter_waiting_for_a_manual_bootstrap_logs_how_to_create_the_quorum() {
     List<String> reports = new ArrayList<>();
     for (int i = 0; i < 7; i++) {
       member.pass(1_000);

@@ -68,7 +68,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void s45_a_restarted_leader_is_resigned_in_its_epoch() {
+  void s45_a_restarted_leader_neither_leads_nor_votes_again_in_its_old_epoch() {
     LoneMember member =
         LoneMember.restartedWith(new VoteRecorded(new QuorumVote(7, 1, 1, directory(1))));
     VoteResponse response = member.vote(request(7, 2, 99, 99, false));
@@ -87,7 +87,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void s45_the_next_leader_is_of_a_newer_epoch() {
+  void s45_after_all_voters_restart_the_new_leader_has_a_higher_epoch() {
     QuorumSimulation simulation = withLeader(45, 3, 0);
     int epoch = simulation.leader().core.epoch();
     for (int id = 1; id <= 3; id++) {
@@ -167,7 +167,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void a_leader_whose_death_is_reported_is_replaced_at_once() {
+  void a_leader_whose_crash_is_detected_is_almost_always_replaced_within_250_ms() {
     int late = 0;
     for (long seed = 0; seed < 50; seed++) {
       QuorumSimulation simulation = withLeader(seed, 3, 0);
@@ -186,7 +186,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void a_false_suspicion_does_not_disturb_the_quorum() {
+  void a_false_crash_report_about_the_leader_causes_no_leader_change() {
     QuorumSimulation simulation = withLeader(48, 3, 1);
     Node leader = simulation.leader();
     simulation.give(follower(simulation), new QuorumInput.Suspected(leader.id));
@@ -235,7 +235,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void a_voter_that_moved_to_another_address_leads_and_all_members_follow() {
+  void all_members_follow_each_new_leader_after_a_voter_has_moved_to_another_address() {
     QuorumSimulation simulation = withLeader(5, 3, 1);
     Node moved = follower(simulation);
     simulation.crash(moved.id);
@@ -266,7 +266,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void an_orderly_stop_hands_over_at_once() {
+  void a_leader_that_resigns_gracefully_is_replaced_within_200_ms() {
     QuorumSimulation simulation = withLeader(4, 3, 0);
     Node stopping = simulation.leader();
     simulation.give(stopping, new QuorumInput.ResignRequested());

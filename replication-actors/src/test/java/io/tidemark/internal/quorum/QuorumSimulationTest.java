@@ -54,7 +54,7 @@ class QuorumSimulationTest {
   }
 
   @Test
-  void three_voters_keep_the_invariants_and_recover_in_a_few_runs() {
+  void three_voters_keep_the_invariants_and_recover_from_random_faults_in_a_few_runs() {
     for (long seed = FIRST; seed < FIRST + RUNS / 10; seed++) {
       simulate(seed, 3);
     }
@@ -62,7 +62,7 @@ class QuorumSimulationTest {
 
   @Test
   @Tag("long")
-  void three_voters_keep_the_invariants_and_recover() {
+  void three_voters_keep_the_invariants_and_recover_from_random_faults() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       simulate(seed, 3);
     }
@@ -74,7 +74,7 @@ class QuorumSimulationTest {
 
   @Test
   @Tag("long")
-  void five_voters_keep_the_invariants_and_recover() {
+  void five_voters_keep_the_invariants_and_recover_from_random_faults() {
     for (long seed = FIRST; seed < FIRST + RUNS / 2; seed++) {
       simulate(seed, 5);
     }
@@ -82,7 +82,7 @@ class QuorumSimulationTest {
 
   @Test
   @Tag("long")
-  void lagging_members_follow_again_after_loading_any_snapshot() {
+  void lagging_members_catch_up_despite_frequent_snapshots_and_leader_changes() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
       QuorumSimulation simulation = new QuorumSimulation(seed, 3, 1, settings);

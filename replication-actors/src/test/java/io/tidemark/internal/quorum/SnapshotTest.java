@@ -144,7 +144,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_chunk_counts_although_it_arrives_after_its_request_was_repeated() {
+  void a_snapshot_chunk_that_arrives_after_its_request_was_retried_is_accepted() {
     LoneMember member = sentToTheSnapshot();
     long first = member.sent(FetchSnapshotRequest.class).get(0).requestId();
     member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
@@ -155,7 +155,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_snapshot_below_the_own_high_watermark_is_fatal() {
+  void a_snapshot_below_the_local_high_watermark_is_fatal() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
@@ -241,7 +241,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_leader_rejects_other_epochs_snapshots_and_positions() {
+  void a_leader_rejects_a_snapshot_fetch_with_a_wrong_epoch_snapshot_id_or_position() {
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, errorOfPiece(0, 4, 0));
     assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, errorOfPiece(2, 4, 0));
     assertEquals(ErrorCode.SNAPSHOT_NOT_FOUND, errorOfPiece(1, 2, 0));
@@ -250,7 +250,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_snapshot_is_not_taken_from_a_newer_epoch_than_its_leaders_nor_without_voters() {
+  void a_snapshot_with_a_newer_epoch_than_the_leader_or_without_voters_is_rejected_and_fetched_again() {
     for (FetchSnapshotResponse wrong :
         List.of(
             new FetchSnapshotResponse(
@@ -304,7 +304,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_snapshot_contains_only_committed_records() {
+  void a_snapshot_beyond_the_high_watermark_is_not_stored() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 3));
 
     member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
@@ -358,7 +358,7 @@ class SnapshotTest {
   }
 
   @Test
-  void an_empty_member_gets_the_state_although_the_start_of_the_log_is_deleted() {
+  void an_empty_member_catches_up_from_a_snapshot_after_the_start_of_the_log_is_deleted() {
     QuorumSettings settings =
         new QuorumSettings(
             /* electionTimeoutMs= */ 500,

@@ -11,7 +11,7 @@ class StaleDirectoryCheckTest {
   private static final List<String> VOTERS = List.of("host1:1", "host2:1");
 
   @Test
-  void after_a_forced_recovery_the_survivor_invites_voters_that_its_metadata_lacks() {
+  void after_a_forced_recovery_hellos_are_sent_to_the_configured_voters_until_one_registers() {
     ControllerFixture cluster = ControllerFixture.withBrokers(4);
     var survivor =
         new StaleDirectoryCheck(new UUID(4, 0), () -> 1, () -> null, () -> cluster.image);
@@ -23,7 +23,7 @@ class StaleDirectoryCheckTest {
   }
 
   @Test
-  void a_grown_cluster_invites_the_only_node_of_its_settings_while_that_is_away() {
+  void a_grown_cluster_sends_hellos_to_its_only_configured_voter_until_that_node_registers() {
     ControllerFixture cluster = ControllerFixture.withBrokers(4);
     var controller =
         new StaleDirectoryCheck(new UUID(4, 0), () -> 0, () -> null, () -> cluster.image);

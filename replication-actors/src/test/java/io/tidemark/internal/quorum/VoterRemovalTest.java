@@ -47,7 +47,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void one_of_two_voters_removes_itself_and_crashes_before_the_other_has_the_record() {
+  void a_leader_is_elected_after_one_of_two_voters_removes_itself_and_crashes_before_replicating_that() {
     QuorumSimulation simulation = withLeader(2);
 
     Node leader = leaderRemovesItselfAlone(simulation);
@@ -59,7 +59,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void one_of_two_voters_removes_itself_during_a_network_partition() {
+  void a_leader_is_elected_after_one_of_two_voters_removes_itself_during_a_network_partition() {
     QuorumSimulation simulation = withLeader(2);
 
     leaderRemovesItselfAlone(simulation);
@@ -70,7 +70,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void one_of_three_voters_removes_itself_while_another_is_down_for_good() {
+  void a_leader_is_elected_after_one_of_three_voters_removes_itself_while_another_stays_down() {
     QuorumSimulation simulation = withLeader(3);
     simulation.crash(simulation.leader().id % 3 + 1);
     simulation.run(500);
@@ -141,7 +141,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void a_voter_that_was_seen_to_die_does_not_count_as_a_living_one_until_it_fetches() {
+  void a_voter_suspected_of_a_crash_blocks_the_removal_of_another_voter_until_it_fetches_again() {
     LoneMember leader = LoneMember.leading();
     for (int id = 2; id <= 3; id++) {
       leader.give(new QuorumInput.Asked(id, fetch(id, directory(id), 1, 1, 1)));

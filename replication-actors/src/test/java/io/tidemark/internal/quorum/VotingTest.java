@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class VotingTest {
 
   @Test
-  void a_vote_is_answered_only_when_it_is_durable() {
+  void a_vote_response_is_sent_only_after_the_vote_is_flushed() {
     LoneMember member = LoneMember.restartedWith();
     member.flushesAtOnce = false;
     member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
@@ -62,7 +62,7 @@ class VotingTest {
   }
 
   @Test
-  void a_fast_candidate_wins_with_a_voter_that_needs_3_s_for_each_vote_and_keeps_leading() {
+  void a_candidate_wins_and_keeps_leading_although_a_voter_takes_3_seconds_for_each_vote() {
     LoneMember member = LoneMember.restartedWith().pass(1_000);
     for (int epoch = 1; epoch <= 5 && member.core.leaderId() != 1; epoch++) {
       member.give(new QuorumInput.VoteAnswered(answer(2, epoch - 1, true, true)));
@@ -74,7 +74,7 @@ class VotingTest {
   }
 
   @Test
-  void a_follower_keeps_a_leader_whose_answers_arrive_after_the_fetch_was_repeated() {
+  void a_follower_keeps_a_leader_whose_responses_arrive_after_the_fetch_was_retried() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     for (int round = 0; round < 5; round++) {
       long id = member.sent(FetchRequest.class).get(0).requestId();
@@ -86,14 +86,14 @@ class VotingTest {
   }
 
   @Test
-  void the_same_candidate_is_granted_again_after_a_restart() {
+  void after_a_restart_a_voter_grants_its_vote_again_only_to_the_same_candidate() {
     LoneMember member = LoneMember.restartedWith(votedFor(3, 2));
     assertTrue(member.vote(request(3, 2, -1, 0, false)).granted());
     assertFalse(member.vote(request(3, 3, -1, 0, false)).granted());
   }
 
   @Test
-  void an_older_epoch_is_fenced_with_the_own_epoch_and_leader() {
+  void a_vote_request_with_an_older_epoch_is_rejected_with_the_current_epoch_and_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     VoteResponse response = member.vote(request(4, 2, -1, 0, false));
     assertEquals(new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, 1, 5, 3, false, false), response);
@@ -109,7 +109,7 @@ class VotingTest {
   }
 
   @Test
-  void a_request_to_another_directory_is_rejected() {
+  void a_vote_request_addressed_to_another_directory_id_is_rejected() {
     LoneMember member = LoneMember.restartedWith();
     VoteRequest request = new VoteRequest(3, 2, directory(2), 1, new UUID(9, 9), -1, 0, false);
     assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request).error());
@@ -124,7 +124,7 @@ class VotingTest {
   }
 
   @Test
-  void a_pre_vote_changes_nothing() {
+  void granting_a_pre_vote_neither_changes_the_epoch_nor_writes_to_disk() {
     LoneMember member = LoneMember.restartedWith(votedFor(2, 2));
     long before = member.disk.state().sequenceNr();
     assertTrue(member.vote(request(2, 3, -1, 0, true)).granted());
@@ -134,7 +134,7 @@ class VotingTest {
   }
 
   @Test
-  void a_follower_rejects_pre_votes_once_its_leader_answered_and_until_it_is_suspected() {
+  void a_follower_rejects_pre_votes_after_a_fetch_response_until_it_suspects_that_the_leader_crashed() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
     member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
@@ -179,7 +179,7 @@ class VotingTest {
   }
 
   @Test
-  void the_leader_of_another_cluster_that_had_this_address_before_is_not_followed() {
+  void begin_and_end_quorum_epoch_addressed_to_another_directory_id_are_ignored() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
 
     member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(8, 2, new UUID(9, 9))));
@@ -249,7 +249,7 @@ class VotingTest {
   }
 
   @Test
-  void an_answer_of_a_newer_epoch_moves_a_follower_to_its_leader() {
+  void a_fetch_response_with_a_newer_epoch_makes_a_follower_switch_to_the_new_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.give(
         new QuorumInput.Answered(1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
@@ -259,7 +259,7 @@ class VotingTest {
   }
 
   @Test
-  void a_wiped_voter_has_no_vote() {
+  void a_wiped_voter_neither_grants_nor_requests_votes() {
     LoneMember member = LoneMember.restarted(new UUID(8, 8));
     assertEquals(
         ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request(3, 2, -1, 0, false)).error());
@@ -323,7 +323,7 @@ class VotingTest {
   }
 
   @Test
-  void a_voter_applies_what_its_last_write_commits_although_its_role_has_ended() {
+  void the_high_watermark_of_a_write_in_flight_is_applied_even_after_the_voter_stops_following() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.flushesAtOnce = false;
     var written = (LogEvent.BatchesAppended) records(5, 0, 3, 3);
@@ -337,7 +337,7 @@ class VotingTest {
   }
 
   @Test
-  void a_new_voter_that_still_takes_itself_for_an_observer_helps_to_replace_a_dead_leader() {
+  void a_new_voter_that_still_acts_as_an_observer_grants_a_pre_vote_once_the_leader_times_out() {
     UUID added = new UUID(8, 8);
     LoneMember member = LoneMember.restarted(added, knewLeader(5, 3));
     member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What goes wrong when replication is done by actors whose writes end later: on the actors. */
+/** Tests the real replica actor against hazards such as late or failed writes and stale responses. */
 class ActorTrapsTest {
   private static final int SELF = 1;
   private static final int PEER = 2;
@@ -252,7 +252,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void a_leader_on_a_full_disk_refuses_producers_and_takes_its_node_s_own_writes() {
+  void a_leader_with_a_full_disk_rejects_producers_but_accepts_internal_writes_of_its_node() {
     lead(0, SELF);
     diskFull = "9 MiB left";
 
@@ -270,7 +270,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void a_follower_on_a_full_disk_appends_no_records_but_still_learns_the_log_start_offset() {
+  void a_follower_with_a_full_disk_appends_no_records_until_space_is_available() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     FetchResponse records = FetchResponse.of(1, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
@@ -285,8 +285,9 @@ class ActorTrapsTest {
     awaitDescribed(it -> assertEquals(1, it.endOffset()));
   }
 
+  /** Checks rule (a) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_a_a_write_counts_only_once_it_is_on_disk() {
+  void an_append_is_neither_acknowledged_nor_committed_until_the_leader_has_stored_it() {
     lead(0, SELF, PEER);
     disk.hold();
 
@@ -305,8 +306,9 @@ class ActorTrapsTest {
     assertTrue(fetchedByPeer(0, 0, 0).records().hasRemaining());
   }
 
+  /** Checks rule (b) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_b_a_write_that_completes_after_a_role_change_is_handled_in_the_new_role() {
+  void a_promoted_follower_starts_leading_only_after_its_write_in_flight_completes() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     disk.hold();
@@ -325,8 +327,9 @@ class ActorTrapsTest {
     assertEquals(1, answer().baseOffset());
   }
 
+  /** Checks rule (c) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_c_the_leader_keeps_waiting_after_an_ask_timeout_because_the_outcome_is_unknown() {
+  void after_an_isr_expansion_times_out_the_leader_retries_and_commits_wait_for_the_proposed_member() {
     // The leader repeats its proposal only after the request timeout.
     kit.stop(replica);
     spawnWithRequestTimeout(200);
@@ -351,8 +354,9 @@ class ActorTrapsTest {
     assertEquals(ErrorCode.NONE, answer().error());
   }
 
+  /** Checks rule (d) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_d_an_answer_that_is_not_to_the_outstanding_request_is_dropped() {
+  void stale_and_duplicate_fetch_responses_are_ignored() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
@@ -366,9 +370,10 @@ class ActorTrapsTest {
     assertEquals(0, describe().refusedBatches());
   }
 
+  /** Checks rule (e) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
   @Tag("long")
-  void trap_e_a_recovery_brings_back_epochs_producers_and_a_high_watermark_within_the_log() {
+  void recovery_restores_leader_epochs_producer_state_and_the_high_watermark() {
     lead(3, SELF);
     produce(Acks.ALL, batchOf(9, 0, 0, "once"));
     assertEquals(0, answer().baseOffset());
@@ -386,8 +391,9 @@ class ActorTrapsTest {
         new FetchResponse.Diverging(3, 1), fetchedByPeer(4, 2, 3).diverging(), "epoch 3 ends at 1");
   }
 
+  /** Checks rule (f) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_f_a_write_that_fails_ends_the_leadership_with_unknown_outcomes() {
+  void a_failed_write_stops_the_leader_and_fails_the_pending_produce_with_not_leader() {
     lead(0, SELF);
     disk.hold();
     produce(Acks.LEADER, batch("in flight"));
@@ -402,8 +408,9 @@ class ActorTrapsTest {
     broker.expectTerminated(replica);
   }
 
+  /** Checks rule (f) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_f_a_follower_whose_write_fails_notifies_its_broker_at_once() {
+  void a_follower_whose_write_fails_notifies_its_broker_and_stops() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     disk.fail();
@@ -415,7 +422,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void a_leader_that_stops_with_an_exception_tells_its_broker_the_epoch() {
+  void a_leader_that_stops_with_an_exception_reports_its_leader_epoch_to_the_broker() {
     lead(3, SELF);
 
     replica.tell(
@@ -450,8 +457,9 @@ class ActorTrapsTest {
     produced.expectNoMessage(Duration.ZERO);
   }
 
+  /** Checks rule (g) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void trap_g_received_bytes_are_never_written_to() {
+  void the_leader_does_not_modify_the_buffer_of_a_produce_request() {
     lead(5, SELF);
     produce(Acks.LEADER, batch("before"));
     answer();

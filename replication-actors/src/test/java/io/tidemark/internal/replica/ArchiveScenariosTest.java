@@ -106,8 +106,9 @@ class ArchiveScenariosTest {
     assertEquals("0-1@0", partition.objects());
   }
 
+  /** Checks scenario a04 of docs/internals/archive.md. */
   @Test
-  void a04_a_late_upload_of_a_deposed_leader_does_no_harm() {
+  void a_late_upload_by_a_deposed_leader_does_not_change_the_records_that_readers_get() {
     given(tiered(), 1, 2);
     lead(1, 1, 1, 2);
     partition.write("a", "b");
@@ -126,8 +127,9 @@ class ArchiveScenariosTest {
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.readAll(1));
   }
 
+  /** Checks scenario a05 of docs/internals/archive.md. */
   @Test
-  void a05_after_an_unclean_election_no_reader_gets_the_lost_records_from_the_store() {
+  void after_an_unclean_election_no_reader_gets_the_lost_records_from_the_store() {
     given(tiered(), 1, 2);
     lead(1, 1, 1, 2);
     partition.write("a");
@@ -152,7 +154,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void an_unclean_leader_gives_up_the_offsets_whose_objects_were_deleted() {
+  void an_uncleanly_elected_leader_skips_the_offsets_whose_objects_were_deleted() {
     given(tiered(), 1, 2);
     lead(1, 1, 1, 2);
     writeAndUpload("a");
@@ -172,8 +174,9 @@ class ArchiveScenariosTest {
     assertEquals(List.of("1@1 b"), partition.readAll(2));
   }
 
+  /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
-  void a06_while_the_store_is_away_producers_continue_and_nothing_is_deleted() {
+  void while_the_object_store_is_unreachable_producers_continue_and_nothing_is_deleted() {
     given(rules(1, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)), 1, 2);
     lead(1, 1, 1, 2);
     partition.storeIsAway = true;
@@ -195,8 +198,9 @@ class ArchiveScenariosTest {
     assertNull(scenario.replica(1).core.archiveFailure());
   }
 
+  /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
-  void a06_a_store_that_hangs_gets_one_task_and_holds_no_commit() {
+  void a_hanging_object_store_gets_only_one_task_at_a_time_and_blocks_no_commit() {
     given(tiered(), 1, 2);
     lead(1, 1, 1, 2);
 
@@ -209,8 +213,9 @@ class ArchiveScenariosTest {
     assertEquals(0, partition.log(1).localStartOffset());
   }
 
+  /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
-  void a06_an_upload_whose_answer_is_lost_is_not_repeated() {
+  void an_upload_whose_response_is_lost_creates_no_second_object() {
     given(tiered(), 1);
     lead(1, 1, 1);
     partition.write("a");
@@ -225,8 +230,9 @@ class ArchiveScenariosTest {
     assertEquals(1, partition.log(1).localStartOffset());
   }
 
+  /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
-  void a06_a_nearly_full_disk_lets_deletions_pass_the_uploads_but_never_the_local_start() {
+  void on_a_nearly_full_disk_a_requested_deletion_proceeds_without_waiting_for_the_upload() {
     given(tiered(), 1);
     lead(1, 1, 1);
     partition.storeIsAway = true;
@@ -245,7 +251,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_deletion_begins_the_upload_that_it_waits_for() {
+  void deleting_records_that_are_not_uploaded_yet_triggers_their_upload() {
     given(rules(ALL, null, null), 1);
     lead(1, 1, 1);
     partition.write("a", "b");
@@ -257,8 +263,9 @@ class ArchiveScenariosTest {
     assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
   }
 
+  /** Checks scenario a09 of docs/internals/archive.md. */
   @Test
-  void a09_a_new_replica_copies_only_the_local_part_and_leads_with_all_that_the_log_knew() {
+  void a_new_replica_copies_only_local_records_but_leads_with_the_full_transaction_and_producer_state() {
     given(tiered(), 1, 2);
     ByteBuffer last = builder("c").producer(9, (short) 0, 0).build(0, -1);
     store(1, inTransaction(7, 0, "a"), marker(7, 0, false), inTransaction(8, 0, "b"));
@@ -290,8 +297,9 @@ class ArchiveScenariosTest {
     assertEquals(4, scenario.answerTo(retry).baseOffset());
   }
 
+  /** Checks scenario a10 of docs/internals/archive.md. */
   @Test
-  void a10_a_read_names_a_damaged_object_whichever_byte_has_changed() {
+  void reading_an_object_with_any_corrupted_byte_fails_with_an_error_that_names_the_object() {
     given(tiered(), 1);
     lead(1, 1, 1);
     writeAndUpload("a", "b");
@@ -307,8 +315,9 @@ class ArchiveScenariosTest {
     }
   }
 
+  /** Checks scenario a10 of docs/internals/archive.md. */
   @Test
-  void a10_a_read_names_a_missing_object_and_uploads_continue() {
+  void reading_a_missing_object_fails_with_its_offset_in_the_error_and_uploads_continue() {
     given(tiered(), 1);
     lead(1, 1, 1);
     writeAndUpload("a");
@@ -323,7 +332,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_deletion_mark_deletes_no_record_on_the_disk_and_they_are_uploaded_again() {
+  void a_deletion_marker_in_the_store_deletes_no_local_records_and_they_are_uploaded_again() {
     given(rules(ALL, null, null), 1);
     lead(1, 1, 1);
     writeAndUpload("a", "b");
@@ -337,7 +346,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_leader_with_another_store_says_so_and_keeps_its_records_until_the_loss_is_accepted() {
+  void a_leader_whose_tiered_objects_are_missing_reports_it_and_keeps_local_records_until_the_gap_is_deleted() {
     given(tiered(), 1);
     lead(1, 1, 1);
     writeAndUpload("a");
@@ -380,7 +389,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void retention_counts_the_records_in_the_store() {
+  void retention_also_deletes_records_that_exist_only_in_the_object_store() {
     given(
         rules(
             5 * INTERVAL_MS,
@@ -408,7 +417,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void no_replica_cleans_records_before_their_upload() {
+  void no_replica_compacts_records_before_they_are_uploaded() {
     given(rules(ALL, EAGER, null), 1, 2);
     lead(1, 1, 1, 2);
     partition.storeIsAway = true;
@@ -429,7 +438,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void an_idle_follower_cleans_although_the_news_of_the_upload_is_lost() {
+  void an_idle_follower_compacts_even_if_the_notification_of_the_upload_is_lost() {
     given(rules(ALL, EAGER, null), 1, 2);
     lead(1, 1, 1, 2);
     writeKeys("k=1", "k=2");
@@ -447,7 +456,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_pass_that_waits_for_uploads_keeps_the_producers_as_they_were_at_its_end() {
+  void a_compaction_limited_by_pending_uploads_keeps_the_producer_state_as_of_its_end_offset() {
     given(rules(ALL, EAGER, null), 1);
     store(1, inTransaction(7, 0, "k=1"), marker(7, 0, true), builder("k=2").build(0, -1));
 
@@ -472,7 +481,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_requested_pass_runs_without_the_store_and_a_base_closes_the_gap() {
+  void a_requested_compaction_runs_during_a_store_outage_and_a_base_object_later_closes_the_gap() {
     given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
     lead(1, 1, 1);
     writeKeys("k=1");
@@ -496,7 +505,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_replaced_value_leaves_the_store_after_the_base_of_the_next_day() {
+  void a_compacted_value_is_deleted_from_the_store_after_the_next_daily_base_object() {
     given(rules(ALL, EAGER, null), 1);
     lead(1, 1, 1);
     writeKeys("k=1", "k=2");
@@ -512,7 +521,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_restored_tiered_log_ignores_a_deletion_after_the_backup() {
+  void a_restored_tiered_log_ignores_a_record_deletion_made_after_the_backup() {
     given(tiered(), 1);
     lead(1, 1, 1);
     writeAndUpload("a", "b");
@@ -531,7 +540,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void deletions_that_come_faster_than_the_disk_writes_share_one_write() {
+  void record_deletions_that_arrive_faster_than_the_disk_writes_are_coalesced() {
     given(rules(ALL, null, null), 1);
     lead(1, 1, 1);
     writeAndUpload("a", "b", "c", "d", "e");
@@ -577,7 +586,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void another_leader_uploads_a_base_if_its_log_may_have_erased_more() {
+  void a_new_leader_uploads_a_base_object_if_its_log_may_be_compacted_further() {
     assertFalse(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 1, -3)), "an earlier rewrite");
     assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 1, -1)), "a later rewrite");
     assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 2, -3)), "a longer rewrite");
@@ -586,7 +595,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_new_leader_epoch_uploads_a_base_only_after_another_rewrite() {
+  void a_reelected_leader_uploads_a_base_object_only_after_another_compaction() {
     given(rules(ALL, EAGER, null), 1);
     lead(1, 1, 1);
     writeKeys("k=1", "k=2");
@@ -606,7 +615,7 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void replicas_of_a_busy_log_wait_for_the_upload_so_that_one_sweep_erases_everything() {
+  void replicas_of_a_busy_log_wait_for_the_upload_so_that_one_compaction_sweep_leaves_no_residue() {
     given(rules(ALL, new CompactionSettings(0, 0.5, 0, 100 * INTERVAL_MS), null), 1, 2);
     lead(1, 1, 1, 2);
     writeKeys("k=1", "k=2");

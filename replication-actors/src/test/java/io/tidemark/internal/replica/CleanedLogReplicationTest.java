@@ -56,8 +56,9 @@ class CleanedLogReplicationTest {
     scenario.settle();
   }
 
+  /** Checks scenario c01 of docs/internals/protocol.md. */
   @Test
-  void c01_a_follower_that_missed_an_expired_tombstone_does_not_bring_the_key_back() {
+  void a_follower_that_missed_an_expired_tombstone_does_not_resurrect_the_key() {
     leaveBehind("gone=");
     partition.pass(2 * DAY);
     partition.compact(A);
@@ -77,8 +78,9 @@ class CleanedLogReplicationTest {
             .tombstonesRemovedBelow());
   }
 
+  /** Checks scenario c02 of docs/internals/protocol.md. */
   @Test
-  void c02_a_follower_that_missed_removed_markers_has_no_open_transaction() {
+  void a_follower_that_missed_compacted_transaction_markers_has_no_open_transaction() {
     for (int id : List.of(A, B)) {
       partition.store(id, 0, inTransaction(7, 0, "a=committed"), inTransaction(8, 0, "b=aborted"));
     }
@@ -105,8 +107,9 @@ class CleanedLogReplicationTest {
     assertEquals(12, partition.log(B).lastStableOffset(12));
   }
 
+  /** Checks scenario c03 of docs/internals/protocol.md. */
   @Test
-  void c03_a_copy_begins_again_when_the_leader_finishes_another_pass() {
+  void a_follower_converges_if_the_leader_compacts_again_while_the_compacted_log_is_being_copied() {
     copyHalf();
     scenario.isolate(B);
     partition.write("kept=", "k9=new");
@@ -121,8 +124,9 @@ class CleanedLogReplicationTest {
     assertEquals(partition.records(A), partition.records(B));
   }
 
+  /** Checks scenario c04 of docs/internals/protocol.md. */
   @Test
-  void c04_a_copy_begins_again_in_the_next_leader_epoch() {
+  void copying_a_compacted_log_restarts_in_a_new_leader_epoch() {
     copyHalf();
 
     scenario.elect(A, /* leaderEpoch= */ 3, A);
@@ -132,8 +136,9 @@ class CleanedLogReplicationTest {
     assertEquals(partition.records(A), partition.records(B));
   }
 
+  /** Checks scenario c05 of docs/internals/protocol.md. */
   @Test
-  void c05_a_half_copy_ranks_last_in_an_unclean_election_and_leads_with_an_empty_log() {
+  void a_partly_copied_compacted_log_reports_no_last_epoch_and_is_emptied_if_elected_uncleanly() {
     copyHalf();
     scenario.crash(A);
     scenario.elect(PartitionState.NO_LEADER, /* leaderEpoch= */ 3);
@@ -155,8 +160,9 @@ class CleanedLogReplicationTest {
     scenario.heal(A);
   }
 
+  /** Checks scenario c06 of docs/internals/protocol.md. */
   @Test
-  void c06_a_truncation_below_the_cleaned_high_watermark_restores_the_replaced_records() {
+  void a_truncation_into_the_compacted_range_fetches_the_compacted_away_records_again() {
     leaveBehind("gone=2");
     assertEquals("1:kept=1 2:gone=2", partition.records(A));
 
@@ -166,8 +172,9 @@ class CleanedLogReplicationTest {
     assertEquals("0:gone=1 1:kept=1", partition.records(A));
   }
 
+  /** Checks scenario c06 of docs/internals/protocol.md. */
   @Test
-  void c06_a_truncation_ends_a_running_pass() {
+  void a_compaction_in_progress_during_a_truncation_removes_no_record_of_the_new_leader() {
     leaveBehind("other=1");
     partition.write("gone=2");
     scenario.cleanersHold = true;
@@ -182,8 +189,9 @@ class CleanedLogReplicationTest {
     assertEquals("0:gone=1 1:kept=1", partition.records(A));
   }
 
+  /** Checks scenario c07 of docs/internals/protocol.md. */
   @Test
-  void c07_a_replica_that_has_copied_recognises_a_retry_and_a_fenced_producer() {
+  void a_replica_that_copied_a_compacted_log_recognizes_a_retry_and_a_fenced_producer() {
     ByteBuffer batch = builder("a=1", "a=2").producer(5, (short) 0, 0).build(0, -1);
     partition.store(
         A,
@@ -210,7 +218,7 @@ class CleanedLogReplicationTest {
   }
 
   @Test
-  void a_pass_waits_an_hour_for_a_replica_that_is_out_of_sync_so_a_restart_causes_no_copy() {
+  void compaction_waits_up_to_an_hour_for_an_out_of_sync_replica() {
     leaveBehind("other=1");
     partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
     partition.pass(600_000);
@@ -223,7 +231,7 @@ class CleanedLogReplicationTest {
   }
 
   @Test
-  void a_nearly_full_disk_ends_the_wait_for_a_replica() {
+  void compaction_does_not_wait_for_an_out_of_sync_replica_on_a_nearly_full_disk() {
     leaveBehind("other=1");
     partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
     scenario.replica(A).space = new ReplicaInput.Disk(10_000, "full");
@@ -234,7 +242,7 @@ class CleanedLogReplicationTest {
   }
 
   @Test
-  void a_follower_cleans_by_itself_and_a_pass_continues_through_a_change_of_the_leader() {
+  void a_follower_compacts_independently_and_its_compaction_continues_across_a_leader_change() {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.settle();
     partition.write("a=1", "a=2");
@@ -252,7 +260,7 @@ class CleanedLogReplicationTest {
   }
 
   @Test
-  void a_pass_ends_when_the_high_watermark_goes_back_so_no_leader_is_below_its_cleaned_one() {
+  void a_compaction_is_aborted_when_the_high_watermark_decreases() {
     partition.store(B, 0, builder("a=1").build(0, -1), builder("a=2").build(0, -1));
     scenario.isolate(A);
     scenario.cleanersHold = true;
@@ -275,7 +283,7 @@ class CleanedLogReplicationTest {
   }
 
   @Test
-  void a_copy_that_takes_longer_than_the_maximum_lag_still_ends() {
+  void a_follower_finishes_copying_even_if_that_takes_longer_than_the_max_compaction_lag() {
     copyHalf();
     scenario
         .ruledBy(
@@ -308,7 +316,7 @@ class CleanedLogReplicationTest {
   }
 
   @Test
-  void a_node_that_restarts_with_a_long_maximum_lag_waits_for_the_next_node_of_a_rolling_restart() {
+  void a_restarted_leader_with_a_long_max_compaction_lag_still_waits_for_an_out_of_sync_replica() {
     leaveBehind("other=1");
     partition.write("gone=2");
     scenario.ruledBy(

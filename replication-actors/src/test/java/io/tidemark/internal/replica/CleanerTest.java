@@ -64,7 +64,7 @@ class CleanerTest {
   }
 
   @Test
-  void a_pass_keeps_the_last_record_of_each_key_at_its_offset() {
+  void compaction_keeps_the_last_record_of_each_key_at_its_offset() {
     partition.write("a=1", "b=1", "a=2", "c=1", "b=");
     long before = partition.log(1).liveBytes();
 
@@ -77,7 +77,7 @@ class CleanerTest {
   }
 
   @Test
-  void older_records_without_a_key_stay() {
+  void compaction_keeps_records_without_a_key() {
     startWith(TINY, builder("x", "a=1", "", "a=2").build(0, -1));
 
     partition.compact(1);
@@ -87,7 +87,7 @@ class CleanerTest {
 
   @ParameterizedTest
   @EnumSource(Compression.class)
-  void survivors_keep_their_codec_timestamps_and_headers(Compression codec) {
+  void retained_records_keep_their_compression_codec_timestamps_and_headers(Compression codec) {
     for (int i = 0; i < 20; i++) {
       RecordBatchBuilder builder = builder(codec, TIME - 7 * i, "same=" + i);
       builder.append(
@@ -110,7 +110,7 @@ class CleanerTest {
   }
 
   @Test
-  void survivors_keep_the_time_of_their_append_and_its_type() {
+  void retained_records_keep_their_log_append_time_and_timestamp_type() {
     List<ByteBuffer> batches = new ArrayList<>();
     for (String record : List.of("a=1", "a=2", "b=1")) {
       RecordBatch batch = RecordBatch.at(builder(record).build(0, -1), 0);
@@ -129,7 +129,7 @@ class CleanerTest {
   }
 
   @Test
-  void aborted_and_open_transactions_replace_nothing() {
+  void records_of_aborted_and_open_transactions_do_not_supersede_earlier_values() {
     startWith(
         TINY,
         builder("a=1", "b=1", "c=1").build(0, -1),
@@ -147,7 +147,7 @@ class CleanerTest {
   }
 
   @Test
-  void keep_from_replaces_only_the_records_below_its_offset_and_never_expires() {
+  void a_keep_from_header_supersedes_only_records_below_its_offset_and_never_expires() {
     for (long keepFrom : new long[] {0, 0, 0, 2, 0}) {
       RecordBatchBuilder builder = builder();
       builder.append(
@@ -166,7 +166,7 @@ class CleanerTest {
   }
 
   @Test
-  void the_short_link_keeps_a_history_only_in_an_internal_topic() {
+  void a_stream_link_header_retains_earlier_records_of_its_key_only_in_an_internal_topic() {
     CompactedPartition internal =
         CompactedPartition.internal(CompactionSettings.DEFAULT, CompactedPartition.TINY);
     for (CompactedPartition each : List.of(partition, internal)) {
@@ -187,7 +187,7 @@ class CleanerTest {
   }
 
   @Test
-  void records_from_the_limit_of_a_local_reader_on_stay_and_replace_nothing() {
+  void records_at_or_above_the_compaction_limit_are_kept_and_supersede_nothing() {
     partition.write("a=1", "a=2", "a=3", "a=4");
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
     partition.compact(1);
@@ -199,8 +199,9 @@ class CleanerTest {
     assertEquals("3:a=4", partition.records(1));
   }
 
+  /** Checks scenario c08 of docs/internals/protocol.md. */
   @Test
-  void c08_a_read_of_one_byte_continues_until_it_has_a_record() {
+  void a_one_byte_disk_read_continues_past_empty_compacted_batches_until_it_has_a_record() {
     for (int producer = 0; producer < 5; producer++) {
       partition.write(
           builder("p" + producer + "=1", "a=1").producer(producer, (short) 0, 0).build(0, -1));
@@ -232,8 +233,9 @@ class CleanerTest {
     }
   }
 
+  /** Checks scenario c09 of docs/internals/protocol.md. */
   @Test
-  void c09_a_crash_after_any_event_of_a_pass_leaves_the_old_or_the_new_part() {
+  void a_crash_at_any_point_of_a_compaction_leaves_either_the_original_or_the_compacted_records() {
     String[] records =
         IntStream.range(0, 30).mapToObj(i -> "k" + i % 15 + "=" + i).toArray(String[]::new);
     Set<String> seen = new LinkedHashSet<>();
@@ -259,8 +261,9 @@ class CleanerTest {
     }
   }
 
+  /** Checks scenario c10 of docs/internals/protocol.md. */
   @Test
-  void c10_a_read_that_a_pass_overtakes_is_not_out_of_range() {
+  void a_read_that_races_with_a_compaction_does_not_fail_with_offset_out_of_range() {
     partition.write("a=1", "a=2");
     LogState before = partition.log(1);
     FetchResponse head = LogResponses.emptyFetch(before, 2, FetchResponse.CurrentLeader.UNKNOWN);
@@ -294,8 +297,9 @@ class CleanerTest {
     return token;
   }
 
+  /** Checks scenario c11 of docs/internals/protocol.md. */
   @Test
-  void c11_records_that_are_deleted_during_a_pass_stay_deleted() {
+  void records_deleted_during_a_compaction_stay_deleted() {
     sweeping();
     long pinned = partition.log(1).firstLiveSequenceNr();
 
@@ -308,8 +312,9 @@ class CleanerTest {
     assertEquals(2, partition.records(1).split(" ").length);
   }
 
+  /** Checks scenario c11 of docs/internals/protocol.md. */
   @Test
-  void c11_appends_during_a_pass_are_read_in_order_before_and_after_its_end() {
+  void records_appended_during_a_compaction_are_readable_in_order_during_and_after_it() {
     sweeping();
     partition.scenario.cleanersHold = true;
     while (partition.log(1).cleaning().running() != null) {
@@ -324,8 +329,9 @@ class CleanerTest {
     assertEquals(partition.log(1).endOffset() - 10, partition.records(1).split(" ").length);
   }
 
+  /** Checks scenario c11 of docs/internals/protocol.md. */
   @Test
-  void c11_a_change_to_the_policy_delete_ends_the_pass_and_keeps_all_records() {
+  void switching_the_cleanup_policy_to_delete_aborts_the_compaction_and_keeps_all_records() {
     long token = sweeping();
 
     partition.scenario.ruledBy(ReplicaTopicConfig.keepingAll(1, 1 << 20)).sendViews();
@@ -336,8 +342,9 @@ class CleanerTest {
     assertEquals(20, partition.records(1).split(" ").length);
   }
 
+  /** Checks scenario c11 of docs/internals/protocol.md. */
   @Test
-  void c11_a_search_by_time_finds_the_next_survivor_in_both_parts() {
+  void a_timestamp_search_finds_the_next_retained_record_in_the_compacted_and_uncompacted_ranges() {
     sweeping();
     partition.scenario.settle();
     partition.write(builder(Compression.NONE, TIME + 500, "new=1").build(0, -1));
@@ -354,8 +361,9 @@ class CleanerTest {
             .toList());
   }
 
+  /** Checks scenario c11 of docs/internals/protocol.md. */
   @Test
-  void c11_retention_deletes_from_the_cleaned_part_by_time_and_by_size() {
+  void time_and_size_retention_apply_to_the_compacted_range() {
     sweeping();
     partition.scenario.settle();
     partition.write(builder(Compression.NONE, TIME + 500, "new=1").build(0, -1));
@@ -369,8 +377,9 @@ class CleanerTest {
     assertEquals(21, log.startAfterRetention(-1, TIME + DAY, 21));
   }
 
+  /** Checks scenario c13 of docs/internals/protocol.md. */
   @Test
-  void c13_ten_times_more_keys_than_the_map_holds_are_cleaned_in_one_pass() {
+  void ten_times_more_keys_than_the_key_map_holds_are_compacted_in_one_pass() {
     partition.write(
         IntStream.range(0, 160).mapToObj(i -> "k" + i % 80 + "=" + i).toArray(String[]::new));
 
@@ -381,8 +390,9 @@ class CleanerTest {
     assertEquals(1, partition.status(1).passes());
   }
 
+  /** Checks scenario c13 of docs/internals/protocol.md. */
   @Test
-  void c13_further_passes_continue_when_the_memory_for_marks_is_used_up() {
+  void compaction_takes_several_passes_when_the_memory_for_marking_records_runs_out() {
     startWith(
         new CleanerSizes(240, 1, 200, 100, 100),
         builder(IntStream.range(0, 60).mapToObj(i -> "k" + i % 2 + "=" + i).toArray(String[]::new))
@@ -392,8 +402,9 @@ class CleanerTest {
     assertThat(partition.status(1).passes()).isGreaterThan(5);
   }
 
+  /** Checks scenario c13 of docs/internals/protocol.md. */
   @Test
-  void c13_a_marker_does_not_replace_a_record_with_the_same_key() {
+  void a_transaction_marker_does_not_supersede_a_record_with_the_same_key() {
     RecordBatchBuilder builder = builder("a=1", "a=2", "a=3");
     builder.append(
         TIME,
@@ -407,8 +418,9 @@ class CleanerTest {
     assertTrue(partition.records(1).endsWith("=mine 4:a=4"), partition.records(1));
   }
 
+  /** Checks scenario c14 of docs/internals/protocol.md. */
   @Test
-  void c14_a_large_record_is_not_compressed_again_and_survives_a_lower_size_limit() {
+  void a_large_batch_is_retained_without_recompression_even_after_the_size_limit_is_lowered() {
     ByteBuffer large =
         builder(Compression.GZIP, TIME, "large=" + "abc".repeat(10_000)).build(0, -1);
     // The last bytes of gzip's header name the level and the system; no compressor here writes
@@ -427,8 +439,9 @@ class CleanerTest {
     assertEquals(ParsedBatches.stampBuffer(large, 2, 1), partition.batches(1).get(1).buffer());
   }
 
+  /** Checks scenario c14 of docs/internals/protocol.md. */
   @Test
-  void c14_more_than_four_billion_removed_offsets_are_covered_by_several_batches() {
+  void a_log_with_a_gap_of_more_than_four_billion_offsets_can_be_compacted() {
     BatchRewriter removed = new BatchRewriter(0, 100);
     removed.merge(RecordBatch.at(builder("a=1").build(0, 0), 0), record -> true);
     removed.coverTo(1L << 32);
@@ -444,7 +457,7 @@ class CleanerTest {
   }
 
   @Test
-  void no_batch_spans_two_leader_epochs() {
+  void no_compacted_batch_spans_two_leader_epochs() {
     partition.write("a=1", "b=1");
     partition.scenario.elect(1, /* leaderEpoch= */ 2, 1);
     partition.scenario.pump();

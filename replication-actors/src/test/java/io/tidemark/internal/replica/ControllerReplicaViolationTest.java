@@ -92,7 +92,7 @@ class ControllerReplicaViolationTest {
   }
 
   @Test
-  void a_wrong_state_of_the_metadata_log_stops_the_quorum_member()
+  void a_metadata_log_state_that_does_not_match_the_write_stops_the_quorum_member()
       throws ReflectiveOperationException {
     startController();
     disk.hold();

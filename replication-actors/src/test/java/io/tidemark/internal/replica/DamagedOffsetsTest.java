@@ -61,14 +61,14 @@ class DamagedOffsetsTest {
   }
 
   @Test
-  void a_log_start_offset_above_the_high_watermark_is_not_taken() {
+  void a_follower_rejects_a_log_start_offset_above_the_high_watermark() {
     follower.fetchAnswered(asked, FetchResponse.of(1, FAR, 2, 4), step);
 
     assertRefused();
   }
 
   @Test
-  void a_log_start_offset_above_the_log_end_offset_is_not_taken() {
+  void a_follower_rejects_a_log_start_offset_above_the_log_end_offset_of_the_leader() {
     FetchResponse outOfRange = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4);
     follower.fetchAnswered(asked, outOfRange, step);
     long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
@@ -80,7 +80,7 @@ class DamagedOffsetsTest {
   }
 
   @Test
-  void a_valid_log_start_offset_is_taken_even_after_the_request_was_repeated() {
+  void a_follower_applies_a_valid_log_start_offset_even_after_the_request_was_retried() {
     follower.fetchAnswered(asked, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4), step);
     long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
     follower.timePassed(new ReplicaStep(follower.nextDeadline()));

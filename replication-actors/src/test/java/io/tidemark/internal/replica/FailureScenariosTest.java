@@ -96,7 +96,7 @@ class FailureScenariosTest {
   }
 
   @Test
-  void refused_batches_are_counted_over_all_roles() {
+  void the_count_of_rejected_batches_survives_a_role_change() {
     b.inEpoch(0).withBatchUpTo(5);
     a.inEpoch(0).withBatchUpTo(6);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);

@@ -89,7 +89,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void an_answer_that_comes_early_waits_for_the_disk() {
+  void a_fetch_response_that_arrives_during_a_write_is_appended_after_that_write() {
     begin();
     scenario.deliver(fetch());
     scenario.deliver(answer());
@@ -106,7 +106,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void an_answer_that_comes_late_is_written_at_once() {
+  void a_fetch_response_that_arrives_while_the_disk_is_idle_is_appended_at_once() {
     begin();
     scenario.deliver(fetch());
     scenario.persisted(B);
@@ -119,7 +119,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void a_follower_at_the_high_watermark_waits_for_its_disk_and_then_acknowledges_everything() {
+  void a_follower_stops_fetching_ahead_at_the_high_watermark_and_then_acknowledges_everything() {
     begin();
     while (b.end() < 9) {
       scenario.deliver(fetch());
@@ -138,7 +138,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void a_replica_in_sync_acknowledges_before_it_fetches_on() {
+  void an_in_sync_follower_does_not_fetch_ahead_of_its_write() {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
     scenario.releaseDisks();
     scenario.settle();
@@ -170,7 +170,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void a_lost_answer_is_asked_for_again_when_the_disk_is_free() {
+  void a_lost_fetch_is_retried_only_after_the_pending_write_completes() {
     begin();
     fetch();
     scenario.pass(5_000);
@@ -216,7 +216,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void a_response_from_an_earlier_leader_is_dropped() {
+  void a_buffered_response_from_an_earlier_leader_epoch_is_dropped() {
     begin();
     scenario.deliver(fetch());
     scenario.deliver(answer());
@@ -240,7 +240,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void an_empty_answer_does_not_make_the_next_wait_longer() {
+  void an_empty_response_to_a_fetch_ahead_does_not_increase_the_next_max_wait() {
     begin();
     scenario.deliver(fetch());
     FetchResponse empty = FetchResponse.of(1, 0, A, 1);

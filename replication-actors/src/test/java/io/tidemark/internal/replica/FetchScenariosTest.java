@@ -55,7 +55,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s11_a_diverging_fetch_is_no_acknowledgement() {
+  void s11_a_diverging_fetch_does_not_advance_the_high_watermark() {
     scenario.holdController();
     a.inEpoch(0).withBatchUpTo(17);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
@@ -71,7 +71,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s12_the_high_watermark_of_a_diverging_answer_is_not_taken() {
+  void s12_a_follower_ignores_the_high_watermark_of_a_diverging_response() {
     a.inEpoch(0).withBatchUpTo(7).inEpoch(1).withBatch("x", "y", "z");
     b.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
@@ -87,7 +87,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s13_batches_of_a_newer_epoch_than_the_followers_are_left_out() {
+  void s13_a_follower_does_not_append_batches_of_a_newer_leader_epoch_than_it_knows() {
     b.inEpoch(1).withBatchUpTo(5);
     a.inEpoch(1).withBatchUpTo(6);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
@@ -104,7 +104,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s14_an_answer_that_comes_after_the_promotion_is_dropped() {
+  void s14_a_fetch_response_that_arrives_after_the_promotion_to_leader_is_dropped() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
@@ -167,7 +167,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s14_an_answer_that_is_being_written_at_the_promotion_is_written_before_it_leads() {
+  void s14_a_promoted_follower_finishes_writing_its_fetched_records_before_it_leads() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
@@ -184,7 +184,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s15_an_answer_that_comes_twice_is_taken_once() {
+  void s15_a_duplicated_fetch_response_is_applied_once() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
@@ -202,7 +202,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s15_an_answer_to_an_older_fetch_is_not_taken() {
+  void s15_a_follower_ignores_the_response_to_a_superseded_fetch() {
     b.inEpoch(0).withBatchUpTo(5);
     a.inEpoch(0).withBatchUpTo(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
@@ -222,7 +222,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s16_an_old_fetch_does_not_take_the_high_watermark_back() {
+  void s16_a_delayed_fetch_does_not_lower_the_high_watermark() {
     a.inEpoch(0).withBatchUpTo(12);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
@@ -236,7 +236,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s16_a_fetch_of_an_older_incarnation_changes_nothing() {
+  void s16_a_fetch_with_an_older_broker_epoch_is_rejected_and_does_not_advance_the_high_watermark() {
     scenario.holdController();
     a.inEpoch(0).withBatchUpTo(12);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
@@ -301,7 +301,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void a_new_leader_refuses_a_backup_that_could_end_below_an_earlier_one() {
+  void a_new_leader_rejects_a_backup_request_until_its_high_watermark_is_current() {
     a.inEpoch(0).withBatchUpTo(5).withHighWatermark(2);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
@@ -325,7 +325,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void a_batch_whose_numbers_are_wrong_is_not_appended() {
+  void a_fetched_batch_with_an_invalid_record_count_and_offset_delta_is_not_appended() {
     a.inEpoch(0).withBatchUpTo(5);
     b.inEpoch(0).withBatchUpTo(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
@@ -345,7 +345,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s39_a_batch_that_does_not_match_its_checksum_is_not_appended_and_asked_for_again() {
+  void s39_a_fetched_batch_with_a_wrong_checksum_is_rejected_and_fetched_again() {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(6);
     b.inEpoch(0).withBatchUpTo(5);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);

@@ -41,7 +41,7 @@ class LateProposalTest {
   }
 
   @Test
-  void the_late_proposal_admits_no_replica_that_lacks_committed_records() {
+  void a_late_isr_expansion_adds_no_replica_that_lacks_committed_records() {
     long token = scenario.produce(A, Acks.ALL, "m");
     scenario.settle();
     assertNull(scenario.answerTo(token));
@@ -54,7 +54,7 @@ class LateProposalTest {
   }
 
   @Test
-  void the_leader_commits_alone_once_the_late_proposal_cannot_be_accepted_any_more() {
+  void the_leader_commits_alone_once_a_newer_partition_epoch_has_fenced_the_late_isr_expansion() {
     long token = scenario.produce(A, Acks.ALL, "m");
     scenario.settle();
 
@@ -67,7 +67,7 @@ class LateProposalTest {
   }
 
   @Test
-  void a_repeated_proposal_keeps_its_id_and_the_brokers_return_of_the_first_copy_adds_no_third() {
+  void a_retried_isr_proposal_keeps_its_id_and_a_timeout_of_the_first_attempt_causes_no_extra_retry() {
     scenario.pass(100);
     Proposal first = scenario.proposals.poll();
     while (scenario.proposals.isEmpty()) {

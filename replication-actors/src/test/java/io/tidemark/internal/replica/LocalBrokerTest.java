@@ -46,7 +46,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The entrance from within the process, over a replica whose disk the test holds. */
+/** Tests in-process requests to a replica whose disk writes the test can suspend. */
 class LocalBrokerTest {
   private static final int SELF = 1;
   private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
@@ -165,7 +165,7 @@ class LocalBrokerTest {
   }
 
   @Test
-  void records_are_written_and_read_and_each_request_is_counted() {
+  void a_local_produce_and_fetch_succeed_and_the_produce_request_is_counted() {
     ProduceResponse produced = answer(produce(PARTITION));
 
     assertEquals(ErrorCode.NONE, produced.error());
@@ -181,7 +181,7 @@ class LocalBrokerTest {
   }
 
   @Test
-  void a_module_that_fails_when_it_is_answered_does_no_harm_to_the_replica() {
+  void an_exception_in_a_response_callback_does_not_stop_the_replica() {
     broker.ask(
         Caller.APPLICATION,
         produce(PARTITION),
@@ -193,7 +193,7 @@ class LocalBrokerTest {
   }
 
   @Test
-  void a_replica_that_stops_or_does_not_run_here_leaves_no_request_without_an_answer() {
+  void requests_to_a_stopped_or_absent_replica_fail_with_not_leader_or_follower() {
     disk.hold();
     CompletableFuture<ProduceResponse> held = ask(produce(PARTITION));
 

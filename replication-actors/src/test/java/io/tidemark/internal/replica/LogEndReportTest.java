@@ -24,7 +24,7 @@ class LogEndReportTest {
   }
 
   @Test
-  void replicas_that_still_lead_or_follow_report_nothing() {
+  void replicas_that_still_lead_or_follow_report_no_log_end() {
     scenario.decide(NO_LEADER, /* leaderEpoch= */ 2);
 
     assertThat(scenario.replica(LEADER).core.logEnd()).isEmpty();

@@ -58,7 +58,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s32_a_follower_with_an_empty_disk_starts_where_the_leader_does() {
+  void s32_a_follower_with_an_empty_disk_starts_at_the_log_start_offset_of_the_leader() {
     a.startingAt(100);
     a.inEpoch(0).withBatchUpTo(110).withHighWatermark(110);
     scenario.holdController();
@@ -91,7 +91,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s33_an_empty_follower_takes_a_batch_that_holds_the_start() {
+  void s33_an_empty_follower_appends_a_batch_that_spans_the_log_start_offset() {
     a.inEpoch(0).withBatchUpTo(3).withBatchUpTo(9).withHighWatermark(9);
     a.with(new LogStartAdvanced(5));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
@@ -188,7 +188,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s35_a_follower_that_starts_behind_an_unclean_leaders_end_is_filled_from_the_leaders_start() {
+  void s35_a_follower_whose_log_starts_beyond_the_end_of_an_unclean_leader_refetches_the_whole_log() {
     a.inEpoch(0).withBatchUpTo(8).withHighWatermark(8);
     b.startingAt(20);
     b.inEpoch(1).withBatchUpTo(25).withHighWatermark(25);
@@ -203,7 +203,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s40_a_write_that_is_refused_changes_nothing() {
+  void s40_a_rejected_produce_changes_neither_the_log_nor_the_expected_sequence_number() {
     scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
     scenario.produce(A, Acks.LEADER, batchOf(9, 0, 0, "first"));
@@ -223,7 +223,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s42_a_retry_after_a_fail_over_gets_the_original_offset() {
+  void s42_a_produce_retried_after_a_failover_gets_the_original_offset() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, batchOf(9, 0, 0, "once"));
@@ -241,7 +241,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s48_a_reader_of_a_follower_waits_between_its_high_watermark_and_its_end() {
+  void s48_a_consumer_fetch_at_a_follower_waits_between_the_high_watermark_and_the_log_end_offset() {
     a.inEpoch(0).withBatchUpTo(12).withHighWatermark(10);
     b.inEpoch(0).withBatchUpTo(10).withBatchUpTo(12).withHighWatermark(10);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
@@ -260,7 +260,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s50_a_reader_at_the_high_watermark_gets_nothing_that_is_not_committed() {
+  void s50_a_consumer_at_the_high_watermark_gets_no_uncommitted_records() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.crash(B);
@@ -277,7 +277,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void a_request_for_another_incarnation_of_the_topic_is_rejected() {
+  void a_request_with_another_topic_id_is_rejected() {
     PartitionId other = new PartitionId(new UUID(8, 8), 0);
     scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
@@ -293,7 +293,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void a_crash_loses_writes_in_flight_and_a_power_loss_also_the_newest_events() {
+  void a_follower_that_lost_its_last_write_in_a_power_loss_fetches_it_again() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, "kept");
@@ -309,7 +309,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void batches_that_lie_in_one_event_are_served_one_by_one() {
+  void a_fetch_can_start_at_the_second_batch_of_a_journal_event() {
     a.with(appended(0, numbered(0, 0, 4), numbered(0, 4, 3)));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();

@@ -112,8 +112,9 @@ class MergeScenariosTest {
     return records;
   }
 
+  /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
-  void a11_a_running_restore_of_an_older_backup_continues_in_an_object_of_several_epochs() {
+  void a_running_restore_continues_after_its_objects_are_merged_across_leader_epochs() {
     given(rules(ALL, null, null), 1);
     lead(1, 1, 1);
     uploadEach("a", "b", "c");
@@ -128,8 +129,9 @@ class MergeScenariosTest {
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(running));
   }
 
+  /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
-  void a11_a_reader_with_an_old_listing_gets_no_error() {
+  void a_reader_with_a_listing_from_before_a_merge_still_reads_the_records() {
     given(tiered(), 1);
     lead(1, 1, 1);
     uploadEach("a", "b", "c", "d", "e");
@@ -143,8 +145,9 @@ class MergeScenariosTest {
         ScenarioBatches.records(reader.read(partition.log(1), 4, 5, 100).join().batches()));
   }
 
+  /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
-  void a11_a_late_merge_for_a_lost_history_keeps_the_records_of_an_unclean_leader() {
+  void a_late_merge_of_a_diverged_history_keeps_the_records_of_the_unclean_leader() {
     given(tiered(), 1, 2);
     lead(1, 1, 1, 2);
     uploadEach("a", "b", "c");
@@ -166,7 +169,7 @@ class MergeScenariosTest {
 
   @Test
   void
-      a_follower_that_begins_within_a_merged_object_gets_the_same_state_and_readers_the_same_aborts() {
+      a_merge_preserves_the_follower_start_state_and_aborted_transactions_at_offsets_inside_the_object() {
     given(tiered(), 1);
     String large = "x".repeat(1 << 10);
     for (ByteBuffer batch :
@@ -201,7 +204,7 @@ class MergeScenariosTest {
   }
 
   @Test
-  void a_restored_tiered_log_copies_a_merged_object_only_up_to_its_backup() {
+  void a_restored_tiered_log_copies_a_merged_object_only_up_to_the_end_of_its_backup() {
     given(tiered(), 1);
     lead(1, 1, 1);
     uploadEach("a", "b", "c");
@@ -220,7 +223,7 @@ class MergeScenariosTest {
   }
 
   @Test
-  void a_merged_object_that_the_store_has_damaged_gives_way_to_its_sources() {
+  void a_damaged_merged_object_is_deleted_and_its_source_objects_are_kept() {
     given(rules(ALL, null, null), 1);
     lead(1, 1, 1);
     uploadEach("a", "b", "c");
@@ -232,8 +235,9 @@ class MergeScenariosTest {
     assertEquals("0-1@1 1-2@1 2-3@1", partition.objects());
   }
 
+  /** Checks scenario a12 of docs/internals/archive.md. */
   @Test
-  void a12_a_deleted_record_leaves_its_object_and_its_batch_with_the_last_backup_that_has_it() {
+  void a_deleted_record_is_erased_from_the_store_when_the_last_backup_that_contains_it_expires() {
     given(rules(ALL, null, null), 1);
     lead(1, 1, 1);
     partition.write("SECRET-1");
@@ -252,9 +256,10 @@ class MergeScenariosTest {
     assertEquals(List.of("1@1 ", "2@1 kept"), recordsOf(partition.restored(backup(), false)));
   }
 
+  /** Checks scenario a12 of docs/internals/archive.md. */
   @Test
   void
-      a12_a_replaced_value_leaves_an_object_that_reaches_beyond_the_base_and_a_deleted_one_the_base() {
+      compacted_and_deleted_values_are_erased_from_merged_and_base_objects_when_their_backups_expire() {
     given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
     lead(1, 1, 1);
     uploadEach("a=DELETED", "k=REPLACED", "k=new");
@@ -278,7 +283,7 @@ class MergeScenariosTest {
   }
 
   @Test
-  void a_base_whose_first_batch_has_lost_deleted_records_serves_no_backup_from_before_that() {
+  void a_backup_from_before_a_record_deletion_is_not_restored_from_a_base_object_that_lacks_the_record() {
     given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
     lead(1, 1, 1);
     upload(builder("a=deleted", "b=kept").producer(9, (short) 0, 0).build(0, -1));

@@ -61,7 +61,7 @@ class OldCopyTest {
   }
 
   @Test
-  void without_a_later_unclean_election_it_keeps_the_record_and_raises_an_alert() {
+  void without_an_unclean_election_a_follower_keeps_a_committed_record_that_the_leader_lacks_and_warns() {
     FollowerCore follower = afterDivergence(1, 4);
 
     assertFalse(writes());
@@ -89,25 +89,25 @@ class OldCopyTest {
   }
 
   @Test
-  void a_complete_replica_neither_truncates_nor_restarts_its_log_for_an_old_copy() {
+  void a_complete_replica_keeps_its_committed_records_when_the_leader_runs_on_an_outdated_directory() {
     keepsItsRecords(0, 0);
     keepsItsRecords(20, 0);
   }
 
   @Test
-  void both_scenarios_find_the_mutant_that_takes_each_election_for_an_unclean_one() {
+  void treating_every_election_as_unclean_makes_the_outdated_leader_scenarios_fail() {
     assertThrows(AssertionError.class, () -> keepsItsRecords(0, Integer.MAX_VALUE));
     assertThrows(AssertionError.class, () -> keepsItsRecords(20, Integer.MAX_VALUE));
   }
 
   @Test
-  void after_an_unclean_election_it_truncates() {
+  void after_an_unclean_election_a_follower_truncates_a_committed_record_that_the_leader_lacks() {
     assertFalse(afterDivergence(1, 5).isAheadOfLeader());
     assertTrue(writes());
   }
 
   @Test
-  void it_truncates_a_record_that_is_not_committed() {
+  void a_follower_truncates_an_uncommitted_record_that_the_leader_lacks() {
     assertFalse(afterDivergence(0, 0).isAheadOfLeader());
     assertTrue(writes());
   }

@@ -47,7 +47,7 @@ class PreferredReadReplicaProposalTest {
   }
 
   @Test
-  void the_furthest_in_sync_replica_in_the_reader_s_rack_is_proposed_instead_of_records() {
+  void a_consumer_is_redirected_to_the_most_caught_up_isr_member_in_its_rack() {
     leadAlone(A, B, C);
     scenario.fetchAs(B, A, /* offset= */ 8, /* lastEpoch= */ 0);
     scenario.fetchAs(C, A, /* offset= */ 9, /* lastEpoch= */ 0);
@@ -59,7 +59,7 @@ class PreferredReadReplicaProposalTest {
   }
 
   @Test
-  void a_reader_in_the_leader_s_rack_in_none_or_in_one_without_replicas_is_served_here() {
+  void the_leader_serves_consumers_in_its_own_rack_without_a_rack_or_in_a_rack_without_replicas() {
     leadAlone(A, B, C);
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
 
@@ -98,7 +98,7 @@ class PreferredReadReplicaProposalTest {
   }
 
   @Test
-  void a_replica_whose_log_starts_behind_the_offset_is_not_proposed() {
+  void a_replica_whose_log_starts_after_the_fetch_offset_is_not_proposed() {
     scenario.replica(B).inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     scenario.replica(B).with(new LogStartAdvanced(6));
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);

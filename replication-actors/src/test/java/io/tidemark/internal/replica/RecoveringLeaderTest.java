@@ -16,7 +16,7 @@ class RecoveringLeaderTest {
   private static final int B = 2;
 
   @Test
-  void a_leader_has_recovered_when_its_epoch_is_durable() {
+  void an_unclean_leader_clears_the_recovering_flag_once_its_epoch_is_flushed() {
     ReplicaScenario scenario = new ReplicaScenario(A, B);
     scenario.holdDisks();
     scenario.electUncleanly(A, /* leaderEpoch= */ 3);
@@ -58,7 +58,7 @@ class RecoveringLeaderTest {
   }
 
   @Test
-  void a_leader_that_was_elected_cleanly_proposes_nothing() {
+  void a_cleanly_elected_leader_sends_no_isr_proposal() {
     ReplicaScenario scenario = new ReplicaScenario(A);
 
     scenario.elect(A, /* leaderEpoch= */ 3, A);

@@ -56,7 +56,7 @@ class UncleanHistoryTest {
   }
 
   @Test
-  void a_longer_history_of_an_unclean_leader_survives_the_next_clean_election() {
+  void records_of_an_unclean_leader_beyond_the_old_log_end_survive_the_next_clean_election() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(8));
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(8);
@@ -68,7 +68,7 @@ class UncleanHistoryTest {
   }
 
   @Test
-  void a_reader_gets_the_new_history_where_the_old_log_began_within_a_batch() {
+  void a_consumer_gets_the_records_of_the_unclean_leader_even_if_the_old_log_started_inside_a_batch() {
     a.inEpoch(0)
         .withBatchUpTo(6)
         .withBatchUpTo(10)
@@ -85,10 +85,10 @@ class UncleanHistoryTest {
   }
 
   /**
-   * It restarted its log where another leader's log began, and had fetched nothing from there yet.
+   * A has reset its log to an earlier leader's log start offset, and has fetched nothing since.
    */
   @Test
-  void an_empty_log_that_starts_behind_the_leaders_is_filled_from_the_leaders_start() {
+  void an_empty_log_with_a_higher_start_offset_than_an_unclean_leader_refetches_from_the_leader_log_start() {
     a.startingAt(8);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(8);
@@ -101,7 +101,7 @@ class UncleanHistoryTest {
 
   /** Scenario 34: the new leader has not learned that records were deleted. */
   @Test
-  void s34_a_replica_in_sync_stays_complete_when_all_its_records_were_deleted_on_purpose() {
+  void s34_an_empty_isr_member_keeps_its_higher_log_start_offset_and_stays_in_the_isr() {
     ReplicaScenario three = new ReplicaScenario(A, B, C);
     three.replica(A).startingAt(10);
     three

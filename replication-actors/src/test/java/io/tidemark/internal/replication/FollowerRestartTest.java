@@ -31,7 +31,7 @@ class FollowerRestartTest {
           new RequestIdGenerator(0));
 
   @Test
-  void the_end_of_a_cleaning_pass_commits_no_record_of_a_log_that_is_about_to_restart() {
+  void a_compaction_event_does_not_advance_the_high_watermark_of_a_log_that_is_about_to_be_reset() {
     writer.write(new LogEvent.CleaningStopped(), step);
     follower.start(step);
     follower.fetchAnswered(

@@ -68,7 +68,7 @@ class ParkedFetchTest {
   }
 
   @Test
-  void the_next_write_is_committed_without_any_wait() {
+  void a_write_to_an_idle_partition_is_committed_without_waiting_for_a_timer() {
     long write = scenario.produce(LEADER, Acks.ALL, "second");
     scenario.pump();
 
@@ -76,7 +76,7 @@ class ParkedFetchTest {
   }
 
   @Test
-  void a_follower_lags_from_the_first_record_that_it_lacks_and_not_from_its_last_fetch() {
+  void the_lag_of_a_parked_follower_counts_from_the_first_missing_record_and_not_from_its_last_fetch() {
     scenario.isolate(FOLLOWER);
     scenario.produce(LEADER, Acks.LEADER, "second");
 
@@ -98,7 +98,7 @@ class ParkedFetchTest {
   }
 
   @Test
-  void after_a_lost_answer_and_a_lost_wake_up_the_leader_tries_again() {
+  void after_a_lost_fetch_response_and_a_lost_wakeup_the_leader_retries_the_wakeup() {
     long write = scenario.produce(LEADER, Acks.ALL, "second");
     scenario.intercept(it -> it.answers(FetchResponse.class));
     scenario.pump();
@@ -113,7 +113,7 @@ class ParkedFetchTest {
   }
 
   @Test
-  void a_follower_that_is_removed_from_the_isr_fetches_again_and_returns() {
+  void a_parked_follower_that_is_removed_from_the_isr_fetches_again_and_rejoins() {
     scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER);
     scenario.settle();
 
@@ -121,7 +121,7 @@ class ParkedFetchTest {
   }
 
   @Test
-  void retention_reaches_the_follower_at_once() {
+  void a_new_log_start_offset_reaches_a_parked_follower_at_once() {
     scenario.input(LEADER, new ReplicaInput.CheckRetention(Long.MAX_VALUE / 2, false));
     scenario.pump();
 
@@ -129,7 +129,7 @@ class ParkedFetchTest {
   }
 
   @Test
-  void a_question_for_the_latest_offset_leaves_the_fetch_parked() {
+  void a_latest_offset_request_leaves_the_fetch_parked() {
     assertEquals(1, scenario.latest(LEADER).offset());
 
     assertTrue(sent.stream().noneMatch(it -> it.asks(FetchRequest.class)));

@@ -58,7 +58,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_leaves_after_it_has_held_up_a_write_for_800_ms() {
+  void a_follower_is_removed_from_the_isr_after_delaying_a_write_for_800_ms() {
     lead(2);
     scenario.isolate(C);
     long token = write();
@@ -73,7 +73,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_leaves_after_it_has_held_up_a_read_of_the_latest_offset_for_800_ms() {
+  void a_follower_is_removed_from_the_isr_after_delaying_a_latest_offset_request_for_800_ms() {
     lead(2);
     scenario.isolate(C);
     long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
@@ -89,7 +89,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_stays_when_min_isr_needs_it() {
+  void a_slow_follower_stays_in_the_isr_if_min_isr_requires_it() {
     lead(3);
     scenario.isolate(C);
     write();
@@ -100,7 +100,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void followers_stay_when_the_leader_alone_has_the_record() {
+  void no_follower_is_removed_from_the_isr_early_if_only_the_leader_has_the_record() {
     lead(1);
     scenario.isolate(B);
     scenario.isolate(C);
@@ -112,7 +112,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_pause_of_the_leader_does_not_count_against_a_follower() {
+  void a_process_pause_of_the_leader_during_a_write_does_not_remove_a_follower_from_the_isr() {
     lead(2);
     scenario.isolate(C);
     write();
@@ -124,7 +124,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_pause_of_the_leader_during_a_read_does_not_count_against_a_follower() {
+  void a_process_pause_of_the_leader_during_a_latest_offset_request_does_not_remove_a_follower_from_the_isr() {
     lead(2);
     scenario.isolate(C);
     scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
@@ -137,7 +137,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_has_2_s_for_its_first_fetch_of_an_epoch() {
+  void a_follower_gets_2_seconds_for_its_first_fetch_in_a_new_leader_epoch() {
     lead(2);
     scenario.isolate(C);
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
@@ -152,7 +152,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_read_waits_for_a_follower_that_learns_of_the_epoch_late() {
+  void a_latest_offset_request_waits_for_a_follower_that_learns_of_the_new_epoch_late() {
     lead(2);
     scenario.isolate(C);
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
@@ -169,7 +169,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_read_removes_a_follower_that_never_learns_of_the_epoch() {
+  void a_latest_offset_request_removes_a_follower_from_the_isr_that_never_learns_of_the_new_epoch() {
     lead(2);
     scenario.isolate(C);
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);
@@ -183,7 +183,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_returns_after_2_s_and_after_8_s_the_next_time() {
+  void a_slow_follower_rejoins_the_isr_after_2_seconds_and_after_8_seconds_the_next_time() {
     lead(2);
     for (int pause : new int[] {2_000, 8_000}) {
       holdUpOneWrite(C);
@@ -196,7 +196,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_that_pauses_twice_a_minute_returns_after_2_s_each_time() {
+  void a_follower_that_stalls_only_twice_a_minute_rejoins_the_isr_after_2_seconds_each_time() {
     lead(2);
     for (int i = 0; i < 3; i++) {
       holdUpOneWrite(C);
@@ -208,7 +208,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_on_probation_replaces_one_that_hangs() {
+  void a_follower_on_probation_rejoins_the_isr_early_to_replace_a_hanging_follower() {
     lead(2);
     holdUpOneWrite(C);
     scenario.isolate(B);
@@ -221,7 +221,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_on_probation_returns_at_once_below_min_isr() {
+  void a_follower_on_probation_rejoins_at_once_when_the_isr_is_below_min_isr() {
     lead(2);
     holdUpOneWrite(C);
     scenario.crash(B);
@@ -234,7 +234,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_busy_follower_stays_although_it_holds_up_most_writes() {
+  void a_follower_that_delays_most_writes_but_is_sometimes_fast_stays_in_the_isr() {
     lead(2);
     for (int i = 0; i < 10; i++) {
       for (int millis : new int[] {600, 150, 300, 400, 0}) {
@@ -246,7 +246,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_that_is_slow_each_time_leaves_when_its_delays_add_up_to_800_ms() {
+  void a_consistently_slow_follower_is_removed_from_the_isr_when_its_delays_add_up_to_800_ms() {
     lead(2);
     for (int i = 0; i < 3; i++) {
       assertEquals(Set.of(A, B, C), isr());
@@ -257,7 +257,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_near_the_limit_returns_only_when_it_is_clearly_quicker() {
+  void a_removed_slow_follower_rejoins_the_isr_only_when_its_delay_is_well_below_the_limit() {
     lead(2);
     holdUpOneWrite(C);
     for (int i = 0; i < 50; i++) {
@@ -272,7 +272,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_has_eight_times_as_long_as_a_busy_majority_usually_needs() {
+  void the_slow_follower_timeout_grows_to_eight_times_the_usual_latency_of_the_majority() {
     lead(2);
     allNeed(300);
     scenario.isolate(C);
@@ -285,7 +285,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_probe_does_not_shorten_the_time_of_a_busy_follower() {
+  void a_latency_probe_does_not_remove_a_busy_follower_from_the_isr_early() {
     lead(2);
     allNeed(300);
     scenario.isolate(C);
@@ -299,7 +299,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_read_behind_a_probe_waits_800_ms_for_a_silent_follower() {
+  void a_latest_offset_request_after_a_latency_probe_still_gives_an_unresponsive_follower_800_ms() {
     lead(2);
     scenario.isolate(C);
     scenario.probe(A, 1);
@@ -314,7 +314,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void beside_a_busy_majority_a_slow_follower_has_longer_than_a_silent_one() {
+  void with_a_busy_majority_repeated_400_ms_delays_are_tolerated_but_an_800_ms_delay_is_not() {
     lead(2);
     allNeed(100);
     for (int i = 0; i < 4; i++) {
@@ -327,7 +327,7 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_with_quick_writes_leaves_when_its_backlog_takes_over_800_ms() {
+  void a_steadily_fetching_follower_is_removed_from_the_isr_when_its_backlog_takes_over_800_ms() {
     lead(2);
     scenario.isolate(C);
     for (int i = 0; i < 30; i++) {

@@ -70,7 +70,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_forms_the_cluster_only_after_its_claim_is_committed() {
+  void a_node_forms_the_cluster_only_after_its_recognition_claim_is_committed() {
     assertEquals(List.of(claim(0, false)), decide(WANTS_TO_JOIN));
     assertEquals(List.of(), decide(WANTS_TO_JOIN));
     now += 100 * DOWNING_NANOS;
@@ -83,7 +83,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_that_the_controller_has_not_accepted_neither_joins_nor_claims() {
+  void an_unregistered_node_neither_joins_nor_claims_recognition() {
     register(1, 99, "elsewhere");
     recognize(List.of(2L));
 
@@ -92,7 +92,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_asks_the_members_in_turn_so_that_any_of_them_can_down_its_previous_process() {
+  void a_node_tries_to_join_each_member_in_turn_so_that_any_member_can_down_its_previous_incarnation() {
     recognize(List.of(2L, 3L));
 
     assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
@@ -153,7 +153,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_recognized_member_that_is_listed_but_never_gossips_proves_nothing() {
+  void a_node_claims_recognition_after_the_downing_time_if_a_listed_recognized_member_never_gossips() {
     recognize(List.of(3L));
     View view = new View(Status.UP, Set.of(1L, 3L), Set.of(1L));
 
@@ -163,7 +163,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_that_has_lost_contact_with_the_recognized_members_neither_asks_nor_claims() {
+  void a_node_that_lost_contact_with_the_recognized_members_neither_asks_to_be_added_nor_claims_recognition() {
     decide(up(1L, 3L));
     now += DOWNING_NANOS;
     decide(up(1L, 3L));
@@ -173,7 +173,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_member_reports_those_that_were_removed_but_not_those_that_it_has_yet_to_see() {
+  void a_member_reports_removed_members_to_the_controller_but_not_members_that_it_has_never_seen() {
     recognize(List.of(1L, 2L, 3L));
 
     assertEquals(List.of(), decide(up(1L, 2L)));
@@ -181,7 +181,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_downed_member_reports_only_itself_and_is_not_restarted_again() {
+  void a_downed_member_reports_only_its_own_removal_and_does_not_restart_when_it_is_then_excluded() {
     recognize(List.of(1L, 2L));
     decide(up(1L, 2L));
     View down = new View(Status.DOWN, Set.of(), Set.of());

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** A node stops in order; the test is its broker, and says how many other nodes are left. */
+/** A node shuts down gracefully. The test plays its broker, and decides if it is the last voter. */
 class ControlledShutdownTest {
   /** The phase is long, so that its timeout cannot end a wait that a test expects to continue. */
   private static final ActorTestKit KIT =
@@ -33,7 +33,7 @@ class ControlledShutdownTest {
   }
 
   @Test
-  void a_node_ends_when_its_leaderships_are_handed_over() throws Exception {
+  void controlled_shutdown_completes_when_the_broker_has_handed_over_its_leaderships() throws Exception {
     CompletableFuture<Done> end = controlledShutdown(new AtomicBoolean());
 
     node.expectMessageClass(NodeActor.Leave.class).replyTo().tell(new BrokerActor.Left());
@@ -42,7 +42,7 @@ class ControlledShutdownTest {
   }
 
   @Test
-  void a_stopping_node_does_not_wait_for_a_controller_when_none_is_left() throws Exception {
+  void controlled_shutdown_stops_waiting_for_the_controller_when_the_node_becomes_the_last_voter() throws Exception {
     CompletableFuture<Done> waitsForController = controlledShutdown(new AtomicBoolean());
     AtomicBoolean isLast = new AtomicBoolean();
     CompletableFuture<Done> last = controlledShutdown(isLast);

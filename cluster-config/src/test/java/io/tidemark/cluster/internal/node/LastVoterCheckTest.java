@@ -40,20 +40,20 @@ class LastVoterCheckTest {
   }
 
   @Test
-  void a_node_hands_over_while_a_majority_runs() {
+  void a_stopping_node_is_not_the_last_voter_while_a_majority_is_running() {
     assertEquals(false, isLast("b:1", false));
     assertEquals(false, isLast("a:1", false, 2));
   }
 
   @Test
-  void a_node_is_the_last_when_the_others_have_ended_or_are_stopping() {
+  void a_stopping_node_is_the_last_voter_when_the_other_voters_have_exited_or_are_stopping() {
     assertEquals(true, isLast("a:1", false, 1, 2));
     assertEquals(true, isLast(null, true, 2));
     assertEquals(true, isLast("b:1", true, 2), "the controller is stopping, too");
   }
 
   @Test
-  void a_controller_that_still_runs_is_asked() {
+  void a_stopping_node_is_not_the_last_voter_while_the_active_controller_is_still_running() {
     assertEquals(false, isLast("c:1", true, 1));
   }
 }

@@ -61,7 +61,7 @@ class NodeLoggerTest {
   }
 
   @Test
-  void akka_s_own_lines_are_escaped() {
+  void line_breaks_in_akka_log_messages_and_exceptions_are_escaped() {
     log.warning("a\nb");
     log.error(new IllegalStateException("c\nd"), "e\nf");
 
@@ -72,7 +72,7 @@ class NodeLoggerTest {
   }
 
   @Test
-  void akka_s_warning_of_a_wrong_address_is_not_repeated() {
+  void repeated_handshake_warnings_and_flush_timeout_warnings_are_suppressed() {
     log.warning("Dropping Handshake Request from [a]");
     log.warning("Dropping Handshake Request from [b]");
     log.warning("Flush timeout, [3] remaining");
@@ -91,7 +91,7 @@ class NodeLoggerTest {
   }
 
   @Test
-  void unconfirmed_system_messages_are_no_warning_on_a_node_that_shuts_down() {
+  void the_warning_about_pending_system_messages_is_suppressed_during_shutdown() {
     String quarantine = "Association to [a] is irrecoverably failed. Reason: ";
     String unconfirmed = quarantine + "stopped with [1] pending system messages.";
     log.warning(unconfirmed);

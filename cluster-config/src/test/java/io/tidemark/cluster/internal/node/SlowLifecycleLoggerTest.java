@@ -30,7 +30,7 @@ class SlowLifecycleLoggerTest {
   }
 
   @Test
-  void a_slow_start_and_a_slow_stop_say_what_they_wait_for() {
+  void a_slow_startup_and_a_slow_shutdown_log_what_the_node_is_waiting_for() {
     lines.list = new CopyOnWriteArrayList<>();
     lines.start();
     logger.addAppender(lines);

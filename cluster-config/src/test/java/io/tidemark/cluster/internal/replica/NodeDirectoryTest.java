@@ -35,7 +35,7 @@ class NodeDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void a_node_whose_id_is_taken_fails_only_if_the_owner_stays(
+  void a_node_with_a_duplicate_broker_id_fails_unless_it_is_accepted_within_the_grace_period(
       boolean ownerStays, @TempDir Path path) throws IOException {
     ManualTime time = ManualTime.get(kit.system());
     try (StorageDirectory storage = StorageDirectory.open(path, OptionalInt.of(1))) {

@@ -29,7 +29,7 @@ class PeerRequestRouterTest {
           0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0, "", 0, 0));
 
   @Test
-  void a_node_fetches_only_as_its_own_broker() {
+  void a_fetch_that_carries_the_broker_id_of_another_node_is_detected() {
     assertFalse(PeerRequestRouter.isOfOtherBroker(OF_SECOND, SECOND, IMAGE));
     assertTrue(
         PeerRequestRouter.isOfOtherBroker(

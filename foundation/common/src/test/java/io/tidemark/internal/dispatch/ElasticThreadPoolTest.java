@@ -31,7 +31,7 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void many_lanes_share_few_threads() throws Exception {
+  void ten_thousand_task_queues_share_at_most_twenty_threads() throws Exception {
     CountDownLatch done = new CountDownLatch(10_000);
     for (int i = 0; i < 10_000; i++) {
       pool.newLane().execute(done::countDown);
@@ -42,7 +42,7 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void a_task_passes_those_that_wait_read_or_compute() throws Exception {
+  void a_task_runs_although_earlier_tasks_in_its_queue_are_blocked_or_spinning() throws Exception {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       lane.execute(gate::join);
       lane.execute(new FutureTask<>(socket::accept));
@@ -58,7 +58,7 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void an_ordered_lane_holds_up_only_itself() throws Exception {
+  void a_blocked_ordered_queue_delays_only_its_own_tasks() throws Exception {
     List<ElasticThreadPool.TaskQueue> ordered =
         List.of(pool.newOrderedLane(), pool.newOrderedLane());
     ordered.forEach(it -> it.execute(gate::join));
@@ -71,7 +71,7 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void a_full_lane_stops_neither_other_lanes_nor_the_results_that_it_waits_for() throws Exception {
+  void a_queue_at_its_thread_limit_blocks_neither_other_queues_nor_the_results_that_its_tasks_await() throws Exception {
     CountDownLatch entered = new CountDownLatch(ElasticThreadPool.LANE_THREADS);
     for (int i = 0; i < ElasticThreadPool.LANE_THREADS + 10; i++) {
       lane.execute(
@@ -90,7 +90,7 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void many_lanes_of_blocked_calls_stop_neither_callbacks_nor_other_calls() throws Exception {
+  void many_queues_of_blocked_external_calls_starve_neither_callbacks_nor_other_calls() throws Exception {
     for (int i = 0; i < 10; i++) {
       ElasticThreadPool.TaskQueue calls = pool.newCallLane();
       for (int task = 0; task < 64; task++) {
@@ -114,7 +114,7 @@ class ElasticThreadPoolTest {
 
   @Test
   @Tag("long")
-  void idle_threads_end_and_come_back() throws Exception {
+  void idle_threads_terminate_and_new_threads_start_for_later_tasks() throws Exception {
     runAsync(() -> {}, lane).get();
     await().forever().until(() -> threads.stream().noneMatch(Thread::isAlive));
 

@@ -14,7 +14,7 @@ class ForeignStagesTest {
   private final CompletionStage<String> foreign = FutureConverters.asJava(promise.future());
 
   @Test
-  void a_detached_stage_runs_its_callbacks_in_our_own_pool() throws Exception {
+  void a_detached_scala_stage_runs_its_callbacks_in_the_tidemark_callback_pool() throws Exception {
     var seen = ForeignStages.detach(foreign).thenApply(it -> it + Thread.currentThread().getName());
 
     promise.success("reply on ");
@@ -24,7 +24,7 @@ class ForeignStagesTest {
   }
 
   @Test
-  void an_inline_stage_passes_on_the_original_exception_at_once() {
+  void a_stage_detached_inline_propagates_the_original_exception_synchronously() {
     var failure = new IllegalStateException();
     var seen = ForeignStages.detachInline(foreign).handle((value, thrown) -> thrown);
 
@@ -34,7 +34,7 @@ class ForeignStagesTest {
   }
 
   @Test
-  void an_ordinary_stage_is_left_as_it_is() {
+  void detaching_a_plain_completable_future_returns_the_same_instance() {
     var ordinary = new CompletableFuture<String>();
 
     assertThat(ForeignStages.detach(ordinary)).isSameAs(ordinary);

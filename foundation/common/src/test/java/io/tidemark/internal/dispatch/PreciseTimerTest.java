@@ -28,7 +28,7 @@ class PreciseTimerTest {
       long start = System.nanoTime();
       timer.scheduleIn(LATER);
       timer.scheduleIn(0);
-      // On a busy machine the first may come before the second is set; then this says nothing.
+      // On a busy host, the timer may fire before it is rescheduled. The attempt is then repeated.
       inTime = System.nanoTime() - start < LATER;
       new PreciseTimer<>(actor.getRef(), "end").scheduleIn(LATER);
 

@@ -59,7 +59,7 @@ class TidemarkDispatcherTest {
     TestProbe<Message> end = kit.createTestProbe();
     ActorRef<Message> first = passingTo(passingTo(passingTo(end.getRef())));
 
-    // A machine that is busy elsewhere uses up the time that a thread has for it.
+    // Retry, because on a busy host the trampoline's time limit can move the message to the pool.
     end.awaitAssert(
         TIMEOUT,
         () -> {

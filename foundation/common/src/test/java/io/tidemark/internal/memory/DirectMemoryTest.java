@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DirectMemoryTest {
   @Test
-  void the_last_option_sets_the_limit() {
+  void the_last_max_direct_memory_size_option_sets_the_limit() {
     List<String> options = List.of("-XX:MaxDirectMemorySize=1g", "-XX:MaxDirectMemorySize=10M");
 
     assertThat(DirectMemory.limitIn(options)).isEqualTo(10 << 20);

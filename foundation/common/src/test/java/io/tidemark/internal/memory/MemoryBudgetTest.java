@@ -15,7 +15,7 @@ class MemoryBudgetTest {
   private final MemoryBudget budget = new MemoryBudget(10_000);
 
   @Test
-  void an_owner_that_is_refused_leaves_room_for_others() {
+  void an_owner_that_has_reached_its_memory_limit_leaves_room_for_other_owners() {
     MemoryAccount keys = budget.open(MemoryCategory.KEYS, "large");
     while (keys.hasRoom(10)) {
       keys.add(10);
@@ -26,7 +26,7 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void the_other_pools_divide_what_resident_data_leaves() {
+  void the_limits_of_non_resident_categories_add_up_to_the_budget_minus_the_resident_data() {
     budget.open(MemoryCategory.KEYS, "a").set(4_000);
 
     assertEquals(
@@ -38,7 +38,7 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void an_idle_cache_makes_room_for_a_busy_one() {
+  void an_idle_cache_and_a_busy_cache_converge_to_similar_shares_of_the_budget() {
     MemoryAccount idle = budget.open(MemoryCategory.MACHINES, "a");
     MemoryAccount busy = budget.open(MemoryCategory.MACHINES, "a");
     idle.set(2_000);
@@ -57,7 +57,7 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void a_closed_account_holds_nothing() {
+  void closing_an_account_releases_its_memory_and_ignores_later_changes() {
     MemoryAccount account = budget.open(MemoryCategory.READS, "a");
     account.add(5);
     account.close();
@@ -83,7 +83,7 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void producers_leave_room_for_keys_and_the_alert_sees_their_part() {
+  void producer_state_at_its_limit_leaves_room_for_keys_and_shows_in_the_resident_ratio() {
     for (int topic = 0; topic < 50; topic++) {
       MemoryAccount producers = budget.open(MemoryCategory.PRODUCERS, "topic" + topic);
       while (producers.hasRoom(10)) {

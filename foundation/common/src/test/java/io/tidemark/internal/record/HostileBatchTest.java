@@ -127,7 +127,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @CsvSource({"-1,1", "0,-1", "0,2", "-2147483648,0", "5,7"})
-  void counts_that_contradict_each_other_are_rejected(int lastOffsetDelta, int count) {
+  void a_record_count_that_contradicts_the_last_offset_delta_is_rejected(int lastOffsetDelta, int count) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a");
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
     bytes.putInt(BatchLayout.RECORD_COUNT, count);
@@ -139,7 +139,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @ValueSource(longs = {-1, Long.MIN_VALUE, Long.MAX_VALUE})
-  void offsets_outside_of_the_log_are_rejected(long baseOffset) {
+  void a_negative_or_overflowing_base_offset_is_rejected(long baseOffset) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").putLong(0, baseOffset);
 
     var refused =
@@ -163,7 +163,7 @@ class HostileBatchTest {
   }
 
   @Test
-  void a_varint_without_an_end_is_rejected() {
+  void an_unterminated_varint_is_rejected() {
     int[] endless = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 
     assertRefused("varint", RecordBatch.at(payload(1, endless), 0));

@@ -152,7 +152,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void records_of_a_log_append_time_batch_carry_the_logs_time() {
+  void records_of_a_log_append_time_batch_carry_the_append_timestamp() {
     ByteBuffer kafka = Batches.batch(Compression.NONE, "a", "b");
     DefaultRecordBatch batch = (DefaultRecordBatch) onlyBatch(kafka);
 
@@ -164,7 +164,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void a_batch_that_cleaning_has_emptied_has_no_records() {
+  void a_batch_emptied_by_compaction_is_valid_and_has_no_records() {
     ByteBuffer kafka = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
     DefaultRecordBatch.writeEmptyHeader(
         kafka, (byte) 2, 9, (short) 3, 11, 5, 8, 2, TimestampType.CREATE_TIME, 77, false, false);
@@ -177,7 +177,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void offsets_that_cleaning_has_removed_are_skipped() {
+  void a_compacted_batch_with_offset_gaps_is_readable_but_is_rejected_from_a_producer() {
     MemoryRecordsBuilder kafka = kafkaBuilder(Compression.ZSTD, -1, (short) -1, -1, false, false);
     kafka.appendWithOffset(44, Batches.TIMESTAMP, null, "a".getBytes());
     kafka.appendWithOffset(47, Batches.TIMESTAMP, null, "b".getBytes());
@@ -193,7 +193,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void kafka_reads_several_stamped_batches_in_a_row() {
+  void kafka_reads_consecutive_batches_after_offsets_and_leader_epoch_are_assigned() {
     ByteBuffer produced =
         Batches.concatenated(
             Batches.batch(Compression.NONE, "a", "b"), Batches.batch(Compression.GZIP, "c"));

@@ -157,7 +157,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void a_batch_may_grow_to_the_limit_of_its_topic_or_to_64_times_its_size() {
+  void a_batch_may_decompress_to_the_topic_limit_or_64_times_its_size_but_not_beyond_16_mib() {
     RecordBatches.validateProduced(record(Compression.ZSTD, 1_000_000, 0), 1 << 20);
     RecordBatches.validateProduced(record(Compression.SNAPPY, 10_000_000, 0), 1 << 20);
 
@@ -178,7 +178,7 @@ class ProducedBatchesTest {
 
   @ParameterizedTest
   @EnumSource
-  void the_largest_timestamp_and_the_flags_of_a_header_are_corrected(Compression compression) {
+  void validation_corrects_the_max_timestamp_and_attribute_flags_on_a_copy_of_the_batch(Compression compression) {
     RecordBatchBuilder builder = new RecordBatchBuilder(compression, 16);
     List.of(10L, 30L, 20L).forEach(time -> builder.append(time, null, null, List.of()));
     ByteBuffer right = builder.build(0, -1);

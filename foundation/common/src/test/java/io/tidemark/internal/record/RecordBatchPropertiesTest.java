@@ -40,7 +40,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 300)
-  void sizes_are_known_before_building(@ForAll("records") List<Record> records) {
+  void the_size_estimate_is_an_upper_bound_before_an_append_and_exact_before_the_build(@ForAll("records") List<Record> records) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 0);
     for (Record r : records) {
       int alone = RecordBatchBuilder.bytesOfOne(r.key(), r.value(), r.headers());
@@ -56,12 +56,12 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 500)
-  void the_size_of_a_text_is_the_number_of_its_encoded_bytes(@ForAll String text) {
+  void utf8_length_equals_the_number_of_encoded_bytes(@ForAll String text) {
     assertEquals(text.getBytes(StandardCharsets.UTF_8).length, Utf8Length.length(text));
   }
 
   @Property(tries = 20)
-  void every_flipped_bit_under_the_checksum_is_found(
+  void every_flipped_bit_in_the_checksummed_region_is_detected(
       @ForAll Compression compression, @ForAll("shortRecords") List<Record> records) {
     ByteBuffer bytes = Batches.builder(compression, records).build(0, -1);
     for (int bit = BatchLayout.ATTRIBUTES * 8; bit < bytes.limit() * 8; bit++) {
@@ -75,7 +75,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 50)
-  void every_truncation_is_found(
+  void a_truncation_inside_a_batch_is_detected_at_every_length(
       @ForAll Compression compression, @ForAll("shortRecords") List<Record> records) {
     ByteBuffer batch = Batches.builder(compression, records).build(0, -1);
     ByteBuffer two = Batches.concatenated(batch, batch);
@@ -138,7 +138,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 100)
-  void stamping_sets_offsets_on_a_copy_and_keeps_it_valid(
+  void assigning_offsets_and_leader_epoch_yields_a_valid_copy_and_leaves_the_input_unchanged(
       @ForAll Compression compression,
       @ForAll @Size(min = 1, max = 4) List<@Size(min = 1, max = 5) List<String>> values,
       @ForAll @LongRange(min = 0, max = Long.MAX_VALUE / 2) long baseOffset,

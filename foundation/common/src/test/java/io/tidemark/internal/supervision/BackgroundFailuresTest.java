@@ -25,7 +25,7 @@ class BackgroundFailuresTest {
   }
 
   @Test
-  void the_list_is_bounded() {
+  void the_number_of_failures_and_the_length_of_their_reasons_are_bounded() {
     for (int i = 0; i < 1_000; i++) {
       failures.report("Job " + i, "x".repeat(10_000));
     }

@@ -48,7 +48,7 @@ class FatalFailureMonitorTest {
   }
 
   @Test
-  void an_exception_of_a_vital_actor_is_the_reason_of_the_failure() {
+  void an_exception_in_an_actor_with_the_fail_node_policy_fails_the_node_and_is_named_as_the_reason() {
     spawn(ActorFailurePolicy.FAIL_NODE, worker).tell(FatalFailureMonitorTest::bug);
 
     assertEquals(
@@ -56,14 +56,14 @@ class FatalFailureMonitorTest {
   }
 
   @Test
-  void an_exception_at_its_start_counts_too() {
+  void an_exception_during_actor_setup_fails_the_node() {
     spawn(ActorFailurePolicy.FAIL_NODE, Behaviors.setup(context -> bug()));
 
     assertThat(reason()).endsWith("bug");
   }
 
   @Test
-  void akka_logs_the_exception_of_a_restarted_actor_escaped() {
+  void the_exception_of_a_restarted_actor_is_logged_with_line_breaks_escaped() {
     ActorRef<Runnable> actor = spawn(ActorFailurePolicy.RESTART, worker);
 
     LoggingTestKit.error("a\\u000ab")
@@ -79,14 +79,14 @@ class FatalFailureMonitorTest {
   }
 
   @Test
-  void so_does_an_exception_of_a_thread() {
+  void an_exception_in_a_monitored_thread_fails_the_node() {
     supervisor.start("writer", FatalFailureMonitorTest::bug);
 
     assertEquals("Tidemark's thread writer has failed: java.lang.AssertionError: bug", reason());
   }
 
   @Test
-  void restarts_that_do_not_help_fail_the_node() {
+  void an_actor_that_exceeds_the_restart_limit_fails_the_node() {
     ActorRef<Runnable> actor = spawn(ActorFailurePolicy.RESTART, worker);
     failTimes(actor, ActorFailurePolicy.MAX_RESTARTS, 12);
     assertFalse(supervisor.hasFailed());
@@ -98,14 +98,14 @@ class FatalFailureMonitorTest {
 
   @Test
   @Tag("long")
-  void rare_failures_do_not_add_up() {
+  void infrequent_actor_failures_do_not_reach_the_restart_limit() {
     failTimes(spawn(ActorFailurePolicy.RESTART, worker), ActorFailurePolicy.MAX_RESTARTS + 1, 30);
 
     assertFalse(supervisor.hasFailed());
   }
 
   @Test
-  void an_applications_code_cannot_fail_the_node() {
+  void an_actor_with_the_keep_restarting_policy_is_reported_but_never_fails_the_node() {
     failTimes(
         spawn(ActorFailurePolicy.KEEP_RESTARTING, worker), ActorFailurePolicy.MAX_RESTARTS + 1, 12);
 
@@ -115,7 +115,7 @@ class FatalFailureMonitorTest {
   }
 
   @Test
-  void an_actor_may_stop_itself() {
+  void an_actor_that_stops_itself_does_not_fail_the_node() {
     ActorRef<String> actor =
         spawn(ActorFailurePolicy.RESTART, Behaviors.receiveMessage(it -> Behaviors.stopped()));
 
@@ -126,7 +126,7 @@ class FatalFailureMonitorTest {
   }
 
   @Test
-  void the_end_of_the_system_is_no_failure() {
+  void terminating_the_actor_system_does_not_fail_the_node() {
     failTimes(spawn(ActorFailurePolicy.RESTART, worker), 1, 1);
 
     kit.shutdownTestKit();

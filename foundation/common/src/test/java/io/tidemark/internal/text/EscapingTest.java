@@ -69,7 +69,7 @@ class EscapingTest {
   }
 
   @Test
-  void only_the_format_can_end_a_printed_line() {
+  void the_printer_escapes_line_breaks_in_arguments_but_not_in_the_format_string() {
     var bytes = new ByteArrayOutputStream();
     var printer = new EscapingPrinter(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     printer.printf("%d%n%s%n", 1, HOSTILE);

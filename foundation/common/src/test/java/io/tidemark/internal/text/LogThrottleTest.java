@@ -25,14 +25,14 @@ class LogThrottleTest {
   }
 
   @Test
-  void one_condition_does_not_hide_another() {
+  void different_conditions_are_throttled_independently() {
     throttle.record("disk", 0);
 
     assertEquals(LOGGED, throttle.record("network", 1));
   }
 
   @Test
-  void many_passing_conditions_displace_each_other_but_not_a_lasting_one() {
+  void transient_conditions_evict_each_other_from_the_throttle_but_not_a_recurring_condition() {
     throttle.record("lasting", 0);
     for (int i = 0; i < LogThrottle.MAX_CONDITIONS; i++) {
       throttle.record("passing " + i, 0);

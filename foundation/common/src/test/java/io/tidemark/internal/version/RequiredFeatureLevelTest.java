@@ -22,14 +22,14 @@ class RequiredFeatureLevelTest {
       @SinceFeatureLevel(value = 5, ignorable = true) long hint) {}
 
   @Test
-  void a_record_needs_the_highest_level_of_all_that_it_contains() {
+  void a_record_requires_the_highest_feature_level_of_its_nested_values() {
     assertEquals(1, RequiredFeatureLevel.of(new Grown(List.of(Color.RED), 0, 0)));
     assertEquals(2, RequiredFeatureLevel.of(new Grown(List.of(Color.RED, new Added()), 0, 0)));
     assertEquals(3, RequiredFeatureLevel.of(new Grown(Map.of(new Added(), Color.BLUE), 0, 0)));
   }
 
   @Test
-  void a_new_field_needs_its_level_only_if_it_has_a_value_that_older_builds_must_not_drop() {
+  void a_new_field_requires_its_feature_level_only_if_it_is_set_and_not_ignorable() {
     assertEquals(4, RequiredFeatureLevel.of(new Grown(null, 7, 0)));
     assertEquals(1, RequiredFeatureLevel.of(new Grown(null, 0, 7)));
   }

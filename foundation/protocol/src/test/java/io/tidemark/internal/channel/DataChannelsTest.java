@@ -149,7 +149,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void requests_and_answers_of_any_size_arrive_whole_and_each_senders_in_order() {
+  void requests_and_responses_of_any_size_arrive_intact_and_in_order_per_sender() {
     DataChannels channels = DataChannels.get(requesting.system());
     awaitAnswer(channels, answering);
     long seed = ThreadLocalRandom.current().nextLong();
@@ -233,7 +233,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void where_no_connection_can_be_made_the_actor_systems_transport_takes_over() {
+  void requests_fall_back_to_artery_if_the_data_port_is_unreachable() {
     assertAnswersAlthoughItNames(1);
   }
 
@@ -366,7 +366,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void no_reply_reaches_an_actor_that_did_not_ask_and_no_answer_goes_to_another_node() {
+  void unsolicited_responses_and_requests_with_a_reply_address_on_another_node_are_dropped() {
     DataChannels channels = DataChannels.get(requesting.system());
     awaitAnswer(channels, answering);
     TestProbe<ReplicaMessage> victim = answering.createTestProbe();

@@ -81,7 +81,7 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Test
-  void requests_for_10000_partitions_need_one_look_up_and_keep_their_order() {
+  void requests_for_10000_partitions_need_one_lookup_and_keep_their_order() {
     ask(10_000);
     route.located(new Located(replicas.getRef(), PORT));
     route.connected(byConnection::add);
@@ -111,7 +111,7 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Test
-  void requests_wait_only_once_for_a_port_that_is_unreachable() {
+  void after_one_connect_timeout_requests_fall_back_to_artery_without_waiting_again() {
     ask(3);
     route.located(new Located(replicas.getRef(), PORT));
     pass(SECOND);
@@ -125,7 +125,7 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Test
-  void without_a_connection_no_request_goes_to_a_ref_that_may_be_outdated() {
+  void without_a_connection_requests_wait_for_a_lookup_instead_of_using_an_expired_actor_ref() {
     TestInbox<ReplicaMessage> restarted = TestInbox.create();
     route.located(new Located(replicas.getRef(), 0));
     pass(NodeRoute.REF_NANOS);
@@ -138,7 +138,7 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Test
-  void after_the_loss_of_a_connection_requests_wait_for_the_next_look_up() {
+  void after_the_loss_of_a_connection_requests_wait_for_the_next_lookup() {
     route.located(new Located(replicas.getRef(), PORT));
     route.connected(byConnection::add);
     route.disconnected();
@@ -150,7 +150,7 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Test
-  void a_request_that_does_not_fit_into_a_frame_delays_no_other() {
+  void a_request_too_large_for_a_frame_falls_back_to_artery_without_delaying_other_requests() {
     route.connected(request -> request.requestId() != 0 && byConnection.add(request));
 
     ask(3);

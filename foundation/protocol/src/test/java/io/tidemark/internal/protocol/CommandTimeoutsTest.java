@@ -9,7 +9,7 @@ class CommandTimeoutsTest {
   private static final long MS = 1_000_000;
 
   @Test
-  void a_time_never_ends_late_and_at_most_a_sixteenth_early() {
+  void an_encoded_timeout_never_expires_late_and_at_most_a_sixteenth_early() {
     for (long ms = 1; ms < 480_000; ms += 1 + ms / 100) {
       long nanos = ms * MS;
       CommandTimeouts times = CommandTimeouts.of(1, it -> nanos);
@@ -20,7 +20,7 @@ class CommandTimeoutsTest {
   }
 
   @Test
-  void a_time_in_the_past_is_over_and_a_very_long_one_never() {
+  void a_negative_timeout_is_already_expired_and_a_ten_minute_timeout_never_expires() {
     assertTrue(CommandTimeouts.of(1, it -> -5 * MS).isOver(0, 0));
     assertFalse(CommandTimeouts.of(1, it -> 600_000 * MS).isOver(0, Long.MAX_VALUE));
   }

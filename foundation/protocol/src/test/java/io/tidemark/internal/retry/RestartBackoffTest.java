@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 
 class RestartBackoffTest {
   @Test
-  void restarts_that_do_not_help_end() {
+  void frequent_failures_double_the_backoff_and_stop_the_restarts_after_seven_attempts() {
     assertEquals(List.of(1L, 2L, 4L, 8L, 16L, 32L, 60L), pausesIfEachRunLasts(59));
   }
 
   @Test
-  void rare_failures_do_not_add_up() {
+  void failures_more_than_a_minute_apart_reset_the_backoff() {
     assertEquals(Collections.nCopies(10, 1L), pausesIfEachRunLasts(61));
   }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class RetryTest {
   @Test
-  void a_wait_doubles_up_to_its_limit_and_starts_again_after_a_reset() {
+  void backoff_doubles_up_to_its_limit_and_starts_again_after_a_reset() {
     Backoff backoff = new Backoff(3, 13);
 
     assertEquals(List.of(3L, 6L, 12L, 13L, 13L), Stream.generate(backoff::next).limit(5).toList());
@@ -21,7 +21,7 @@ class RetryTest {
   }
 
   @Test
-  void an_answer_counts_after_repetitions_and_pauses_but_not_for_the_next_question() {
+  void a_request_id_stays_valid_across_retries_but_not_for_the_next_request() {
     RetryState request = new RetryState(new RequestIdGenerator(0));
     long id = request.send(10);
 
@@ -35,7 +35,7 @@ class RetryTest {
   }
 
   @Test
-  void a_table_is_bounded_and_ends_a_call_once_even_if_another_calls_end_removes_it() {
+  void in_flight_requests_are_bounded_and_a_request_removed_by_a_timeout_callback_does_not_time_out_too() {
     InFlightRequests<String> calls = new InFlightRequests<>(new RequestIdGenerator(0), 2);
     calls.add("first", 10);
     long second = calls.add("second", 10).id();

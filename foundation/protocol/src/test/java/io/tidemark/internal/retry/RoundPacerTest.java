@@ -28,14 +28,14 @@ class RoundPacerTest {
   }
 
   @Test
-  void a_round_waits_until_the_callers_have_returned() {
+  void a_round_waits_until_it_has_as_many_requests_as_the_previous_round() {
     round(100, 500 * US);
     assertFalse(pacer.tryStart(99, false, now));
     assertTrue(pacer.tryStart(100, false, now));
   }
 
   @Test
-  void few_callers_and_a_call_after_a_pause_never_wait() {
+  void a_round_starts_immediately_after_a_small_round_or_an_idle_period() {
     round(7, MS);
     assertEquals(0, round(1, MS));
     round(100, MS);
@@ -44,7 +44,7 @@ class RoundPacerTest {
   }
 
   @Test
-  void rounds_seldom_wait_for_callers_that_do_not_return() {
+  void rounds_rarely_linger_if_the_expected_requests_keep_failing_to_arrive() {
     int waits = 0;
     for (int i = 0; i < 1_000; i++) {
       round(100, 20 * MS);
@@ -56,7 +56,7 @@ class RoundPacerTest {
   }
 
   @Test
-  void on_a_fast_network_only_a_full_round_follows_another() {
+  void on_a_fast_network_only_a_full_round_may_overlap_the_round_in_flight() {
     round(1, 500 * US);
     assertTrue(pacer.tryStart(1, false, now));
     assertFalse(pacer.tryStart(999, false, now + MS));
@@ -65,7 +65,7 @@ class RoundPacerTest {
   }
 
   @Test
-  void busy_processors_are_not_taken_for_a_slow_network() {
+  void a_slow_round_with_a_fast_latency_probe_is_not_mistaken_for_a_slow_network() {
     round(1, 6 * MS);
     pacer.probed(now - 1_200 * US, now);
     assertTrue(pacer.tryStart(1, false, now));
@@ -83,7 +83,7 @@ class RoundPacerTest {
   }
 
   @Test
-  void it_follows_a_network_that_becomes_slow_and_fast_again() {
+  void the_pacer_detects_that_the_network_becomes_slow_and_then_fast_again() {
     round(1, 500 * US);
     while (now < 10_100 * MS) {
       round(1, 20 * MS);

@@ -71,7 +71,7 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void every_request_of_a_client_is_audited_unless_it_is_known_not_to_administer() {
+  void every_client_request_is_audited_unless_it_is_listed_as_non_administrative() {
     Stream<String> unaudited =
         Stream.of(
                 ControllerRequest.class,
@@ -125,7 +125,7 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void a_discard_is_audited_even_behind_ordinary_and_malformed_commands() {
+  void a_discard_timer_command_is_audited_even_after_ordinary_and_malformed_commands_in_its_batch() {
     assertThat(
             passes(
                 GUEST,
@@ -141,14 +141,14 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void only_nodes_send_the_commands_of_an_outbox() {
+  void outbox_commands_are_rejected_from_clients_and_accepted_from_the_local_application() {
     assertThat(passes(OPERATOR, command(MachineOperation.HANDLE), command(MachineOperation.OUTBOX)))
         .isFalse();
     assertThat(passes(Caller.APPLICATION, command(MachineOperation.OUTBOX))).isTrue();
   }
 
   @Test
-  void offset_resets_are_audited_with_a_limit_that_does_not_apply_to_outboxes() {
+  void audit_lines_for_offset_resets_are_rate_limited_except_for_outbox_groups() {
     for (int i = 0; i < 12; i++) {
       passes(GUEST, reset("billing"));
       passes(OPERATOR, reset(OUTBOX));
@@ -159,7 +159,7 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void every_commit_that_needs_no_membership_is_audited() {
+  void every_offset_commit_that_needs_no_group_membership_is_audited() {
     var producer = new TransactionalProducer("transfers", 1, (short) 0, false);
     var commits =
         List.of(
@@ -195,7 +195,7 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void internal_topics_and_transactional_ids_are_reserved() {
+  void only_operators_may_change_internal_topics_and_no_client_may_use_an_outbox_transactional_id() {
     assertThat(gate.allows(OPERATOR, RequiredPermission.transactionalId(Operation.WRITE, OUTBOX)))
         .isFalse();
     for (String topic :
@@ -293,7 +293,7 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void the_requests_of_backups_and_those_between_standbys_are_reserved_for_nodes() {
+  void backup_requests_and_requests_between_standbys_are_reserved_for_nodes() {
     Stream<String> openToClients =
         Stream.of(SessionRequest.class, BackupRequest.class)
             .flatMap(AdministrativeRequestsTest::recordsOf)

@@ -24,7 +24,7 @@ class ClientMemoryLimiterTest {
   }
 
   @Test
-  void the_principal_that_holds_most_loses_its_largest_connection() {
+  void above_the_memory_limit_the_principal_that_buffers_the_most_loses_its_largest_connection() {
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 100);
     List<Held> all =
@@ -39,7 +39,7 @@ class ClientMemoryLimiterTest {
   }
 
   @Test
-  void waiting_requests_of_one_principal_delay_no_other() {
+  void a_principal_with_too_many_pending_request_bytes_is_blocked_but_other_principals_are_not() {
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 200);
 

@@ -32,7 +32,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void authenticated_connections_stay_and_new_ones_wait_for_room() {
+  void at_the_limit_new_connections_are_rejected_and_authenticated_connections_are_never_evicted() {
     ConnectionLimits<String> limits = new ConnectionLimits<>(new ConnectionLimits.Maximum(2, 1));
     limits.add("idle", host(1));
 

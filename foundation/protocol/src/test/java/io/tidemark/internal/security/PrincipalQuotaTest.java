@@ -12,7 +12,7 @@ class PrincipalQuotaTest {
       new PrincipalQuota(new PrincipalQuota.Rates(1_000, 100, 10), 0);
 
   @Test
-  void the_limit_that_is_exceeded_most_decides_the_wait() {
+  void the_most_exceeded_quota_determines_the_throttle_time() {
     IntStream.range(0, 20).forEach(i -> quota.received(0, 0));
     assertEquals(SECOND, quota.waitNanos(0));
     quota.received(3_000, 0);
@@ -23,7 +23,7 @@ class PrincipalQuotaTest {
   }
 
   @Test
-  void an_idle_client_saves_up_one_second_at_most() {
+  void an_idle_client_accumulates_at_most_one_second_of_quota() {
     quota.received(2_000, 100 * SECOND);
 
     assertEquals(SECOND, quota.waitNanos(100 * SECOND));

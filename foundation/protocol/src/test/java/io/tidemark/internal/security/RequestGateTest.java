@@ -139,7 +139,7 @@ class RequestGateTest {
   }
 
   @Test
-  void a_null_is_refused_unless_it_has_a_meaning() {
+  void a_request_with_a_null_field_is_rejected_unless_the_field_is_optional() {
     List<Object> passed = new ArrayList<>();
 
     gate.pass(
@@ -173,7 +173,7 @@ class RequestGateTest {
   }
 
   @Test
-  void all_rights_on_a_topic_do_not_allow_a_delivery_of_messages() {
+  void delivering_state_machine_messages_requires_the_cluster_action_permission() {
     var delivery = new DeliverMessages(ORDERS, LengthPrefixedList.NONE);
     new RequestGate(
             (caller, access) -> !access.equals(RequiredPermission.CLUSTER_ACTION),

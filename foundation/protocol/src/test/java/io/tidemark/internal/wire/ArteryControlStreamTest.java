@@ -60,7 +60,7 @@ class ArteryControlStreamTest {
   }
 
   @Test
-  void an_answer_overtakes_a_slow_message_and_reaches_only_the_incarnation_that_asked() {
+  void a_response_overtakes_a_slow_message_and_reaches_only_the_requesting_actor_incarnation() {
     join();
 
     assertAnswerOvertakes();
@@ -68,7 +68,7 @@ class ArteryControlStreamTest {
 
   @Test
   @Tag("long")
-  void a_member_that_only_others_cannot_reach_keeps_the_control_stream() {
+  void the_control_stream_is_still_used_for_a_member_that_only_other_nodes_report_as_unreachable() {
     join();
     Address peer = receiver.system().address();
     await(() -> cluster.state().members().count(it -> it.status() == MemberStatus.up()) == 2);
@@ -105,7 +105,7 @@ class ArteryControlStreamTest {
   }
 
   @Test
-  void messages_to_a_node_that_is_no_member_do_not_fill_the_control_queue() {
+  void messages_to_a_non_member_do_not_fill_the_control_queue() {
     receiver.shutdownTestKit();
 
     assertOrdinaryQueueOverflows();

@@ -21,7 +21,7 @@ class ClientClusterCheckTest {
   }
 
   @Test
-  void a_client_never_changes_to_a_stranger_or_an_older_generation() {
+  void a_client_rejects_a_different_cluster_and_an_older_generation_of_its_own_cluster() {
     assertTrue(accepts(null, 0, null, false));
     assertTrue(accepts(FIRST, 5, null, false));
 
@@ -31,7 +31,7 @@ class ClientClusterCheckTest {
   }
 
   @Test
-  void a_client_follows_a_recovery_or_a_restore_only_when_its_cluster_is_gone() {
+  void a_client_switches_to_a_recovered_or_restored_cluster_only_when_its_current_cluster_is_gone() {
     assertTrue(accepts(FIRST, 0, null, false));
 
     assertFalse(accepts(FIRST, 5, null, false));
@@ -42,7 +42,7 @@ class ClientClusterCheckTest {
   }
 
   @Test
-  void a_client_follows_a_second_restore_but_no_earlier_one() {
+  void a_client_of_a_restored_cluster_accepts_a_later_restore_but_not_an_earlier_restore() {
     assertTrue(accepts(SECOND, 0, new Restored(FIRST, 10), false));
     assertFalse(accepts(new UUID(3, 3), 0, new Restored(FIRST, 9), true));
     assertTrue(accepts(new UUID(4, 4), 0, new Restored(FIRST, 11), true));

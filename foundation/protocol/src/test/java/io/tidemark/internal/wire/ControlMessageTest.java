@@ -23,13 +23,13 @@ class ControlMessageTest {
   }
 
   @Test
-  void a_message_without_a_name_is_refused() {
+  void registering_a_message_class_without_a_name_fails() {
     assertThrows(
         IllegalArgumentException.class, () -> new ControlMessageRegistry(List.of(Nameless.class)));
   }
 
   @Test
-  void two_messages_with_the_same_name_are_refused() {
+  void registering_two_message_classes_with_the_same_name_fails() {
     assertThrows(
         IllegalArgumentException.class,
         () -> new ControlMessageRegistry(List.of(ReplicaMessage.class, Clashing.class)));
@@ -60,7 +60,7 @@ class ControlMessageTest {
   }
 
   @Test
-  void error_codes_pass_the_serializer_of_an_actor_system() {
+  void every_error_code_survives_a_serialization_round_trip() {
     ActorTestKit kit = ActorTestKit.create();
     try {
       for (ErrorCode code : ErrorCode.values()) {

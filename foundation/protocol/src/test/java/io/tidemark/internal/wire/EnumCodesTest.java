@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class EnumCodesTest {
   @Test
-  void each_constant_keeps_its_code_and_other_codes_are_refused() {
+  void each_enum_constant_keeps_its_wire_code_and_unknown_codes_are_rejected() {
     assertCodes(List.of(Acks.NONE, Acks.LEADER, Acks.ALL), EnumCodes::of, EnumCodes::acks);
     assertCodes(
         List.of(IsolationLevel.READ_UNCOMMITTED, IsolationLevel.READ_COMMITTED),

@@ -163,7 +163,7 @@ class WireSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void a_lent_buffer_of_another_byte_order_holds_the_same_bytes(ReplicaMessage.Data message) {
+  void serializing_into_a_little_endian_buffer_gives_the_same_bytes_and_keeps_the_byte_order(ReplicaMessage.Data message) {
     ByteBuffer lent = ByteBuffer.allocate(4_096).order(ByteOrder.LITTLE_ENDIAN);
 
     serializer.toBinary(message, lent);
@@ -187,7 +187,7 @@ class WireSerializerTest {
   }
 
   @Test
-  void a_newer_version_is_named() {
+  void a_message_with_a_newer_version_is_rejected_with_the_version_in_the_error() {
     ReplicaMessage.Data message =
         new ReplicaMessage.Reply(1, OffsetsForLeaderEpochResponse.failed(ErrorCode.NONE));
     byte[] bytes = serializer.toBinary(message);

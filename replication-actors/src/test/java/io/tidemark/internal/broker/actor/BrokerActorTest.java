@@ -137,7 +137,7 @@ class BrokerActorTest {
   }
 
   @Test
-  void a_proposal_goes_to_the_controller_in_a_batch_and_its_leader_gets_its_own_answer() {
+  void an_isr_proposal_is_forwarded_in_a_batch_and_the_leader_gets_its_individual_response() {
     TestProbe<ReplicaMessage.ControllerAnswered> leader = kit.createTestProbe();
     AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
     ControllerResponse answer = new ControllerResponse.Failed(ErrorCode.INELIGIBLE_REPLICA, "");
@@ -175,7 +175,7 @@ class BrokerActorTest {
   }
 
   @Test
-  void a_failed_replica_is_described_with_its_error_and_the_question_does_not_start_it() {
+  void describing_a_failed_replica_returns_its_error_without_starting_the_replica() {
     broker.tell(new ReplicaFailed(PARTITION, 1, "a bit flipped", true));
     TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
 
@@ -186,7 +186,7 @@ class BrokerActorTest {
   }
 
   @Test
-  void heartbeats_continue_while_the_log_file_hangs() throws InterruptedException {
+  void heartbeats_continue_while_the_logging_appender_hangs() throws InterruptedException {
     Semaphore blocked = new Semaphore(0);
     CompletableFuture<Void> disk = new CompletableFuture<>();
     AppenderBase<ILoggingEvent> file =

@@ -47,7 +47,7 @@ class LogFileEffectExecutorTest {
   }
 
   @Test
-  void a_retry_starts_no_read_until_the_first_read_has_ended() {
+  void a_retried_range_request_starts_no_read_until_the_first_read_has_finished() {
     request(2, 0);
     request(2, 0);
     assertThat(reads).hasSize(1);
@@ -58,7 +58,7 @@ class LogFileEffectExecutorTest {
   }
 
   @Test
-  void another_broker_that_needs_the_same_range_is_not_taken_for_a_retry() {
+  void a_request_for_the_same_range_from_another_broker_is_not_treated_as_a_retry() {
     request(2, 0);
     request(3, 0);
 

@@ -13,7 +13,7 @@ class CandidacyDelayTest {
   private final CandidacyDelay delay = new CandidacyDelay();
 
   @Test
-  void a_node_that_peers_cannot_reach_asks_for_votes_only_if_nobody_else_wins_in_time() {
+  void a_pre_vote_is_allowed_only_after_the_candidacy_delay() {
     assertFalse(delay.allowsPreVote(EPOCH, 0));
     assertFalse(delay.allowsPreVote(EPOCH, DELAY_NANOS - 1));
     assertTrue(delay.allowsPreVote(EPOCH, DELAY_NANOS));

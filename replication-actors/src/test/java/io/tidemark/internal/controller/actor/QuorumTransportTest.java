@@ -88,10 +88,10 @@ class QuorumTransportTest {
     return Cluster.get(system).selfMember().address().hostPort().replaceFirst(".*@", "");
   }
 
-  /** The transport gives the refs that it sees often numbers, also that of an actor not there. */
+  /** Artery compresses frequently used actor refs, even the ref of an actor that does not exist yet. */
   @Test
   @Tag("long")
-  void a_member_that_was_not_there_at_the_first_message_gets_all_the_later_ones() {
+  void a_member_that_starts_after_messages_to_it_were_dead_lettered_receives_later_messages() {
     TestProbe<DeadLetter> lost = late.createDeadLetterProbe();
     TestProbe<Integer> epochs = late.createTestProbe();
     early.spawn(writer(addressOf(late.system())));
@@ -113,7 +113,7 @@ class QuorumTransportTest {
   }
 
   @Test
-  void the_response_to_a_request_for_a_log_end_reaches_the_controller() {
+  void the_response_to_a_log_end_request_reaches_the_controller() {
     PartitionId partition = new PartitionId(new UUID(1, 1), 0);
     var response =
         new ReplicaMessage.LogEndDescribed(

@@ -62,7 +62,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_new_cluster_starts_at_the_highest_level_of_all_its_voters() {
+  void a_new_cluster_starts_at_the_highest_feature_level_that_all_voters_support() {
     for (BuildVersion last : List.of(OLD, NEW)) {
       controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 0);
       run(NEW, 1, 2);
@@ -75,7 +75,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_new_cluster_does_not_wait_for_ever_for_a_voter() {
+  void a_new_cluster_sets_its_feature_level_after_a_timeout_if_a_voter_never_registers() {
     controller = new ControllerFixture(ControllerSettings.DEFAULT, NEW, 0);
     run(NEW, 1, 2);
 
@@ -96,7 +96,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_restore_writes_no_record_before_its_level() {
+  void a_decision_with_a_record_above_the_current_feature_level_is_rejected_and_appends_nothing() {
     controller.send(
         new ControllerInput.Decide(
             -7,
@@ -112,7 +112,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_raised_level_allows_the_new_record_and_keeps_the_old_build_out() {
+  void a_raised_level_allows_new_record_types_and_rejects_the_registration_of_an_old_build() {
     run(NEW, 1, 2, 3);
     ControllerResponse raised = new ControllerResponse.LevelRaised(ErrorCode.NONE, 2);
 
@@ -128,7 +128,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_build_that_has_dropped_the_clusters_level_learns_which_level_to_raise_to() {
+  void a_build_that_no_longer_supports_the_cluster_level_is_rejected_with_the_level_to_raise_to() {
     ControllerResponse refusal = register(1, new BuildVersion("3.0", 2, 3));
 
     assertTrue(
@@ -136,7 +136,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void an_old_node_holds_the_level_back_until_it_is_unregistered() {
+  void a_node_with_an_old_build_blocks_raising_the_level_until_it_is_unregistered() {
     run(NEW, 1, 2);
     run(OLD, 3);
     controller.die(3);
@@ -148,7 +148,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_node_that_stops_or_is_down_holds_the_level_back_because_it_may_be_rolling_back() {
+  void a_stopping_or_crashed_node_blocks_raising_the_level_because_it_may_be_rolling_back() {
     run(NEW, 1, 2, 3);
     controller.leave(3);
     assertThat(controller.message(new RaiseLevel())).contains("node 3 is not in service");
@@ -158,7 +158,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_controller_that_was_rolled_back_does_not_trust_its_last_registration() {
+  void a_rolled_back_controller_blocks_raising_the_level_although_all_registrations_show_the_new_build() {
     controller = new ControllerFixture(ControllerSettings.DEFAULT, OLD, 1);
     run(NEW, 1, 2, 3);
 
@@ -166,7 +166,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void the_level_rises_by_itself_after_the_set_time_without_a_roll_back_or_an_absent_node() {
+  void the_level_is_raised_automatically_after_the_delay_unless_a_node_rolls_back_or_is_down() {
     ControllerSettings usual = ControllerSettings.DEFAULT;
     controller =
         new ControllerFixture(
@@ -194,7 +194,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_snapshot_begins_with_the_level_and_keeps_the_builds() {
+  void a_snapshot_begins_with_the_feature_level_and_keeps_the_build_versions() {
     run(NEW, 1);
     run(OLD, 2);
     ByteBuffer snapshot = MetadataSnapshotCodec.of(controller.image);
@@ -207,7 +207,7 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_node_stops_reading_the_metadata_at_a_level_above_its_own() {
+  void reading_metadata_with_an_unsupported_feature_level_fails_and_names_the_required_version() {
     FeatureLevel later = new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0");
     ByteBuffer batch =
         MetadataBatchCodec.batchOf(List.of(new MetadataRecord.FeatureLevelSet(later)), 0);

@@ -30,7 +30,7 @@ class FailedDecisionTest {
 
   /** DescribeQuorum stands for any kind of request that has no branch in the controller. */
   @Test
-  void a_request_that_throws_fails_alone() {
+  void an_exception_while_handling_a_request_fails_only_that_request() {
     assertEquals(
         UnexpectedServerError.ERROR, controller.error(new ControllerRequest.DescribeQuorum()));
     assertFailedAlone();
@@ -49,7 +49,7 @@ class FailedDecisionTest {
   }
 
   @Test
-  void healing_that_throws_does_not_stop_the_controller() {
+  void an_exception_in_the_self_healing_planner_does_not_stop_the_controller() {
     controller.planner =
         image -> {
           throw new IllegalStateException("a bug");

@@ -95,7 +95,7 @@ class LoadedStandbysTest {
   }
 
   @Test
-  void the_old_replica_leads_until_the_new_one_has_loaded() {
+  void the_old_replica_keeps_leading_until_the_standby_on_the_new_replica_has_loaded() {
     host(2);
     assertEquals(List.of(2, 1), replicasAfterCatchingUp());
     assertEquals(1, cluster.state(partition).leader());
@@ -109,7 +109,7 @@ class LoadedStandbysTest {
   }
 
   @Test
-  void a_new_controller_keeps_waiting_before_the_first_heartbeats() {
+  void a_new_controller_keeps_waiting_for_the_new_standby_before_the_old_replica_has_sent_a_heartbeat() {
     host(2);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
     // Node 2 reports that it is still loading, so the wait for external calls does not apply.
@@ -119,12 +119,12 @@ class LoadedStandbysTest {
   }
 
   @Test
-  void a_node_that_does_not_run_the_type_is_not_awaited() {
+  void a_reassignment_does_not_wait_for_a_node_that_does_not_run_the_state_machine_type() {
     assertEquals(List.of(2), replicasAfterCatchingUp());
   }
 
   @Test
-  void an_old_replica_that_is_no_longer_loaded_is_not_kept() {
+  void a_reassignment_completes_at_once_if_the_standby_on_the_old_replica_is_no_longer_loaded() {
     host(2);
     cluster.beat(1);
 
@@ -132,7 +132,7 @@ class LoadedStandbysTest {
   }
 
   @Test
-  void an_old_replica_that_has_died_is_not_kept() {
+  void a_reassignment_completes_at_once_if_the_old_replica_has_crashed() {
     host(2);
     cluster.catchUp();
     cluster.die(1);

@@ -109,7 +109,7 @@ class PartitionLeaderElectionTest {
   }
 
   @Test
-  void an_unclean_election_forgets_the_elr_and_marks_recovery() {
+  void an_unclean_election_clears_the_elr_and_marks_the_partition_as_recovering() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1), -1);
     assertEquals(Optional.empty(), election(UNCLEAN, 2, 3).elect(before), "not without asking");
     PartitionState after = election(UNCLEAN, 2, 3).electUncleanly(before, 2);
@@ -133,7 +133,7 @@ class PartitionLeaderElectionTest {
   }
 
   @Test
-  void the_last_member_keeps_leading_while_it_shuts_down() {
+  void the_last_isr_member_keeps_leading_while_it_shuts_down() {
     PartitionState before = state(List.of(1, 2), List.of(1), List.of(), 1);
     Map<Integer, RegisteredBroker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());
@@ -142,7 +142,7 @@ class PartitionLeaderElectionTest {
   }
 
   @Test
-  void a_last_member_that_shuts_down_does_not_hand_over_to_a_replica_outside_the_isr() {
+  void the_last_isr_member_does_not_hand_over_to_an_elr_member_when_it_shuts_down() {
     PartitionState before = state(List.of(1, 2), List.of(1), List.of(2), 1);
     Map<Integer, RegisteredBroker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());

@@ -112,7 +112,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void any_cluster_that_grows_ends_with_replicas_and_leaders_even_within_one() {
+  void after_nodes_are_added_replica_and_preferred_leader_counts_differ_by_at_most_one() {
     growsEvenly(Long.getLong("tidemark.healing.seed", System.nanoTime()));
   }
 
@@ -191,7 +191,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void votes_move_after_a_delay_and_one_at_a_time() {
+  void voters_move_to_new_racks_after_the_rebalance_delay_and_one_at_a_time() {
     growFromOneRackToThree();
     replaceDownNodeAfter(REBALANCE_DELAY.minusSeconds(1));
     assertThat(successors()).isEmpty();
@@ -207,7 +207,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void votes_stay_if_a_move_would_only_swap_the_racks_counts() {
+  void no_voter_moves_if_that_would_only_swap_the_voter_counts_of_two_racks() {
     IntStream.rangeClosed(1, 4).forEach(id -> startInRack(id, id <= 2 ? "a" : "b"));
     cluster.vote(1, 2, 3);
 
@@ -217,7 +217,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void votes_do_not_go_to_a_node_in_a_crash_loop() {
+  void a_node_in_a_crash_loop_is_not_chosen_as_a_new_voter() {
     IntStream.rangeClosed(1, 3).forEach(id -> startInRack(id, "a"));
     cluster.vote(1, 2, 3);
     cluster.start(4);
@@ -234,7 +234,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void votes_do_not_move_to_another_rack_while_moves_are_paused_or_a_voter_is_down() {
+  void voters_do_not_move_to_another_rack_while_reassignments_are_paused_or_a_voter_is_down() {
     growFromOneRackToThree();
     succeeds(AlterSettings.pauseMoves(true));
     settle();
@@ -246,7 +246,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void votes_spread_without_a_removed_voter_and_without_a_successor_that_has_died() {
+  void spreading_voters_over_racks_skips_a_manually_removed_voter_and_a_crashed_successor() {
     growFromOneRackToThree();
     cluster.decide(NodeChanges.noteVote(6, true));
     replaceDownNodeAfter(REBALANCE_DELAY);
@@ -278,7 +278,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void absences_with_long_runs_between_them_do_not_add_up() {
+  void downtimes_separated_by_long_uptimes_do_not_add_up_to_a_node_replacement() {
     for (int start = 2; start < 5; start++) {
       cluster.die(3);
       replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.minusSeconds(1));
@@ -306,7 +306,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_plan_for_a_cluster_at_rest_allocates_little_for_each_partition() {
+  void planning_for_a_balanced_cluster_allocates_less_than_1000_bytes_per_partition() {
     create("orders", 999, 3);
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     plan();
@@ -319,7 +319,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void balance_waits_until_the_nodes_are_stable_and_runs_a_limited_number_of_moves() {
+  void rebalancing_waits_for_the_rebalance_delay_and_limits_concurrent_reassignments() {
     create("orders", 200, 3);
     cluster.start(4);
 
@@ -333,7 +333,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void paused_moves_start_when_they_are_resumed() {
+  void paused_reassignments_start_when_they_are_resumed() {
     create("orders", 4, 3);
     cluster.start(4);
     succeeds(AlterSettings.pauseMoves(true));
@@ -349,7 +349,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void replicas_that_an_operator_chose_stay_until_the_topic_is_unpinned() {
+  void manually_assigned_replicas_are_not_rebalanced_until_the_topic_is_unpinned() {
     succeeds(
         new CreateTopic(
             cluster.topicId(), "own", 2, 1, Map.of(), List.of(List.of(1), List.of(1)), false));
@@ -386,7 +386,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_node_that_stays_away_loses_its_replicas_and_its_vote_and_is_then_forgotten() {
+  void a_node_that_stays_down_loses_its_replicas_and_its_vote_and_is_then_unregistered() {
     create("orders", 6, 3);
     cluster.vote(1, 2, 3);
     cluster.start(4);
@@ -404,7 +404,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_lost_node_that_returns_first_keeps_its_share() {
+  void unnecessary_reassignments_are_cancelled_when_a_lost_node_returns_before_they_complete() {
     create("orders", 8, 3);
     cluster.start(4);
     cluster.die(3);
@@ -434,7 +434,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_drain_keeps_the_old_replica_until_the_new_one_is_in_sync_even_if_that_one_drains_too() {
+  void a_drain_keeps_a_newly_added_in_sync_replica_even_if_its_node_is_drained_too() {
     PartitionId orders = cluster.create("orders", 3, Map.of());
     cluster.start(4);
     cluster.start(5);
@@ -450,7 +450,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_crowded_disk_gets_no_replicas_and_a_full_one_loses_them_one_at_a_time() {
+  void a_nearly_full_disk_gets_no_new_replicas_and_a_full_disk_loses_replicas_one_at_a_time() {
     create("orders", 4, 3);
     cluster.start(4);
     succeeds(new ReportDisk(4, NodeState.Disk.of(81, 80)));
@@ -465,7 +465,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_full_node_that_has_fallen_out_of_sync_loses_its_replica_and_gets_no_vote() {
+  void a_node_with_a_full_disk_loses_its_out_of_sync_replica_and_is_not_chosen_as_a_voter() {
     PartitionId orders = cluster.create("orders", 3, Map.of());
     int leader = cluster.state(orders).leader();
     int full = leader % 3 + 1;
@@ -483,7 +483,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room() {
+  void reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_the_disk_has_room() {
     create("orders", 200, 3);
     cluster.start(4);
     replaceDownNodeAfter(REBALANCE_DELAY);
@@ -515,7 +515,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting() {
+  void reassignments_to_a_node_with_failed_logs_do_not_block_other_reassignments() {
     create("orders", 200, 3);
     cluster.start(4);
     replaceDownNodeAfter(REBALANCE_DELAY);
@@ -545,7 +545,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void replicas_spread_over_a_new_rack_and_balance_does_not_undo_that() {
+  void replicas_spread_to_a_new_rack_and_rebalancing_does_not_undo_that() {
     IntStream.of(1, 2, 3).forEach(id -> startInRack(id, "a"));
     create("orders", 12, 2);
     startInRack(4, "b");
@@ -556,7 +556,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_node_without_storage_gets_nothing_takes_no_id_with_replicas_and_is_forgotten() {
+  void a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping() {
     cluster.vote(1, 2, 3);
     cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
     cluster.beat(4);
@@ -580,7 +580,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_failed_node_without_storage_is_forgotten_only_after_others_could_revoke_its_lease() {
+  void a_crashed_node_without_storage_is_unregistered_only_after_others_had_time_to_revoke_its_lease() {
     cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
     cluster.beat(4);
     cluster.die(4);
@@ -593,7 +593,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_voter_with_a_new_directory_votes_again_also_if_the_controller_changes_midway() {
+  void a_voter_with_a_new_directory_is_added_again_even_if_the_controller_changes_midway() {
     cluster.vote(1, 2, 3);
     cluster.die(3);
     cluster.expireFencedBrokers();
@@ -612,7 +612,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_draining_voter_leaves_only_after_its_successor_votes() {
+  void a_draining_voter_is_removed_only_after_its_successor_has_become_a_voter() {
     cluster.vote(1, 2, 3);
     succeeds(new DrainBroker(1));
     settle();
@@ -627,7 +627,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_successor_that_dies_before_the_old_voter_is_removed_gives_its_vote_up() {
+  void a_successor_that_crashes_before_the_old_voter_is_removed_is_itself_removed_from_the_voters() {
     cluster.vote(1, 2, 3);
     succeeds(new DrainBroker(1));
     cluster.start(4);
@@ -659,7 +659,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void only_the_brokers_in_the_settings_become_late_voters() {
+  void only_registered_brokers_listed_in_the_voters_setting_are_added_as_late_voters() {
     cluster.vote(1);
     cluster.lateVoters.addAll(List.of("host1:1", "host3:1", "host9:1"));
 
@@ -670,7 +670,7 @@ class SelfHealingTest {
 
   @Test
   void
-      after_a_forced_recovery_an_empty_node_does_not_lead_while_a_silent_one_may_have_the_records() {
+      after_a_forced_recovery_an_empty_replica_is_not_elected_while_a_missing_replica_may_have_records() {
     succeeds(
         new CreateTopic(
             cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
@@ -696,7 +696,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void the_longest_log_leads_if_the_survivor_has_missed_the_end_of_a_restore() {
+  void after_a_forced_recovery_from_metadata_of_an_unfinished_restore_the_longest_log_is_elected() {
     succeeds(
         new CreateTopic(
             cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
@@ -721,9 +721,9 @@ class SelfHealingTest {
     assertEquals(2, cluster.state(orders).leader());
   }
 
-  /** The scenario passes with the real planner, because it is a test of its own. */
+  /** Each scenario also runs as a test of its own, which shows that it passes with the real planner. */
   @TestFactory
-  Stream<DynamicTest> a_scenario_finds_each_mutant_of_the_planner() {
+  Stream<DynamicTest> each_planner_mutant_makes_a_scenario_fail() {
     return Stream.of(PlannerMutant.values())
         .map(
             mutant ->
@@ -738,37 +738,37 @@ class SelfHealingTest {
               HEALS_AT_ONCE,
               BALANCES_WITH_NODE_DOWN,
               OLD_REPLICA_DROPPED_FIRST ->
-              this::a_node_that_stays_away_loses_its_replicas_and_its_vote_and_is_then_forgotten;
+              this::a_node_that_stays_down_loses_its_replicas_and_its_vote_and_is_then_unregistered;
           case HEALS_WITH_HALF_DOWN ->
               this::nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained;
           case DRAINED_NODE_USED ->
               this::drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart;
           case NODE_WITHOUT_STORAGE_USED ->
-              this::a_node_without_storage_gets_nothing_takes_no_id_with_replicas_and_is_forgotten;
+              this::a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping;
           case CROWDED_DISK_USED, FULL_DISK_KEPT ->
-              this::a_crowded_disk_gets_no_replicas_and_a_full_one_loses_them_one_at_a_time;
+              this::a_nearly_full_disk_gets_no_new_replicas_and_a_full_disk_loses_replicas_one_at_a_time;
           case COPIES_TO_FULL_DISK_KEPT ->
-              this::copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room;
-          case PAUSE_IGNORED -> this::paused_moves_start_when_they_are_resumed;
+              this::reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_the_disk_has_room;
+          case PAUSE_IGNORED -> this::paused_reassignments_start_when_they_are_resumed;
           case PINS_IGNORED ->
-              this::replicas_that_an_operator_chose_stay_until_the_topic_is_unpinned;
+              this::manually_assigned_replicas_are_not_rebalanced_until_the_topic_is_unpinned;
           case FAILED_LOGS_IGNORED ->
-              this::moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting;
+              this::reassignments_to_a_node_with_failed_logs_do_not_block_other_reassignments;
           case NEW_IN_SYNC_REPLICA_DROPPED ->
               this
-                  ::a_drain_keeps_the_old_replica_until_the_new_one_is_in_sync_even_if_that_one_drains_too;
+                  ::a_drain_keeps_a_newly_added_in_sync_replica_even_if_its_node_is_drained_too;
           case RUNNING_MOVES_NOT_COUNTED ->
-              this::balance_waits_until_the_nodes_are_stable_and_runs_a_limited_number_of_moves;
-          case USELESS_MOVE_KEPT -> this::a_lost_node_that_returns_first_keeps_its_share;
+              this::rebalancing_waits_for_the_rebalance_delay_and_limits_concurrent_reassignments;
+          case USELESS_MOVE_KEPT -> this::unnecessary_reassignments_are_cancelled_when_a_lost_node_returns_before_they_complete;
           case RACKS_IGNORED ->
-              this::replicas_spread_over_a_new_rack_and_balance_does_not_undo_that;
+              this::replicas_spread_to_a_new_rack_and_rebalancing_does_not_undo_that;
           case REPLICAS_NOT_BALANCED, LEADERS_NOT_BALANCED -> () -> growsEvenly(1);
         };
     assertThrows(AssertionError.class, scenario);
   }
 
   @Test
-  void a_snapshot_keeps_the_modes_of_nodes_and_the_settings() {
+  void a_snapshot_keeps_the_node_states_and_the_cluster_settings() {
     succeeds(new DrainBroker(1));
     succeeds(AlterSettings.pauseMoves(true));
     cluster.heal();

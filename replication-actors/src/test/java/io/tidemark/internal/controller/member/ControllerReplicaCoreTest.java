@@ -168,7 +168,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_deposed_leader_neither_becomes_active_nor_describes_the_quorum() {
+  void a_leader_whose_log_fails_neither_becomes_the_active_controller_nor_describes_the_quorum() {
     waitForOthers();
     core.give(new QuorumInput.LogFailed());
     core.wasRead(reads.remove());
@@ -178,7 +178,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void only_a_broker_that_does_not_vote_can_be_unregistered() {
+  void only_a_broker_that_is_not_a_voter_can_be_unregistered() {
     waitForOthers();
     core.wasRead(reads.remove());
 
@@ -187,7 +187,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void the_first_node_of_a_grown_cluster_forms_no_second_one() {
+  void a_wiped_first_node_does_not_bootstrap_a_second_cluster_after_hearing_from_the_existing_cluster() {
     hearFromClusterWith("host1:1");
     waitForOthers();
 
@@ -196,7 +196,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_cluster_with_other_settings_does_not_keep_it_from_forming_its_own() {
+  void a_single_voter_bootstraps_despite_a_hello_from_a_cluster_with_a_different_voters_setting() {
     hearFromClusterWith("host1:1", "host2:1", "host3:1");
     waitForOthers();
 
@@ -205,7 +205,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_leader_that_has_moved_is_found_by_its_announcement() {
+  void begin_quorum_epoch_updates_the_address_of_a_leader_that_has_moved() {
     var begin = new QuorumInput.BeginArrived(new BeginQuorumEpoch(1, 2, new UUID(1, 0)));
     core.gate().answered(peer(0, "host2:1", "host1:1"), new QuorumInput.TimePassed());
     core.gate().told(peer(0, "host2:9", "host1:1"), begin);
@@ -214,7 +214,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void the_first_node_follows_an_invitation_of_nodes_with_newer_settings() {
+  void a_wiped_first_node_does_not_bootstrap_when_invited_by_a_node_that_lists_more_voters() {
     hearFrom(peer(0, "host2:1", "host1:1", "host2:1", "host3:1"), true);
     waitForOthers();
 
@@ -228,7 +228,7 @@ class ControllerReplicaCoreTest {
     "a copy of a voter, old:1, old:1, false",
     "a copy of another node, old:1, host4:1, false"
   })
-  void a_survivor_at_a_new_address_greets_only_if_its_settings_name_it(
+  void after_a_forced_recovery_a_node_at_a_new_address_sends_hellos_only_if_its_settings_list_that_address(
       String who, String recorded, String listed, boolean greets) {
     generation = 7;
     disk.put(new LogEvent.VotersRecorded(List.of(new Voter(1, new UUID(1, 0), recorded))));
@@ -240,7 +240,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_recovered_stranger_cannot_claim_it() {
+  void a_single_voter_bootstraps_despite_an_invitation_from_a_force_recovered_foreign_cluster() {
     hearFrom(peer(7, "host2:1", "host1:1", "host2:1", "host3:1"), true);
     waitForOthers();
 
@@ -248,7 +248,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_new_node_joins_a_cluster_with_other_settings_only_on_the_word_of_most_voters() {
+  void a_new_node_joins_a_cluster_with_different_settings_only_if_most_configured_voters_belong_to_it() {
     startWith("host1:1", "host2:1", "host3:1");
     hearFromClusterWith("host2:1");
     waitForOthers();
@@ -261,7 +261,7 @@ class ControllerReplicaCoreTest {
 
   @ParameterizedTest
   @CsvSource({"host1:1, host2:1, false", "host1:1, successor:1, false", "other:1, other:2, true"})
-  void the_only_voter_of_the_settings_ends_no_node_whose_quorum_can_outvote_it(
+  void a_rejection_by_the_only_configured_voter_is_not_fatal_if_the_recorded_quorum_can_outvote_that_voter(
       String own, String recorded, boolean givesUp) {
     disk.put(
         new LogEvent.VotersRecorded(
@@ -297,12 +297,12 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_cluster_does_not_grow_while_its_first_node_lists_only_itself() {
+  void a_second_broker_is_rejected_while_the_first_node_lists_only_itself_as_a_voter() {
     assertEquals(List.of(ErrorCode.INCONSISTENT_VOTER_SET), errorsOnceActive(registrationOf(2)));
   }
 
   @Test
-  void a_cluster_grows_once_its_first_node_lists_other_voters() {
+  void a_second_broker_is_accepted_once_the_first_node_lists_other_voters() {
     disk.put(new LogEvent.VotersRecorded(List.of(new Voter(1, new UUID(1, 0), "host1:1"))));
     startWith("host1:1", "host2:1", "host3:1");
 
@@ -310,7 +310,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_node_without_storage_may_join_a_node_that_lists_only_itself() {
+  void a_node_without_storage_is_accepted_while_the_first_node_lists_only_itself_as_a_voter() {
     assertEquals(
         List.of(ErrorCode.NONE),
         errorsOnceActive(BrokerFixtures.withoutStorage(registrationOf(2))));
@@ -337,7 +337,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_follower_does_not_count_its_own_pause_as_silence_of_the_leader() {
+  void a_follower_does_not_count_its_own_process_pause_towards_the_fetch_timeout() {
     startAsOneOfThreeVoters(LoneMember.knewLeader(5, 3));
 
     pass(1, 3_000);
@@ -348,7 +348,7 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_follower_whose_timers_are_all_late_still_gives_up_on_a_silent_leader() {
+  void a_follower_whose_timers_are_all_late_still_times_out_an_unresponsive_leader() {
     startAsOneOfThreeVoters(LoneMember.knewLeader(5, 3));
 
     pass(3, 3_000);

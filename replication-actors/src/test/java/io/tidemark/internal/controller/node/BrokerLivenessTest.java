@@ -34,7 +34,7 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void a_controller_does_not_count_its_own_pause() {
+  void a_controller_does_not_count_its_own_process_pause_towards_session_timeouts() {
     controller.pause(3 * SECOND);
     controller.tick();
     assertFalse(broker(1).fenced() || broker(2).fenced());
@@ -74,7 +74,7 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void a_broker_that_is_heard_but_reads_no_metadata_is_fenced_until_it_does() {
+  void a_broker_that_sends_heartbeats_but_reads_no_metadata_is_fenced_until_it_catches_up() {
     long last = controller.image.nextOffset();
 
     runWithOffsets(6, () -> last);
@@ -86,7 +86,7 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void a_broker_that_is_always_behind_but_advances_keeps_its_session() {
+  void a_broker_whose_metadata_offset_lags_but_advances_is_not_fenced() {
     runWithOffsets(20, () -> controller.image.nextOffset() - 1);
 
     assertTrue(
@@ -134,7 +134,7 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void a_revocation_from_before_an_election_is_refused() {
+  void a_lease_revocation_from_before_a_controller_election_is_rejected() {
     RevokeLease late = revocation(1, 2);
     controller.image = controller.image.apply(late.metadataOffset(), new LeaderStarted(1, 2));
     controller.send(
@@ -144,7 +144,7 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void of_two_brokers_that_revoke_each_other_one_keeps_its_lease() {
+  void if_two_brokers_revoke_each_others_leases_only_the_first_revocation_succeeds() {
     RevokeLease second = revocation(2, 1);
     controller.ask(revocation(1, 2));
     controller.ask(second);
@@ -164,7 +164,7 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void a_broker_that_was_silent_earlier_may_have_a_lease_when_it_is_reported_dead() {
+  void a_crash_report_does_not_end_the_lease_of_a_broker_that_had_recovered_from_an_expired_session() {
     controller.tickAt(controller.now + 3 * SECOND);
     assertTrue(broker(1).isSilent());
     controller.beat(1);

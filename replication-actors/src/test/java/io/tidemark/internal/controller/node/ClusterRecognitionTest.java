@@ -90,7 +90,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_member_of_a_second_cluster_is_excluded_and_brings_nobody_in() {
+  void a_member_of_a_second_cluster_is_excluded_and_can_neither_join_nor_add_members() {
     claim(11);
 
     claimAsMemberOfAnotherCluster(21, 1);
@@ -110,7 +110,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_founder_that_is_cut_off_is_given_up_only_after_the_downing_time() {
+  void an_unreachable_founding_member_is_replaced_only_after_the_downing_time() {
     claim(11);
     controller.failOver();
 
@@ -142,7 +142,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_member_that_has_shut_down_is_awaited_only_for_its_session() {
+  void a_member_that_shuts_down_delays_a_new_cluster_only_until_its_session_expires() {
     claim(11);
     controller.leave(1);
     claim(21);
@@ -209,7 +209,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_paused_minority_is_given_up_after_its_session_only_with_fast_failover() {
+  void a_paused_minority_is_excluded_at_session_expiry_only_with_fast_failover() {
     formClusterOfThree();
     restart(12, 22);
     claimWithFastFailover(12);
@@ -223,7 +223,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_fenced_majority_is_awaited_even_with_fast_failover() {
+  void a_fenced_majority_is_not_replaced_before_the_downing_time_even_with_fast_failover() {
     formClusterOfThree();
     restart(12);
     controller.run(29 * SECOND, 1);
@@ -234,7 +234,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void of_two_sides_that_have_removed_each_other_only_the_first_keeps_its_leases() {
+  void if_two_sides_of_a_network_partition_remove_each_other_only_the_first_removal_is_accepted() {
     formClusterOfThree();
 
     controller.ask(new RemoveClusterMembers(11, List.of(31L)));
@@ -245,7 +245,7 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_forced_recovery_forgets_the_members_and_a_snapshot_keeps_later_ones() {
+  void a_forced_recovery_clears_the_recognized_members_and_a_snapshot_keeps_members_recognized_later() {
     formClusterOfThree();
 
     MetadataImage recovered = ForcedQuorumRecovery.recover(controller.image, List.of(), 1);

@@ -84,7 +84,7 @@ class GrowthTest {
   }
 
   @Test
-  void replicas_follow_each_new_node_up_to_three_and_voters_go_from_one_to_three() {
+  void the_replication_factor_grows_with_each_node_up_to_three_and_voters_go_straight_from_one_to_three() {
     start(2);
     assertEquals(Set.of(2), replicationFactors());
     assertEquals(List.of(1), voters());
@@ -95,7 +95,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_controller_that_starts_from_a_snapshot_knows_the_wanted_numbers() {
+  void target_replication_factors_survive_a_controller_start_from_a_snapshot() {
     long end = cluster.image.nextOffset();
     cluster.image = MetadataSnapshotCodec.load(MetadataSnapshotCodec.of(cluster.image), end);
     cluster.send(new ControllerInput.Activated(2, cluster.image, end));
@@ -106,7 +106,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_node_that_dies_while_it_copies_holds_up_no_write_and_is_replaced() {
+  void a_node_that_crashes_while_catching_up_does_not_raise_the_replication_factor_and_is_replaced() {
     cluster.start(2);
     cluster.heal();
     cluster.die(2);
@@ -120,7 +120,7 @@ class GrowthTest {
   }
 
   @Test
-  void numbers_that_an_operator_chose_stay() {
+  void explicit_replication_factors_and_pinned_assignments_do_not_grow_with_the_cluster() {
     succeeds(topic("scratch", 1));
     succeeds(new ControllerRequest.AlterPartitionReassignment("orders", 0, List.of(1)));
     start(2, 3);
@@ -149,7 +149,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_drain_drops_no_replica_while_another_one_is_down() {
+  void a_drain_removes_no_replica_while_another_replica_is_down() {
     start(2, 3);
     cluster.die(2);
     succeeds(new DrainBroker(3));
@@ -159,7 +159,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_drain_never_leaves_a_topic_fewer_replicas_than_it_began_with() {
+  void a_drain_is_rejected_if_a_topic_would_fall_below_its_initial_replication_factor() {
     start(2, 3);
     succeeds(topic("later", 0).growingTo(3));
 
@@ -167,7 +167,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_vote_that_an_operator_has_removed_returns_only_when_that_node_leaves() {
+  void a_manually_removed_voter_is_replaced_only_when_its_node_is_drained() {
     start(2, 3, 4);
     decide(NodeChanges.noteVote(3, true));
     cluster.voters.removeIf(it -> it.id() == 3);
@@ -180,7 +180,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_backup_that_one_node_restores_gets_its_replicas_back() {
+  void a_topic_restored_on_a_single_node_regains_its_replication_factor_when_nodes_are_added() {
     ControllerFixture old = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId id = new PartitionId(new UUID(99, 99), 0);
     old.ask(new CreateTopic(id.topicId(), "restored", 1, 3, Map.of()));

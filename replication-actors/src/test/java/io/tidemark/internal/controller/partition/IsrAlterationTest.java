@@ -81,7 +81,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void s26_a_leader_that_is_newer_than_the_controller_is_sent_to_the_new_one() {
+  void s26_a_proposal_with_newer_epochs_than_the_controller_knows_is_rejected_with_not_controller() {
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(withEpochs(1, 0)));
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(withEpochs(0, 1)));
     assertEquals(ErrorCode.NONE, controller.error(good));
@@ -158,7 +158,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void a_leader_that_did_not_start_uncleanly_cannot_claim_recovery() {
+  void a_cleanly_elected_leader_cannot_set_the_recovering_flag() {
     AlterPartition recovering =
         new AlterPartition(
             partition,
@@ -172,7 +172,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void each_proposal_of_a_batch_is_decided_by_itself_and_all_changes_are_appended_together() {
+  void each_proposal_of_a_batch_is_decided_independently_and_all_changes_are_appended_together() {
     PartitionId other = controller.create("other", 3, Map.of());
     AlterPartition alone = controller.proposal(other, List.of(controller.state(other).leader()));
     controller.batches.clear();

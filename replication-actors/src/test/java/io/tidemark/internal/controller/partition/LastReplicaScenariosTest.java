@@ -22,7 +22,7 @@ class LastReplicaScenariosTest {
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
 
   @Test
-  void s30_the_eligible_replica_leads_after_the_last_member_crashed_uncleanly() {
+  void s30_the_elr_member_is_elected_after_the_last_isr_member_restarts_uncleanly() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     int last = controller.state(partition).leader();
     int eligible = controller.state(partition).replicas().get(1);
@@ -46,7 +46,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void a_replica_whose_log_was_removed_does_not_count_and_its_broker_s_others_do() {
+  void a_broker_that_restarts_without_one_log_leaves_the_elr_of_only_that_partition() {
     PartitionId removed = controller.create("removed", 3, Map.of());
     PartitionId kept = controller.create("kept", 3, Map.of());
     List.of(1, 2, 3).forEach(controller::die);
@@ -85,7 +85,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_by_choice_the_replica_with_the_newest_last_epoch_and_then_the_longest_log_leads() {
+  void s31_an_unclean_election_picks_the_newest_last_epoch_and_then_the_longest_log() {
     PartitionId partition = lostByAll();
     int epoch = controller.state(partition).leaderEpoch();
     controller.logEnds(1, 4, 90);
@@ -103,7 +103,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_possible_loss_is_reported_with_the_epochs_and_offsets_of_all() {
+  void s31_an_unclean_election_logs_a_warning_with_the_epochs_and_offsets_of_the_replicas() {
     lostByAll();
     controller.logEnds(1, 4, 90);
     controller.logEnds(2, 5, 70);
@@ -135,7 +135,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_a_late_answer_from_before_the_last_leader_does_not_count() {
+  void s31_a_late_log_end_report_from_before_the_previous_election_is_ignored() {
     PartitionId partition = lostByAll();
     controller.tick();
     controller.logEnds(1, 5, 90);
@@ -157,7 +157,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_without_any_answer_the_partition_stays_offline_and_is_asked_about_again() {
+  void s31_without_log_end_reports_the_partition_stays_offline_and_the_requests_are_retried() {
     PartitionId partition = lostByAll();
     controller.tick();
     assertEquals(3, controller.asked.size());
@@ -172,7 +172,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_an_answer_of_an_incarnation_that_is_gone_does_not_count() {
+  void s31_a_log_end_report_from_an_earlier_broker_incarnation_is_ignored() {
     PartitionId partition = lostByAll();
     controller.logEnds(1, 4, 90);
     controller.logEnds(2, 5, 70);
@@ -186,7 +186,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_a_replica_that_is_complete_ends_the_wait_for_an_unclean_leader() {
+  void s31_an_elr_member_that_returns_during_an_unclean_election_is_elected_cleanly() {
     PartitionId partition =
         controller.create(
             "orders",
@@ -223,7 +223,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s29_a_fenced_follower_is_outside_the_isr_at_once() {
+  void s29_a_fenced_follower_leaves_the_isr_at_once_without_a_new_leader_epoch() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     int follower = controller.state(partition).replicas().get(2);
     int leaderEpoch = controller.state(partition).leaderEpoch();
@@ -233,7 +233,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s27_the_returning_leader_is_fenced_by_its_epoch() {
+  void s27_an_isr_proposal_from_a_deposed_leader_is_rejected_with_fenced_leader_epoch() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     var proposal = controller.proposal(partition, controller.state(partition).isr());
     controller.die(controller.state(partition).leader());

@@ -59,7 +59,7 @@ class LeaderRebalancerTest {
   }
 
   @Test
-  void after_all_brokers_restarted_leadership_is_spread_again() {
+  void after_a_rolling_restart_leadership_returns_to_the_preferred_replicas() {
     List<PartitionId> partitions = topic(9);
     restartInTurn(partitions);
     assertThat(balanced(partitions)).isLessThan(9);
@@ -73,7 +73,7 @@ class LeaderRebalancerTest {
   }
 
   @Test
-  void a_move_is_a_new_leader_epoch_with_the_same_in_sync_replicas() {
+  void moving_leadership_bumps_the_leader_epoch_and_keeps_the_isr() {
     PartitionId partition = topic(1).get(0);
     restartInTurn(List.of(partition));
     PartitionState before = controller.state(partition);
@@ -88,7 +88,7 @@ class LeaderRebalancerTest {
   }
 
   @Test
-  void a_replica_that_is_not_in_sync_is_passed_over() {
+  void a_preferred_replica_outside_the_isr_is_skipped_in_favour_of_the_next_replica() {
     PartitionId partition = topic(1).get(0);
     List<Integer> replicas = controller.state(partition).replicas();
     controller.die(replicas.get(0));
@@ -105,7 +105,7 @@ class LeaderRebalancerTest {
   }
 
   @Test
-  void nothing_moves_between_two_steps() {
+  void no_leadership_moves_before_the_balance_interval_has_passed() {
     List<PartitionId> partitions = topic(3);
     restartInTurn(partitions);
     int batches = controller.batches.size();
@@ -135,7 +135,7 @@ class LeaderRebalancerTest {
   }
 
   @Test
-  void a_topic_that_is_created_while_brokers_start_is_spread_when_they_are_in_sync() {
+  void leaders_of_a_topic_created_while_brokers_were_down_are_balanced_as_soon_as_the_isr_is_complete() {
     List.of(2, 3).forEach(controller::die);
     List<PartitionId> partitions = topic(6);
     assertEquals(2, balanced(partitions));

@@ -46,7 +46,7 @@ class LogComparisonTest {
   }
 
   @Test
-  void an_eligible_log_that_has_lost_only_a_deletion_loses_against_another_eligible_log() {
+  void of_two_eligible_logs_with_the_same_end_the_higher_log_start_offset_wins() {
     var logs = List.of(log(ELIGIBLE, 100, epoch(1, 0)), log(OTHER, 100, epoch(1, 60)));
     var bothEligible = state(List.of(ELIGIBLE, OTHER), /* afterUncleanElection= */ false);
 
@@ -71,7 +71,7 @@ class LogComparisonTest {
   }
 
   @Test
-  void a_longer_log_loses_if_an_unclean_election_has_given_up_its_records() {
+  void a_longer_log_outside_the_elr_loses_after_an_unclean_election() {
     var logs = List.of(log(ELIGIBLE, 100, epoch(1, 0)), log(OTHER, 101, epoch(1, 0)));
 
     assertThat(

@@ -31,7 +31,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void a_leader_whose_log_failed_loses_that_partition_alone_and_its_epoch_ends() {
+  void a_leader_whose_log_failed_loses_only_that_partition_and_the_leader_epoch_increases() {
     PartitionId bad = controller.create("bad", 3, Map.of());
     PartitionId good = controller.create("good", 3, Map.of());
     PartitionState before = controller.state(bad);
@@ -55,7 +55,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void leaders_whose_disks_hang_step_aside_down_to_the_last_in_sync_replica() {
+  void leaders_with_hanging_disks_go_offline_until_only_one_isr_member_is_left() {
     PartitionId partition = controller.create("orders", 3, Map.of("min-insync-replicas", "2"));
 
     for (int i = 0; i < 3; i++) {
@@ -68,7 +68,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void leaders_whose_disks_are_slow_or_full_step_aside_only_down_to_min_isr() {
+  void leaders_with_slow_or_full_disks_go_offline_only_down_to_min_isr() {
     PartitionId partition = controller.create("orders", 3, Map.of("min-insync-replicas", "2"));
     int first = controller.state(partition).leader();
 
@@ -81,7 +81,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void the_only_replica_is_waited_for_and_leads_a_newer_epoch_when_its_log_works_again() {
+  void a_single_offline_replica_is_reelected_in_a_newer_epoch_only_when_it_is_reported_online() {
     PartitionId partition = controller.create("single", 1, Map.of());
     PartitionState before = controller.state(partition);
     int only = before.leader();
@@ -115,7 +115,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void an_offline_replica_is_not_taken_into_the_in_sync_replicas() {
+  void an_offline_replica_cannot_join_the_isr_until_it_is_reported_online() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
     int follower = leader % 3 + 1;
@@ -129,7 +129,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void a_report_from_an_older_broker_incarnation_is_ignored() {
+  void a_report_from_an_older_broker_incarnation_is_rejected_as_stale() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     ReportReplicas old =
         new ReportReplicas(1, controller.epoch(1), List.of(partition), List.of(), List.of());

@@ -49,7 +49,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void the_only_eligible_replica_loses_against_a_replica_that_continues_its_log() {
+  void the_only_elr_member_loses_the_election_to_a_replica_whose_log_extends_its_log() {
     List.of(3, 2, 1).forEach(controller::die);
     assertThat(controller.state(minIsrOne).elr()).containsExactly(1);
     loseLastWriteOn(1);
@@ -93,7 +93,7 @@ class OutageElectionTest {
 
   @Test
   void
-      a_shortened_log_that_was_elected_alone_loses_its_leadership_when_an_intact_replica_returns() {
+      a_provisional_leader_that_lost_a_write_is_replaced_when_an_intact_replica_returns() {
     loseLastWriteOn(1);
     controller.failOver();
     restart(1);
@@ -112,7 +112,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void an_election_is_not_repeated_once_its_winner_could_commit() {
+  void a_returning_replica_triggers_no_new_election_once_the_isr_has_reached_min_isr() {
     reportIntactLogs(1, 2);
     controller.failOver();
     restart(1, 2);
@@ -163,7 +163,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void a_new_controller_registers_a_restarted_broker_as_soon_as_another_replica_is_heard_from() {
+  void a_new_controller_accepts_a_restarted_broker_only_after_a_heartbeat_from_another_replica() {
     controller.failOver();
     assertThat(controller.register(1, ++incarnation, /* clean= */ true))
         .isNotInstanceOf(BrokerRegistered.class);
@@ -176,7 +176,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void after_a_power_loss_without_flushes_the_furthest_log_leads_once_all_replicas_have_returned() {
+  void after_an_unclean_restart_of_all_replicas_the_longest_log_is_elected_once_all_have_reported() {
     loseLastWriteOn(1);
     loseLastWriteOn(2);
     controller.failOver();
@@ -199,7 +199,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void after_a_power_loss_without_flushes_a_replica_with_a_new_directory_prevents_the_election() {
+  void after_an_unclean_restart_of_all_replicas_a_replica_with_a_new_directory_prevents_the_election() {
     reportIntactLogs(1, 2);
     controller.logEnds(3, /* lastEpoch= */ -1, /* endOffset= */ 0);
     controller.failOver();
@@ -228,7 +228,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void many_partitions_wait_for_a_missing_replica_at_the_same_time() {
+  void elections_of_many_partitions_wait_for_a_missing_replica_concurrently() {
     int partitions = 3 * LogComparisonElections.MAX_POLLS_PER_TICK;
     controller.ask(new CreateTopic(controller.topicId(), "wide", partitions, 3, Map.of()));
     reportIntactLogs(1, 2);

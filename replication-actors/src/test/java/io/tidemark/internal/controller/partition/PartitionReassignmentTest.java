@@ -53,7 +53,7 @@ class PartitionReassignmentTest {
 
   @Test
   void
-      s43_old_replicas_stay_until_every_wanted_one_is_in_sync_and_then_the_removed_leader_hands_over() {
+      s43_old_replicas_stay_until_all_target_replicas_are_in_sync_and_then_the_removed_leader_hands_over() {
     on(0, 1, 2, 3, 4);
     List.of(1, 2, 3, 4).forEach(controller::die);
     controller.restart(1, 2, true);
@@ -122,7 +122,7 @@ class PartitionReassignmentTest {
   }
 
   @Test
-  void the_only_replica_may_move_without_a_pause_in_writes() {
+  void moving_the_only_replica_keeps_the_effective_replication_factor_at_one() {
     on(0);
 
     reassign(1);
@@ -135,7 +135,7 @@ class PartitionReassignmentTest {
   }
 
   @Test
-  void a_cancelled_reassignment_leaves_the_old_replicas() {
+  void cancelling_a_reassignment_restores_the_original_replicas() {
     on(0, 1, 2);
     reassign(3, 4, 5);
     inSync(List.of(0, 1, 2, 3));
@@ -214,7 +214,7 @@ class PartitionReassignmentTest {
   }
 
   @Test
-  void a_reassignment_can_change_only_the_replica_order() {
+  void a_reassignment_that_only_reorders_the_replicas_keeps_the_current_leader() {
     on(0, 1, 2);
 
     reassign(2, 1, 0);
@@ -251,7 +251,7 @@ class PartitionReassignmentTest {
   }
 
   @Test
-  void a_reassignment_that_would_leave_no_complete_replica_is_rejected() {
+  void cancelling_is_accepted_when_the_isr_is_already_empty_after_unclean_restarts() {
     on(0, 1);
     reassign(0, 1, 3);
     inSync(List.of(0, 1, 3));

@@ -62,7 +62,7 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void brokers_that_still_start_are_the_preferred_leaders_of_their_share() {
+  void brokers_that_are_still_starting_get_their_share_of_preferred_leaderships() {
     List<RegisteredBroker> brokers = racks("a", "b", "c");
     brokers.set(1, brokers.get(1).asFenced(false));
     brokers.set(2, brokers.get(2).asFenced(false));
@@ -73,7 +73,7 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void the_first_leader_of_a_new_topic_is_the_broker_that_leads_least() {
+  void the_first_leader_of_a_new_topic_is_the_broker_with_the_fewest_leaderships() {
     List<RegisteredBroker> brokers = racks("a", "a", "a");
     List<Integer> leaders = new ArrayList<>();
     for (int topic = 0; topic < 30; topic++) {

@@ -49,7 +49,7 @@ class LostPartitionsTest {
   }
 
   @Test
-  void it_stays_offline_when_all_replicas_have_new_disks() {
+  void a_partition_whose_replicas_all_have_new_disks_stays_offline_until_an_unclean_election() {
     for (int id = 1; id <= 2; id++) {
       cluster.die(id);
     }
@@ -64,14 +64,14 @@ class LostPartitionsTest {
   }
 
   @Test
-  void it_stays_offline_after_a_forced_recovery() {
+  void a_partition_with_only_empty_replicas_stays_offline_after_a_forced_recovery_on_another_node() {
     recoverOn(3);
 
     assertLostUntilAccepted();
   }
 
   @Test
-  void it_stays_offline_after_a_second_recovery_on_an_empty_replica() {
+  void a_lost_partition_stays_offline_after_a_second_forced_recovery_on_an_empty_replica() {
     recoverOn(3);
     recoverOn(1);
 
@@ -79,7 +79,7 @@ class LostPartitionsTest {
   }
 
   @Test
-  void it_stays_offline_if_the_survivor_had_not_copied_it_yet() {
+  void a_partition_stays_offline_after_a_forced_recovery_on_a_replica_that_had_not_caught_up() {
     cluster.restartWithout(1, 100, List.of(orders));
     recoverOn(1);
 
@@ -87,14 +87,14 @@ class LostPartitionsTest {
   }
 
   @Test
-  void it_stays_offline_if_the_log_of_the_survivor_was_removed() {
+  void a_partition_stays_offline_after_a_forced_recovery_on_a_replica_whose_log_was_removed() {
     recoverOn(1, orders);
 
     assertLostUntilAccepted();
   }
 
   @Test
-  void it_opens_when_an_old_disk_returns() {
+  void a_lost_partition_gets_a_leader_when_a_replica_returns_with_its_old_disk() {
     recoverOn(3);
 
     cluster.restart(2, 100, true);
@@ -105,7 +105,7 @@ class LostPartitionsTest {
   }
 
   @Test
-  void it_opens_if_the_survivor_knows_that_it_was_empty() {
+  void an_empty_partition_gets_a_leader_after_a_forced_recovery_on_an_in_sync_replica() {
     recoverOn(1);
 
     assertEquals(1, cluster.state(orders).leader());

@@ -54,7 +54,7 @@ class RestoreEpochBaseTest {
   }
 
   @Test
-  void a_second_restore_leaps_over_the_first_from_any_backup() {
+  void a_second_restore_from_any_backup_starts_with_far_higher_epochs_and_producer_ids_than_the_first() {
     MetadataImage first = restore(original(), NOON - 9 * HOUR, NOON);
     for (long age : List.of(1, 9, 20)) {
       assertLeaps(first, restore(original(), NOON - age * HOUR, NOON + HOUR));
@@ -62,7 +62,7 @@ class RestoreEpochBaseTest {
   }
 
   @Test
-  void the_backup_of_a_restored_cluster_can_be_restored_twice() {
+  void each_restore_from_the_backup_of_a_restored_cluster_raises_epochs_and_producer_ids_again() {
     MetadataImage first = restore(original(), NOON - HOUR, NOON);
     MetadataImage second = restore(first, NOON, NOON + HOUR);
     assertLeaps(first, second);
@@ -70,7 +70,7 @@ class RestoreEpochBaseTest {
   }
 
   @Test
-  void wrong_clocks_neither_prevent_a_leap_nor_use_up_the_epochs() {
+  void a_restore_raises_epochs_without_overflow_even_if_the_clock_is_far_behind_or_ahead() {
     assertLeaps(original(), restore(original(), NOON, 0));
     MetadataImage ahead = restore(original(), NOON, 100 * NOON);
     assertLeaps(ahead, restore(ahead, NOON, 200 * NOON));

@@ -88,7 +88,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void the_setting_of_one_node_closes_the_cluster_until_a_restart_removes_it() {
+  void the_restore_setting_on_one_node_blocks_client_requests_until_that_node_restarts_without_it() {
     start(1, ORDER);
     start(2, RestoreOrder.NONE);
 
@@ -104,7 +104,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_node_without_the_setting_waits_for_the_other_voters() {
+  void at_first_start_a_node_without_the_restore_setting_cannot_register_until_all_voters_agree() {
     StartupRestoreChanges orders = new StartupRestoreChanges(0);
     List<Voter> voters =
         List.of(new Voter(1, new UUID(1, 0), "a:1"), new Voter(2, new UUID(2, 0), "b:1"));
@@ -119,7 +119,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_cluster_with_data_ignores_the_setting() {
+  void a_cluster_with_data_ignores_the_restore_setting() {
     start(1, RestoreOrder.NONE);
     cluster.create("orders", 1, Map.of());
 
@@ -129,7 +129,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_restart_without_the_setting_does_not_open_a_half_restored_cluster() {
+  void a_partly_restored_cluster_stays_closed_after_a_restart_without_the_restore_setting() {
     start(1, ORDER);
     begin(Long.MAX_VALUE);
 
@@ -139,7 +139,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_finished_restore_is_not_repeated_and_keeps_the_level_of_the_backup() {
+  void a_finished_restore_is_not_repeated_and_keeps_the_feature_level_of_the_backup() {
     restore(ORDER);
     cluster.ask(new ControllerRequest.FinishRestore());
     start(1, ORDER);
@@ -150,7 +150,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void retention_waits_after_the_restore_of_an_earlier_time() {
+  void a_point_in_time_restore_opens_the_cluster_with_side_effects_paused() {
     restore(new RestoreOrder("/store", NO_CLUSTER, 5, false));
 
     assertTrue(backups().pausesSideEffects());
@@ -158,7 +158,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_command_cannot_raise_the_level_of_a_backup() {
+  void restoring_a_backup_into_a_cluster_with_a_higher_feature_level_is_rejected() {
     start(1, RestoreOrder.NONE);
 
     assertEquals(ErrorCode.UNSUPPORTED_VERSION, begin(Long.MAX_VALUE));
@@ -178,7 +178,7 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void a_fork_starts_with_its_side_effects_paused() {
+  void a_forked_cluster_starts_with_side_effects_paused() {
     restore(ORDER);
     cluster.ask(new ControllerRequest.FinishRestore());
 

@@ -87,7 +87,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void a_process_that_has_registered_again_can_still_host_a_type() {
+  void a_process_that_has_registered_again_can_still_host_a_state_machine_type() {
     long process = cluster.image.brokers().get(1).incarnation().getLeastSignificantBits();
     UUID incarnationAtStartup = new UUID(99, process);
     var host = new StateMachineHosts.Host(1, incarnationAtStartup, DeclaredRetention.NONE);
@@ -98,7 +98,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void internal_partitions_do_not_count_in_the_ratio_of_the_partition_limit() {
+  void internal_partitions_do_not_count_towards_the_partition_limit_ratio() {
     host(1, TOPIC, DeclaredRetention.NONE);
     cluster.error(new CreateTopic(cluster.topicId(), "orders", 100, 3, Map.of()));
 
@@ -106,7 +106,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void topic_requests_cannot_harm_machines_or_entities() {
+  void unsafe_topic_requests_are_rejected_for_state_machine_and_journal_topics() {
     for (String name : List.of(TOPIC, TopicName.JOURNAL)) {
       refuses(new CreateTopic(cluster.topicId(), name, 1, 1, Map.of()));
       host(1, name, new DeclaredRetention(1, 50, 1));
@@ -124,7 +124,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void a_longer_retention_applies_at_once_and_outlasts_a_roll_back() {
+  void a_longer_declared_retention_applies_at_once_and_survives_a_rollback() {
     assertEquals(0, deploy(1, 1, 0));
     cluster.ask(set(TOPIC, "max.compaction.lag.ms", "5"));
     assertEquals(7, deploy(1, 1, 7));
@@ -134,7 +134,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void a_shorter_retention_applies_when_all_nodes_have_its_higher_version() {
+  void a_shorter_declared_retention_applies_only_when_all_hosts_declare_its_higher_version() {
     deploy(1, 1, 30);
     deploy(2, 1, 30);
     assertEquals(30, deploy(1, 2, 7));
@@ -191,7 +191,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void each_partition_has_a_replica_on_a_node_that_runs_the_type() {
+  void each_partition_has_a_replica_on_a_node_that_runs_the_state_machine_type() {
     host(5, TOPIC, DeclaredRetention.NONE);
     assertEquals(10, cluster.image.partitionsOn(5).size());
     settle();
@@ -208,7 +208,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void a_type_is_removed_only_without_hosts_and_late_requests_change_nothing() {
+  void a_state_machine_type_is_removed_only_when_no_node_hosts_it_and_late_requests_change_nothing() {
     HostState first = host(1, TOPIC, DeclaredRetention.NONE);
     RemoveMachineType remove =
         new RemoveMachineType("cart", topic(TOPIC).id(), List.of(first.host().incarnation()));
@@ -229,7 +229,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void the_locks_are_never_removed() {
+  void removing_the_locks_state_machine_type_is_rejected() {
     HostState locks = host(1, TopicName.LOCKS, DeclaredRetention.NONE);
     restart(1);
     refuses(
@@ -238,7 +238,7 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void a_type_that_has_run_since_the_check_is_not_removed() {
+  void a_state_machine_type_that_was_hosted_again_since_the_removal_check_is_not_removed() {
     host(1, TOPIC, DeclaredRetention.NONE);
     var check = new CheckMachineTypeRemoval("cart", topic(TOPIC).id());
     refuses(check);

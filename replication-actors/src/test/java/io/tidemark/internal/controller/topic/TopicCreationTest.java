@@ -222,7 +222,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void a_repeated_request_gets_the_same_answer_as_the_first() {
+  void a_repeated_create_topic_request_is_idempotent() {
     CreateTopic request = new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of());
     assertEquals(ErrorCode.NONE, controller.error(request));
     assertEquals(ErrorCode.NONE, controller.error(request));
@@ -236,7 +236,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void a_client_can_neither_take_the_id_of_the_metadata_log_nor_fill_that_log_with_a_setting() {
+  void a_topic_with_the_id_of_the_metadata_log_or_with_an_oversized_setting_is_rejected() {
     ControllerFixture one = ControllerFixture.withBrokers(1);
     Map<String, String> padded = Map.of("min-insync-replicas", "0".repeat(1 << 20) + 1);
 

@@ -72,7 +72,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_new_voter_counts_from_the_append_on_and_the_change_is_answered_when_it_is_committed() {
+  void a_new_voter_counts_as_soon_as_the_change_is_appended_and_the_response_waits_for_the_commit() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
 
@@ -90,7 +90,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_leader_that_was_long_alone_stays_when_it_adds_a_voter() {
+  void a_long_time_single_voter_does_not_resign_immediately_after_adding_a_second_voter() {
     LoneMember leader = leading();
     remove(leader, 3);
     acknowledges(leader, 2, directory(2), 2);
@@ -105,7 +105,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_new_voter_counts_before_its_record_is_durable() {
+  void a_new_voter_counts_before_its_record_is_flushed() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     leader.flushesAtOnce = false;
@@ -117,7 +117,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_new_voter_that_has_not_caught_up_is_rejected_for_now() {
+  void adding_a_voter_that_has_not_caught_up_fails_with_a_retriable_error() {
     LoneMember leader = leading();
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(add(leader, FOURTH)));
 
@@ -132,7 +132,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_new_voter_that_has_stopped_fetching_is_rejected_for_now() {
+  void adding_a_voter_that_has_stopped_fetching_fails_with_a_retriable_error() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     leader.pass(QuorumSettings.DEFAULT.fetchTimeoutMs() + 1);
@@ -141,7 +141,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_change_waits_until_the_one_before_it_is_committed() {
+  void a_voter_change_is_rejected_while_the_previous_change_is_uncommitted() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     add(leader, FOURTH);
@@ -151,7 +151,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_change_waits_until_the_leaders_own_epoch_is_committed() {
+  void a_voter_change_is_rejected_until_the_leader_has_committed_a_record_of_its_epoch() {
     LoneMember leader = LoneMember.leading();
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(remove(leader, 3)));
@@ -218,7 +218,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_voter_change_has_an_unknown_outcome_when_the_leader_loses_its_majority() {
+  void a_pending_voter_change_fails_with_not_controller_when_the_leader_loses_its_majority() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     add(leader, FOURTH);
@@ -253,7 +253,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_vote_is_granted_to_a_voter_that_is_not_known_here_yet() {
+  void a_vote_is_granted_to_a_candidate_that_is_not_in_the_local_voter_set_yet() {
     LoneMember member = LoneMember.restartedWith();
 
     assertTrue(member.vote(request(3, 4, 5, 9, false)).granted());
@@ -326,7 +326,7 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_voter_that_comes_back_with_another_directory_says_once_that_it_has_no_vote() {
+  void a_voter_that_restarts_with_another_directory_warns_once_that_it_cannot_vote() {
     LoneMember member = LoneMember.restarted(new UUID(0, 99));
     List<ReplicaEffect.Report> reports = member.replica(ReplicaEffect.Report.class);
 

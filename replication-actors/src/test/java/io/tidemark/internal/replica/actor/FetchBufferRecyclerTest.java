@@ -20,7 +20,7 @@ class FetchBufferRecyclerTest {
   private final BatchesAppended event = new BatchesAppended(new ParsedBatches(records.slice()), 0);
 
   @Test
-  void a_written_frame_is_returned_once() {
+  void a_fetch_buffer_is_returned_to_the_pool_once_after_its_records_are_written() {
     frame.received(records, 0);
 
     assertTrue(frame.release(event));
@@ -29,7 +29,7 @@ class FetchBufferRecyclerTest {
   }
 
   @Test
-  void an_answer_that_waits_behind_the_write_is_kept() {
+  void no_buffer_is_recycled_if_another_response_arrived_during_the_write() {
     frame.received(records, 0);
     frame.received(ByteBuffer.allocate(FrameBufferPool.MIN_BYTES), 0);
 
@@ -38,7 +38,7 @@ class FetchBufferRecyclerTest {
   }
 
   @Test
-  void a_replica_that_may_have_led_meanwhile_keeps_it() {
+  void a_buffer_is_not_recycled_after_a_partition_state_change() {
     frame.received(records, 0);
     frame.viewChanged();
 
@@ -46,7 +46,7 @@ class FetchBufferRecyclerTest {
   }
 
   @Test
-  void records_go_to_the_cache_until_the_readers_have_left() {
+  void buffers_are_not_recycled_while_the_replica_has_recent_readers() {
     frame.read(0);
     frame.received(records, 1);
     assertFalse(frame.release(event));

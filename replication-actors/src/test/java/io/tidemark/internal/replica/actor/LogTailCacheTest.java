@@ -75,7 +75,7 @@ class LogTailCacheTest {
   }
 
   @Test
-  void a_cache_that_is_cleared_gives_its_room_to_others() {
+  void a_cleared_cache_releases_its_memory_to_other_logs() {
     LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(1_500));
     LogTailCache other = new LogTailCache(budget);
     other.append(RecordBatches.list(numbered(0, 0, 2)), 0);
@@ -89,7 +89,7 @@ class LogTailCacheTest {
   }
 
   @Test
-  void an_idle_log_gives_its_room_to_others() {
+  void the_cache_of_an_idle_log_expires_and_releases_its_memory_to_other_logs() {
     long second = TimeUnit.SECONDS.toNanos(1);
     LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(1_500));
     LogTailCache idle = new LogTailCache(budget);
@@ -118,7 +118,7 @@ class LogTailCacheTest {
   }
 
   @Test
-  void a_truncation_that_leaves_only_old_batches_leaves_room_for_new_ones() {
+  void a_batch_appended_after_a_truncation_is_cached_even_if_all_remaining_batches_have_expired() {
     long second = TimeUnit.SECONDS.toNanos(1);
     cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ThreadSafeThrottleTest {
   @Test
-  void every_public_method_of_a_shared_throttles_parts_takes_a_lock() {
+  void every_public_method_of_the_components_of_a_shared_throttle_is_synchronized() {
     ReplicationThrottle shared = ThreadSafeThrottle.at(1, 2, MemoryBudget.unlimited());
 
     List<Method> unlocked =

@@ -40,7 +40,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_log_with_different_keys_is_read_once_and_not_rewritten() {
+  void a_log_with_only_distinct_keys_is_scanned_once_and_not_rewritten() {
     writeKeys(0, 20);
 
     for (int i = 0; i < 3; i++) {
@@ -53,7 +53,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_pass_begins_when_the_new_bytes_reach_the_ratio() {
+  void compaction_starts_when_the_dirty_ratio_is_reached() {
     writeKeys(0, 20);
     partition.pass(10 * MINUTE);
     writeKeys(0, 19);
@@ -67,7 +67,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void records_without_a_lag_start_a_pass_that_leaves_all_other_young_ones() {
+  void a_no_lag_record_is_compacted_at_once_while_other_records_wait_for_the_min_compaction_lag() {
     with(
         new CompactionSettings(
             /* deleteRetentionMs= */ DAY,
@@ -91,7 +91,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_sweep_needs_a_third_of_dead_bytes_unless_the_ratio_is_lower() {
+  void a_log_with_a_fifth_of_obsolete_records_is_rewritten_only_with_a_low_dirty_ratio() {
     for (double ratio : List.of(0.5, 0.01)) {
       with(
           new CompactionSettings(
@@ -109,7 +109,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_log_that_grows_fast_is_cleaned_before_the_next_periodic_check() {
+  void a_fast_growing_log_is_compacted_before_the_next_periodic_check() {
     for (int i = 0; i < 12; i++) {
       partition.write("a=" + "v".repeat(100_000));
     }
@@ -125,7 +125,7 @@ class CompactionScheduleTest {
 
   @Test
   @Tag("long")
-  void an_internal_topic_rests_after_a_pass_until_it_has_many_new_bytes_or_time_has_passed() {
+  void an_internal_topic_is_compacted_again_only_after_many_new_bytes_or_a_pause() {
     partition = CompactedPartition.internal(DEFAULT, TINY);
     writeMegabytes(60);
     assertEquals(1, partition.status(1).passes());
@@ -138,7 +138,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void an_internal_topic_does_not_rest_when_space_is_short() {
+  void an_internal_topic_is_compacted_without_pauses_when_disk_space_is_low() {
     partition = CompactedPartition.internal(DEFAULT, TINY);
     partition.scenario.replica(1).space = new ReplicaInput.Disk(500 << 20, null);
 
@@ -148,7 +148,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void records_below_the_minimum_lag_stay_and_replace_nothing_until_they_are_old_enough() {
+  void records_younger_than_the_min_compaction_lag_are_kept_and_supersede_nothing() {
     with(
         new CompactionSettings(
             /* deleteRetentionMs= */ DAY,
@@ -167,8 +167,9 @@ class CompactionScheduleTest {
     assertEquals("3:a=4", partition.records(1));
   }
 
+  /** Checks scenario c12 of docs/internals/protocol.md. */
   @Test
-  void c12_an_idle_log_loses_its_tombstones_after_their_retention() {
+  void tombstones_in_an_idle_log_are_removed_after_the_delete_retention() {
     writeKeys(0, 20);
     partition.write("k100=");
     partition.compact(1);
@@ -183,8 +184,9 @@ class CompactionScheduleTest {
     assertEquals(passes, partition.status(1).passes());
   }
 
+  /** Checks scenario c12 of docs/internals/protocol.md. */
   @Test
-  void c12_the_maximum_lag_removes_a_single_value_and_frees_all_older_events() {
+  void the_max_compaction_lag_forces_a_rewrite_for_one_deleted_value_and_frees_older_journal_events() {
     with(
         new CompactionSettings(
             /* deleteRetentionMs= */ DAY,
@@ -205,8 +207,9 @@ class CompactionScheduleTest {
     assertEquals(passes, partition.status(1).passes());
   }
 
+  /** Checks scenario c12 of docs/internals/protocol.md. */
   @Test
-  void c12_the_maximum_lag_also_erases_records_below_the_start_offset() {
+  void the_max_compaction_lag_also_erases_records_below_the_log_start_offset() {
     with(
         new CompactionSettings(
             /* deleteRetentionMs= */ DAY,
@@ -225,7 +228,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void an_open_transaction_that_delays_the_maximum_lag_is_reported() {
+  void an_open_transaction_that_delays_compaction_beyond_the_max_lag_is_reported() {
     partition =
         new CompactedPartition(
             new CompactionSettings(
@@ -249,8 +252,9 @@ class CompactionScheduleTest {
         partition.status(1).overdueReason());
   }
 
+  /** Checks scenario c09 of docs/internals/protocol.md. */
   @Test
-  void c09_a_sweep_without_disk_space_fails_before_it_writes_and_is_retried() {
+  void a_compaction_without_enough_disk_space_fails_before_it_writes_and_is_retried() {
     writeKeys(0, 20);
     writeKeys(0, 20);
     partition.scenario.replica(1).space = new ReplicaInput.Disk(500, "full");
@@ -267,8 +271,9 @@ class CompactionScheduleTest {
     assertEquals(20, partition.records(1).split(" ").length);
   }
 
+  /** Checks scenario c15 of docs/internals/protocol.md. */
   @Test
-  void c15_a_pass_that_always_fails_backs_off_is_reported_and_does_not_block_other_partitions() {
+  void a_compaction_that_always_fails_backs_off_is_reported_and_does_not_block_other_partitions() {
     CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
     other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
     other.scenario.elect(1, 1, 1);
@@ -291,7 +296,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_node_runs_one_pass_at_a_time_and_a_removed_replica_gives_up_its_turn() {
+  void a_node_runs_one_compaction_at_a_time_and_a_removed_replica_releases_its_permit() {
     CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
     other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
     other.scenario.elect(1, 1, 1);
@@ -310,7 +315,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_read_that_hangs_fails_the_pass_and_no_other_one_starts_until_it_returns() {
+  void a_hanging_read_fails_the_compaction_and_releases_the_permit_and_compaction_later_resumes() {
     partition.write("a=1", "a=2");
     partition.scenario.cleanersHold = true;
     long token = partition.scenario.compact(1);
@@ -332,7 +337,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_request_is_not_answered_by_a_pass_that_began_before_its_tombstone() {
+  void a_compact_request_is_not_satisfied_by_a_pass_that_began_before_the_latest_tombstone() {
     partition.write("a=1", "b=1", "a=");
     partition.scenario.cleanersHold = true;
     long first = partition.scenario.compact(1);
@@ -346,8 +351,9 @@ class CompactionScheduleTest {
     assertEquals("2:a= 3:b=", partition.records(1));
   }
 
+  /** Checks scenario c09 of docs/internals/protocol.md. */
   @Test
-  void c09_a_sweep_stops_as_soon_as_its_remaining_survivors_no_longer_fit() {
+  void a_rewrite_stops_as_soon_as_the_remaining_retained_records_no_longer_fit_on_the_disk() {
     writeKeys(0, 40);
     writeKeys(0, 40);
     long token = partition.scenario.compact(1);
@@ -363,7 +369,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void a_pass_pauses_for_as_long_as_its_last_step_took() {
+  void a_compaction_pauses_for_as_long_as_its_last_step_took() {
     partition.write("a=1");
     partition.scenario.cleanersHold = true;
     partition.scenario.compact(1);
@@ -378,7 +384,7 @@ class CompactionScheduleTest {
   }
 
   @Test
-  void an_internal_topic_is_not_cleaned_before_its_reader_sets_a_limit() {
+  void an_internal_topic_is_not_compacted_before_its_reader_sets_a_compaction_limit() {
     partition.write("a=1", "a=2");
     partition.scenario.ruledBy(CompactedPartition.rules(DEFAULT, 1 << 20, true)).sendViews();
     partition.pass(DAY);

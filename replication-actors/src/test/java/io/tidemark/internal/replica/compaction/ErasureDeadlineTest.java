@@ -87,7 +87,7 @@ class ErasureDeadlineTest {
 
   @ParameterizedTest
   @CsvSource({"7, 28, 64", "13, 2, 4"})
-  void the_rewrites_of_two_weeks_depend_on_the_time_between_the_two_lags(
+  void the_number_of_rewrites_depends_on_the_gap_between_min_and_max_compaction_lag(
       int maxLagDays, int least, int most) {
     partition =
         CompactedPartition.internal(
@@ -103,7 +103,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_deleted_key_leaves_a_quiet_log_within_twice_the_maximum_lag() {
+  void a_deleted_key_is_erased_from_an_idle_log_within_twice_the_max_compaction_lag() {
     given(0);
     partition.write("anna=");
 
@@ -183,7 +183,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void an_outboxs_progress_and_an_ended_session_cause_no_rewrite() {
+  void outbox_progress_records_and_a_session_tombstone_cause_no_rewrite() {
     given(0);
     var progress = CompactedPartition.builder(SESSION + "=");
     for (int i = 0; i < 2; i++) {
@@ -198,7 +198,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_key_that_resembles_an_outboxs_key_counts_as_data() {
+  void the_old_value_of_a_user_key_that_resembles_an_outbox_key_is_erased() {
     given(0);
     partition.write("holds/bob=private", "holds/bob=public");
 
@@ -208,7 +208,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_restart_does_not_even_scan_the_log() {
+  void a_restart_does_not_trigger_a_compaction_scan() {
     given(0);
     restartDaily(1, day -> partition.write("new=1"));
     assertThat(partition.status(1).passes()).isZero();
@@ -232,7 +232,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_reply_that_outlives_the_deleted_data_is_erased_and_then_the_rewrites_end() {
+  void a_stored_reply_that_outlives_deleted_data_is_erased_once_superseded_and_then_rewrites_stop() {
     given(0);
     partition.write(SESSION + "=secret", "anna=");
     restartDaily(14, day -> {});
@@ -247,7 +247,7 @@ class ErasureDeadlineTest {
 
   @ParameterizedTest
   @ValueSource(longs = {-1, 2})
-  void a_deletion_that_is_held_back_becomes_overdue_despite_restarts(long heldAt) {
+  void an_erasure_blocked_by_the_compaction_limit_is_reported_as_overdue_despite_restarts(long heldAt) {
     given(0);
     limit = heldAt;
     partition.write("anna=");
@@ -262,7 +262,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void an_outbox_that_holds_back_no_deletion_is_not_reported() {
+  void a_compaction_limit_that_blocks_no_deletion_is_not_reported_as_overdue() {
     given(0);
     limit = 2;
     restartDaily(20, day -> partition.write(SESSION + "=" + day));
@@ -285,7 +285,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_pass_waits_for_an_absent_replica_until_seven_eighths_of_the_time() {
+  void compaction_waits_for_an_offline_replica_for_seven_eighths_of_the_max_compaction_lag() {
     deleteWhileFollowerIsDown();
     hours(146);
     assertThat(sweeps).isEmpty();
@@ -305,7 +305,7 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_sweep_that_stops_at_an_open_transaction_neither_moves_the_deadline_nor_is_repeated() {
+  void a_rewrite_that_stops_at_an_open_transaction_is_not_repeated_and_names_the_transaction_as_the_blocker() {
     partition = new CompactedPartition(settings(0), TINY, 1);
     partition.store(
         1,

@@ -58,7 +58,7 @@ class ErasureRulesTest {
   }
 
   @Test
-  void a_pass_moves_the_deadline_only_as_far_as_it_has_erased() {
+  void a_compaction_pass_advances_the_erasure_deadline_only_as_far_as_it_has_erased() {
     var deletedData = new Erasable(true, false, false, Long.MAX_VALUE);
 
     assertThat(dayAfterScan(4, NOT_YOUNG, false, NOTHING)).isEqualTo(17);
@@ -87,7 +87,7 @@ class ErasureRulesTest {
   }
 
   @Test
-  void erasure_continues_while_the_time_is_unknown() {
+  void compaction_still_becomes_due_while_the_cluster_time_is_unknown() {
     var schedule = new CompactionSchedule(SETTINGS, false, log, 0);
     var withoutTime = new LogObservation(log, 2, 0, 6 * DAY, 0);
 
@@ -106,7 +106,7 @@ class ErasureRulesTest {
   }
 
   @Test
-  void the_minimum_lag_is_part_of_the_maximum_lag() {
+  void the_min_compaction_lag_does_not_extend_the_erasure_deadline() {
     var delayed = new ErasureDeadline(new CompactionSettings(DAY, 0.5, 3 * DAY, 7 * DAY));
 
     assertThat(delayed.overdueMs(onDay(18, 4))).isEqualTo(DAY);
@@ -120,7 +120,7 @@ class ErasureRulesTest {
   }
 
   @Test
-  void a_rewrite_whose_findings_were_not_stored_may_have_left_replies_and_tombstones() {
+  void a_rewrite_without_stored_scan_results_is_assumed_to_have_left_replies_and_tombstones() {
     rewriteFirstRecord(17);
 
     assertThat(log.cleaning().history().erasure().remains())
@@ -128,7 +128,7 @@ class ErasureRulesTest {
   }
 
   @Test
-  void a_rewrite_that_keeps_an_old_file_is_not_complete() {
+  void a_rewrite_that_keeps_an_old_segment_does_not_count_as_a_completed_erasure() {
     LogObservation began = onDay(17, 4);
     var marked = new Marked(4, NOT_YOUNG, false, new Bytes(1, 0, 0, 0), NOTHING);
 
@@ -147,7 +147,7 @@ class ErasureRulesTest {
   }
 
   @Test
-  void the_findings_about_another_copy_of_the_log_are_ignored() {
+  void scan_results_recorded_for_another_copy_of_the_log_are_ignored() {
     log = log.apply(new LogEvent.CleaningRecorded(7, Scan.NONE, PROGRESS.withSince(17 * DAY)));
 
     assertThat(log.cleaning().history().erasure()).isEqualTo(PROGRESS);

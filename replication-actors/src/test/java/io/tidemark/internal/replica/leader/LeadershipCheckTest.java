@@ -91,7 +91,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void an_eligible_replica_outside_of_the_isr_is_asked_too() {
+  void an_elr_member_must_also_confirm_the_leadership() {
     scenario.isolate(C);
     scenario.eligible(C);
 
@@ -107,7 +107,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void requests_that_come_during_a_round_share_the_next_one() {
+  void requests_that_arrive_during_a_confirmation_round_share_the_next_round() {
     long first = askLatest();
     long second = askLatest();
     long third = askLatest();
@@ -137,7 +137,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void the_only_replica_in_sync_answers_at_once() {
+  void a_leader_that_is_the_only_isr_member_returns_the_latest_offset_without_confirmation() {
     scenario.replica(B).eligible = false;
     scenario.replica(C).eligible = false;
     scenario.elect(A, /* leaderEpoch= */ 1, A);
@@ -170,7 +170,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void a_replaced_leader_does_not_call_a_later_offset_out_of_range() {
+  void a_deposed_leader_returns_not_leader_instead_of_offset_out_of_range() {
     aIsReplacedUnnoticed();
 
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(-1).error());
@@ -186,7 +186,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void a_leader_fails_on_a_kind_of_response_that_it_never_asks_for() {
+  void a_leader_throws_on_a_response_type_that_it_never_requests() {
     var unknown = new DescribeProducersResponse(ErrorCode.NONE, List.of());
 
     assertThrows(
@@ -212,7 +212,7 @@ class LeadershipCheckTest {
 
   @ParameterizedTest
   @EnumSource(value = ErrorCode.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void no_error_code_confirms_the_leadership(ErrorCode error) {
+  void a_response_with_any_error_code_does_not_confirm_the_leadership(ErrorCode error) {
     ListOffsetsResponse latest = latestOffsetIfCResponds(new ConfirmEpochResponse(error, C, 1));
 
     if (error == ErrorCode.FENCED_LEADER_EPOCH) {

@@ -99,7 +99,7 @@ class LogStartOffsetTrackerTest {
   }
 
   @Test
-  void a_log_that_grows_quickly_does_not_wait_for_the_next_check() {
+  void size_retention_of_a_fast_growing_log_does_not_wait_for_the_periodic_check() {
     scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A);
     scenario.settle();
     int enough = (64 << 20) / LARGE + 1;
@@ -129,7 +129,7 @@ class LogStartOffsetTrackerTest {
   }
 
   @Test
-  void one_record_with_microseconds_for_milliseconds_does_not_stop_retention_by_time() {
+  void a_record_with_a_far_future_timestamp_does_not_block_time_retention() {
     scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, 0, A, B, C);
     scenario.settle();
     RecordBatchBuilder odd = new RecordBatchBuilder(Compression.NONE, 64);
@@ -242,7 +242,7 @@ class LogStartOffsetTrackerTest {
   }
 
   @Test
-  void deleted_records_do_not_come_back_with_the_next_leader() {
+  void delete_records_is_answered_only_after_the_in_sync_follower_has_the_new_log_start_offset() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     write(4);
@@ -288,7 +288,7 @@ class LogStartOffsetTrackerTest {
   }
 
   @Test
-  void the_earliest_offset_is_the_log_s_start() {
+  void the_earliest_offset_is_the_log_start_offset() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(4));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
@@ -297,7 +297,7 @@ class LogStartOffsetTrackerTest {
   }
 
   @Test
-  void the_first_record_of_a_time_is_found_below_the_high_watermark() {
+  void a_timestamp_search_returns_the_first_undeleted_match_or_minus_one() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10).with(new LogStartAdvanced(4));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();

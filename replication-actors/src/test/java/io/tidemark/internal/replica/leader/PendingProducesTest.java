@@ -58,7 +58,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void without_acks_the_leader_responds_before_the_disk_write() {
+  void with_acks_none_the_leader_responds_before_the_disk_write() {
     long taken = scenario.produce(A, Acks.NONE, "m");
 
     assertEquals(0, a.end());
@@ -68,7 +68,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void with_the_leaders_ack_the_answer_comes_when_its_log_has_it() {
+  void with_acks_leader_the_response_waits_for_the_disk_write_of_the_leader() {
     long written = scenario.produce(A, Acks.LEADER, "m");
     assertNull(scenario.answerTo(written));
 
@@ -78,7 +78,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void with_all_acks_the_answer_comes_when_the_followers_have_it() {
+  void with_acks_all_the_response_waits_until_the_followers_have_the_record() {
     long written = scenario.produce(A, Acks.ALL, "m");
     scenario.pump();
     assertNull(scenario.answerTo(written));
@@ -89,7 +89,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void writes_that_come_while_the_disk_is_busy_are_one_event() {
+  void produces_that_arrive_while_the_disk_is_busy_are_written_as_one_journal_event() {
     scenario.produce(A, Acks.LEADER, "first");
     scenario.produce(A, Acks.LEADER, "second");
     scenario.produce(A, Acks.LEADER, "third");
@@ -102,7 +102,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_repeat_of_a_batch_in_flight_appends_nothing() {
+  void a_retry_of_a_batch_that_is_being_written_is_deduplicated() {
     long first = write(Acks.LEADER, 0, "m");
     long repeat = write(Acks.LEADER, 0, "m");
 
@@ -114,7 +114,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_repeat_of_a_gathered_batch_appends_nothing() {
+  void a_retry_of_a_batch_that_is_queued_for_writing_is_deduplicated() {
     write(Acks.LEADER, 0, "in flight");
     write(Acks.LEADER, 1, "gathered");
     long repeat = write(Acks.LEADER, 1, "gathered");
@@ -126,7 +126,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_repeat_of_a_durable_batch_is_not_acknowledged_before_all_have_it() {
+  void a_retry_of_a_stored_batch_is_not_acknowledged_before_the_batch_is_committed() {
     write(Acks.ALL, 0, "m");
     scenario.pump();
     long repeat = write(Acks.ALL, 0, "m");
@@ -140,7 +140,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void the_last_five_batches_of_a_producer_are_known() {
+  void a_retry_of_the_fifth_most_recent_batch_of_a_producer_is_deduplicated() {
     for (int sequence = 0; sequence < 9; sequence++) {
       write(Acks.LEADER, sequence, "m");
       scenario.pump();
@@ -152,7 +152,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_gap_is_refused() {
+  void a_gap_in_the_sequence_numbers_is_rejected() {
     write(Acks.LEADER, 0, "m");
 
     assertEquals(
@@ -160,7 +160,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_batch_that_has_overtaken_the_first_one_of_its_producer_does_not_lock_it_out() {
+  void a_batch_that_overtakes_the_first_batch_of_its_producer_is_rejected_and_succeeds_on_retry() {
     long early = write(Acks.LEADER, 1, "second");
     long first = write(Acks.LEADER, 0, "first");
     long second = write(Acks.LEADER, 1, "second");
@@ -172,7 +172,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void an_unknown_producer_begins_with_the_lowest_sequence_that_it_repeats() {
+  void an_unknown_producer_starts_at_the_lowest_sequence_number_that_it_retries() {
     write(Acks.LEADER, 42, "m");
     write(Acks.LEADER, 41, "m");
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, 42, "m")));
@@ -192,7 +192,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_leader_that_never_had_a_producers_batches_takes_its_next_one_at_once() {
+  void a_leader_without_the_start_of_the_log_accepts_any_sequence_number_from_an_unknown_producer() {
     leadWithoutTheFirstRecords(1);
     long next = write(Acks.LEADER, 7, "m");
     scenario.pump();
@@ -201,7 +201,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_replica_that_began_after_a_deletion_tells_new_producers_from_earlier_ones() {
+  void a_replica_that_caught_up_after_a_record_deletion_distinguishes_new_producers_from_earlier_producers() {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     write(Acks.LEADER, 0, "deleted");
@@ -222,7 +222,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void such_a_leader_lets_no_batch_overtake_one_that_it_has_refused() {
+  void a_leader_without_the_start_of_the_log_lets_no_batch_overtake_a_rejected_batch() {
     leadWithoutTheFirstRecords(2);
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.ALL, 7, "m")));
     refusedOnce(8);
@@ -234,7 +234,7 @@ class PendingProducesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {A, B})
-  void a_batch_that_was_refused_before_the_leader_began_is_not_overtaken(int leader) {
+  void a_batch_rejected_before_the_replica_became_leader_is_not_overtaken_by_the_next_batch(int leader) {
     leadWithoutTheFirstRecords(1);
     scenario.elect(leader, /* leaderEpoch= */ 1, leader);
     assertTrue(scenario.errorOf(write(Acks.LEADER, 0, "m")).isRetriable());
@@ -249,7 +249,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_producer_that_gives_up_its_refused_batch_is_not_locked_out() {
+  void a_producer_that_abandons_a_rejected_batch_can_continue_with_the_next_sequence_number_after_a_timeout() {
     refusedOnce(5);
     scenario.pass(6_000);
     refusedOnce(6);
@@ -282,7 +282,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void an_older_producer_epoch_is_refused_and_a_newer_one_starts_at_zero() {
+  void an_older_producer_epoch_is_rejected_and_a_newer_epoch_must_start_at_sequence_number_zero() {
     write(Acks.LEADER, 0, "m");
     long late = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, 1, 1, "not the first"));
     long first = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, 1, 0, "the first"));
@@ -319,7 +319,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void the_nodes_memory_also_bounds_the_unwritten_bytes() {
+  void the_memory_budget_of_the_node_also_bounds_the_unwritten_bytes() {
     leadWithMemory(10_000);
     write(Acks.LEADER, 0, "x".repeat(1_500));
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, scenario.errorOf(write(Acks.LEADER, 1, "m")));
@@ -331,7 +331,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void without_memory_only_known_producers_write() {
+  void when_producer_state_memory_is_full_new_producers_are_rejected_and_known_producers_are_accepted() {
     leadWithMemory(20_000);
     long last = 0;
     for (int producer = 0; producer < 40; producer++) {
@@ -359,7 +359,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_day_of_silence_makes_room_for_new_producers_and_spares_the_others() {
+  void when_memory_is_full_producers_idle_for_a_day_expire_and_active_producers_are_kept() {
     leadWithMemory(20_000);
     for (int producer = 100; producer < 140; producer++) {
       firstWriteOf(producer);
@@ -388,14 +388,14 @@ class PendingProducesTest {
   }
 
   @Test
-  void two_batches_in_one_request_are_refused() {
+  void a_produce_request_with_two_batches_is_rejected() {
     ByteBuffer both = ScenarioBatches.joined(batch("a"), batch("b"));
 
     assertEquals(ErrorCode.INVALID_REQUEST, scenario.errorOf(scenario.produce(A, Acks.ALL, both)));
   }
 
   @Test
-  void a_write_that_the_followers_do_not_confirm_ends_as_unknown() {
+  void an_acks_all_produce_that_the_followers_do_not_acknowledge_times_out() {
     long written = scenario.produce(A, Acks.ALL, "m");
     scenario.pump();
 
@@ -405,7 +405,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_write_whose_disk_fails_ends_as_unknown_and_the_replica_leads_no_more() {
+  void after_a_log_failure_pending_and_new_produces_fail_with_not_leader_or_follower() {
     long written = scenario.produce(A, Acks.LEADER, "m");
 
     scenario.input(A, new ReplicaInput.LogFailed());
@@ -417,7 +417,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void nothing_is_written_before_the_epochs_own_entry_is_durable() {
+  void produces_are_rejected_until_the_start_of_the_leader_epoch_is_flushed() {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B);
 
     long early = scenario.produce(A, Acks.LEADER, "m");

@@ -35,7 +35,7 @@ class DiskReadQueueTest {
   }
 
   @Test
-  void a_request_never_gets_records_above_its_limit() {
+  void a_request_does_not_join_a_running_read_that_has_a_higher_offset_limit() {
     queue.add(read("a", 5), "consumer", 0);
     queue.add(read("a", 6), "retry", 0);
 
@@ -46,7 +46,7 @@ class DiskReadQueueTest {
   }
 
   @Test
-  void an_abandoned_read_is_dropped_while_a_repeated_one_keeps_its_place() {
+  void an_expired_read_is_dropped_while_a_retried_read_keeps_its_place_in_the_queue() {
     queue.add(read("b", 10), "abandoned", 0);
     queue.add(read("c", 10), "patient", 0);
     queue.add(read("d", 10), "newer", 2 * SECOND);

@@ -59,7 +59,7 @@ class ReplicaTopicConfigTest {
   }
 
   @Test
-  void only_a_coordinator_of_the_broker_writes_to_an_internal_topic() {
+  void only_internal_requests_may_produce_to_an_internal_topic() {
     lead(HOUR_MS, true);
 
     long foreign = scenario.produce(A, Acks.ALL, batch("forged"), false);
@@ -73,7 +73,7 @@ class ReplicaTopicConfigTest {
   }
 
   @Test
-  void only_a_coordinator_of_the_broker_deletes_records_of_an_internal_topic() {
+  void only_internal_requests_may_delete_records_of_an_internal_topic() {
     lead(HOUR_MS, true);
     scenario.produce(A, Acks.ALL, batch("group"), true);
     scenario.settle();

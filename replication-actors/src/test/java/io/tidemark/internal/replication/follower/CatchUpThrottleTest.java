@@ -88,7 +88,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_follower_waits_while_another_has_the_turn() {
+  void a_follower_does_not_fetch_while_another_replica_has_the_catch_up_turn() {
     otherGetsTurn();
     lead();
     fetchAndAnswer();
@@ -102,7 +102,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_late_answer_counts_although_another_replica_has_the_turn_by_then() {
+  void a_late_fetch_response_is_applied_even_after_the_catch_up_turn_has_passed_to_another_replica() {
     lead();
     fetchAndAnswer();
     scenario.deliver(fetch());
@@ -130,7 +130,7 @@ class CatchUpThrottleTest {
     assertEquals(2, scenario.state().isr().size());
   }
 
-  /** The high watermark waits for it from then on: it must not wait for a turn. */
+  /** The high watermark now waits for this follower, so waiting for a turn would delay commits. */
   @Test
   void a_follower_that_caught_up_once_needs_no_turn_when_it_lags_again() {
     lead();
@@ -156,9 +156,9 @@ class CatchUpThrottleTest {
     assertEquals(ErrorCode.NONE, scenario.answerTo(acknowledged).error());
   }
 
-  /** It was at the leader's end at the fetch before, so it counts as caught up for a while. */
+  /** The follower reaches the log end of its previous fetch, so it counts as caught up for a while. */
   @Test
-  void a_joining_follower_that_stops_fetching_delays_others_only_briefly() {
+  void a_joining_follower_that_stops_fetching_holds_back_the_high_watermark_only_until_a_deadline() {
     lead();
     scenario.crash(B);
     scenario.ask(A, scenario.request(B, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 0));
@@ -206,7 +206,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_throttled_follower_keeps_its_turn() {
+  void a_rate_limited_follower_keeps_its_catch_up_turn() {
     TokenBucket bucket = new TokenBucket(1);
     b.throttle = throttle(new TokenBucket(0), bucket, new CatchUpScheduler(1), turns);
     lead();
@@ -222,7 +222,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_turn_ends_when_the_replica_actor_stops() {
+  void the_catch_up_turn_is_released_when_the_replica_is_closed() {
     lead();
     fetchAndAnswer();
     assertFalse(otherGetsTurn());
@@ -246,7 +246,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_follower_added_to_the_isr_needs_no_turn() {
+  void a_follower_added_to_the_isr_needs_no_catch_up_turn() {
     otherGetsTurn();
     lead();
     fetchAndAnswer();
@@ -261,7 +261,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_turn_ends_when_the_role_changes() {
+  void the_catch_up_turn_is_released_when_the_log_fails() {
     lead();
     fetchAndAnswer();
     assertFalse(otherGetsTurn());
@@ -272,7 +272,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_turn_ends_when_the_response_is_lost() {
+  void the_catch_up_turn_is_released_when_a_fetch_times_out() {
     lead();
     fetchAndAnswer();
     fetch();
@@ -284,14 +284,14 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_turn_ends_on_an_error() {
+  void the_catch_up_turn_is_released_on_a_fetch_error() {
     fetchFails(FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, A, 1));
 
     assertTrue(otherGetsTurn());
   }
 
   @Test
-  void a_turn_ends_when_the_leader_has_a_newer_epoch() {
+  void the_catch_up_turn_is_released_when_the_leader_has_a_newer_epoch() {
     fetchFails(FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, A, 2));
 
     assertTrue(otherGetsTurn());
@@ -308,7 +308,7 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_long_turn_ends_between_two_fetches() {
+  void an_expired_catch_up_turn_is_released_between_two_fetches() {
     for (int i = 0; i < 100; i++) {
       a.inEpoch(0).withBatch("x".repeat(100_000));
     }

@@ -208,7 +208,7 @@ class EpochScenariosTest {
   }
 
   @Test
-  void s10_a_log_of_epoch_0_alone_comes_back_with_its_epoch() {
+  void s10_a_log_with_only_leader_epoch_0_keeps_that_epoch_after_a_restart() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");

@@ -71,7 +71,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void a_fetch_at_the_end_is_answered_when_a_record_is_being_written() {
+  void a_waiting_follower_fetch_gets_a_record_before_the_leader_has_flushed_it() {
     long waiting = fetch(B, 0, 0, 1);
     assertNull(scenario.fetchedBy(waiting));
 
@@ -82,7 +82,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void a_fetch_waits_for_as_many_bytes_as_it_asks_for() {
+  void a_fetch_waits_until_min_bytes_are_available() {
     long waiting = fetch(B, 0, 0, 200);
     append("short");
     assertNull(scenario.fetchedBy(waiting));
@@ -103,7 +103,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void a_followers_next_fetch_ends_the_one_before_without_records() {
+  void a_new_fetch_from_a_follower_completes_its_previous_fetch_without_records() {
     long older = fetch(B, 0, 0, 1);
     long newer = fetch(B, 0, 0, 1);
     assertFalse(scenario.fetchedBy(older).records().hasRemaining());
@@ -213,7 +213,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void a_reader_is_woken_by_the_high_watermark() {
+  void a_waiting_consumer_fetch_completes_when_the_high_watermark_advances() {
     long waiting = scenario.read(A, /* offset= */ 0, /* maxWaitMs= */ 500);
     append("m");
     assertNull(scenario.fetchedBy(waiting));
@@ -225,7 +225,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void nothing_is_answered_before_the_epochs_own_entry_is_durable() {
+  void fetches_are_rejected_until_the_start_of_the_leader_epoch_is_flushed() {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
 
     assertEquals(
@@ -234,7 +234,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void the_epoch_is_checked_before_the_role() {
+  void a_non_leader_rejects_a_fetch_with_a_mismatched_leader_epoch_with_the_epoch_error() {
     scenario.elect(C, /* leaderEpoch= */ 2, C);
 
     FetchRequest newer = FetchRequest.reader(ReplicaScenario.PARTITION, 3, 0, 0, 1);

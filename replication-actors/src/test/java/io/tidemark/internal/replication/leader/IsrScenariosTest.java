@@ -48,7 +48,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s20_a_follower_joins_when_it_has_reached_the_leaders_epoch() {
+  void s20_a_follower_is_proposed_for_the_isr_only_after_reaching_the_start_of_the_leader_epoch() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
     leadAlone(1, A, B);
 
@@ -60,7 +60,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s20_a_follower_that_may_not_join_is_not_proposed() {
+  void s20_a_follower_on_an_ineligible_broker_is_not_proposed_for_the_isr() {
     scenario.replica(C).eligible = false;
     leadAlone(1, A, B);
 
@@ -80,7 +80,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void a_follower_whose_fetch_waits_joins_as_soon_as_its_broker_is_eligible() {
+  void a_follower_with_a_waiting_fetch_is_proposed_for_the_isr_as_soon_as_its_broker_is_eligible() {
     scenario.replica(C).eligible = false;
     leadAlone(0, A, B);
     scenario.ask(
@@ -93,9 +93,9 @@ class IsrScenariosTest {
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
   }
 
-  /** After the refusal, it may empty its log. */
+  /** After this error, the follower may empty its log. */
   @Test
-  void a_follower_whose_fetch_was_out_of_range_does_not_join_by_an_earlier_fetch() {
+  void an_out_of_range_fetch_invalidates_the_earlier_progress_of_a_follower_for_joining_the_isr() {
     scenario.replica(C).eligible = false;
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
     leadAlone(1, A, B);
@@ -125,7 +125,7 @@ class IsrScenariosTest {
     assertEquals(0, a.highWatermark());
   }
 
-  /** It was at the end a moment ago, and its disk may have nothing now. */
+  /** The follower had caught up before its restart, but may have lost its log since. */
   @Test
   void s21_the_high_watermark_ignores_the_progress_of_an_earlier_incarnation() {
     leadAlone(0, A, B);
@@ -144,7 +144,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s22_a_shrink_counts_when_the_controller_has_accepted_it() {
+  void s22_an_isr_shrink_advances_the_high_watermark_only_after_the_controller_accepts_it() {
     leadAlone(0, A, B, C);
     append(10);
     scenario.fetchAs(B, A, /* offset= */ 10, /* lastEpoch= */ 0);
@@ -161,7 +161,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s23_below_min_isr_nothing_is_committed_until_the_larger_isr_is() {
+  void s23_below_min_isr_nothing_is_committed_until_the_controller_accepts_the_isr_expansion() {
     scenario.minInsync(3);
     leadAlone(0, A, B);
     append(4);
@@ -176,7 +176,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s23_an_acks_all_write_is_rejected_before_it_is_appended() {
+  void s23_below_min_isr_an_acks_all_write_is_rejected_before_it_is_appended() {
     scenario.minInsync(2);
     leadAlone(0, A);
 
@@ -188,7 +188,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s24_an_answer_behind_newer_metadata_is_ignored() {
+  void s24_no_isr_proposal_follows_a_controller_response_that_arrives_after_newer_metadata() {
     leadAlone(0, A, B);
     append(1);
     scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
@@ -248,7 +248,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s28_an_expansion_that_cites_an_older_incarnation_is_taken_back() {
+  void s28_commits_resume_after_an_isr_expansion_with_an_old_broker_epoch_is_rejected() {
     leadAlone(0, A, B);
     append(4);
     scenario.fetchAs(C, A, /* offset= */ 4, /* lastEpoch= */ 0);
@@ -271,7 +271,7 @@ class IsrScenariosTest {
 
   /** Otherwise the ISR has a replica that lost its log since, and the controller may elect it. */
   @Test
-  void s28_a_repeated_expansion_cites_the_incarnation_that_had_caught_up() {
+  void s28_a_retried_isr_expansion_does_not_add_a_follower_that_has_restarted_since_it_caught_up() {
     leadAlone(0, A, B);
     append(4);
     scenario.fetchAs(C, A, /* offset= */ 4, /* lastEpoch= */ 0);
@@ -311,7 +311,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s36_an_idle_follower_at_the_end_stays_for_ever() {
+  void s36_a_caught_up_follower_of_an_idle_partition_stays_in_the_isr_without_fetching() {
     leadAlone(0, A, B);
     scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ -1);
 

@@ -27,7 +27,7 @@ class PendingBatchesTest {
   }
 
   @Test
-  void the_next_event_continues_the_offsets() {
+  void offsets_continue_from_one_write_to_the_next() {
     gathered.add(RecordBatch.at(produced(), 0));
     gathered.take();
 
@@ -50,7 +50,7 @@ class PendingBatchesTest {
   }
 
   @Test
-  void a_received_batch_is_not_copied_unless_it_would_keep_a_larger_frame() {
+  void a_received_batch_is_copied_only_if_it_would_retain_a_much_larger_buffer() {
     ByteBuffer frame = ByteBuffer.allocate(produced().remaining()).put(produced()).flip();
     gathered.add(RecordBatch.at(frame, 0), true);
     ParsedBatches event = gathered.take();

@@ -69,7 +69,7 @@ class PushTest {
   }
 
   @Test
-  void each_append_is_sent_at_once_and_only_once() {
+  void each_append_is_pushed_to_the_follower_immediately_and_only_once() {
     List<Packet> pushes =
         List.of(appendAndIntercept("a"), appendAndIntercept("b"), appendAndIntercept("c"));
     cluster.onSend = it -> assertEquals(0, bytesOf(it));
@@ -81,7 +81,7 @@ class PushTest {
   }
 
   @Test
-  void pushes_that_wait_for_the_disk_become_one_write_and_repeated_ones_are_dropped() {
+  void pushes_that_wait_for_the_disk_become_one_write_and_duplicates_are_dropped() {
     for (String value : List.of("a", "b", "c")) {
       Packet push = appendAndIntercept(value);
       cluster.deliver(push);
@@ -94,7 +94,7 @@ class PushTest {
   }
 
   @Test
-  void a_gap_is_fetched_at_once() {
+  void a_follower_fetches_at_once_when_it_detects_a_lost_push() {
     append("a");
     appendAndIntercept("b");
     append("c");
@@ -126,7 +126,7 @@ class PushTest {
   }
 
   @Test
-  void a_silent_follower_is_pushed_no_more_than_one_fetch_takes() {
+  void unacknowledged_pushes_are_limited_to_the_maximum_fetch_size() {
     for (int i = 0; i < 10; i++) {
       append("x".repeat(300_000));
     }
@@ -150,7 +150,7 @@ class PushTest {
   }
 
   @Test
-  void a_question_for_the_latest_offset_brings_the_high_watermark_without_a_timer() {
+  void a_latest_offset_request_sends_the_high_watermark_to_the_follower_at_once() {
     for (int end = 2; end < 5; end++) {
       append("a");
       cluster.pump();
@@ -160,7 +160,7 @@ class PushTest {
   }
 
   @Test
-  void a_batch_with_an_expected_offset_is_written_only_there() {
+  void a_batch_with_an_expected_offset_is_rejected_until_the_log_ends_at_that_offset() {
     ProduceRequest second =
         new ProduceRequest(ReplicaScenario.PARTITION, Acks.ALL, ScenarioBatches.batch("b"))
             .withExpectedOffset(2);
@@ -174,7 +174,7 @@ class PushTest {
   }
 
   @Test
-  void checks_of_a_distant_leader_overlap_and_an_earlier_one_confirms_no_later_request() {
+  void on_a_slow_network_leadership_checks_overlap_and_an_earlier_check_confirms_no_later_request() {
     cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
     cluster.pass(20);
     cluster.pump();

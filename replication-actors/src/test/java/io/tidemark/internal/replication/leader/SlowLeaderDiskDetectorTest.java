@@ -23,12 +23,12 @@ class SlowLeaderDiskDetectorTest {
   }
 
   @Test
-  void a_disk_lags_behind_followers_that_have_the_whole_append() {
+  void the_leader_disk_counts_as_slow_if_followers_already_have_the_whole_append() {
     assertTrue(lagsBehind(16));
   }
 
   @Test
-  void a_disk_does_not_lag_behind_followers_that_have_only_a_part_of_the_append() {
+  void the_leader_disk_does_not_count_as_slow_if_followers_have_only_part_of_the_append() {
     assertFalse(lagsBehind(1));
   }
 }

@@ -114,11 +114,11 @@ class CatchUpSchedulerTest {
   }
 
   /**
-   * Each asks at its assigned time, holds its turn for a while, and some are gone without a word.
+   * Each replica polls at its assigned time and holds its turn for a while. Some never release it.
    */
   @Test
   @Tag("long")
-  void every_replica_gets_a_turn() {
+  void every_replica_eventually_finishes_catching_up_under_random_load() {
     long seed = Long.getLong("tidemark.turns.seed", System.nanoTime());
     Random random = new Random(seed);
     int most = 1 + random.nextInt(8);

@@ -11,7 +11,7 @@ class FetchRetryPacerTest {
   private static final int FOLLOWER = 2;
 
   @Test
-  void retries_to_one_node_take_turns_and_delay_none_to_another_node() {
+  void fetch_retries_to_one_node_are_spaced_out_and_do_not_delay_retries_to_another_node() {
     FetchRetryPacer pacer = new FetchRetryPacer();
 
     for (int i = 0; i < 10_000; i++) {
@@ -22,7 +22,7 @@ class FetchRetryPacerTest {
   }
 
   @Test
-  void the_long_pause_of_one_follower_delays_no_other_follower() {
+  void the_long_backoff_of_one_follower_delays_no_other_follower() {
     ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
     scenario.elect(LEADER, /* leaderEpoch= */ 0, LEADER, FOLLOWER);
     scenario.decide(LEADER, /* leaderEpoch= */ 1, LEADER, FOLLOWER);

@@ -45,7 +45,7 @@ class ReplicaWaitQueueTest {
   }
 
   @Test
-  void replicas_that_wait_for_the_cleaner_are_not_searched_and_ask_seldom() {
+  void replicas_waiting_for_the_compaction_permit_poll_rarely_and_cause_no_linear_search() {
     CleanerPermit turn = new CleanerPermit(CleanerSizes.DEFAULT);
 
     assertThat(requestsPerSecond(turn::await)).isLessThan(REPLICAS / 5);
@@ -55,14 +55,14 @@ class ReplicaWaitQueueTest {
   }
 
   @Test
-  void replicas_that_wait_to_catch_up_ask_seldom() {
+  void replicas_waiting_for_a_catch_up_turn_poll_rarely() {
     CatchUpScheduler turns = new CatchUpScheduler(1);
 
     assertThat(requestsPerSecond(it -> turns.opensAt(it, 0))).isLessThan(REPLICAS / 2);
   }
 
   @Test
-  void places_at_the_front_are_exact_and_those_behind_are_never_too_low() {
+  void queue_positions_are_exact_at_the_front_and_never_underestimated_further_back() {
     ReplicaWaitQueue line = new ReplicaWaitQueue();
     replicas.forEach(it -> line.ask(it, 0));
     replicas.stream().filter(it -> it.number % 2 == 1).forEach(line::leave);

@@ -57,7 +57,7 @@ class ReplicationThrottleTest {
   }
 
   @Test
-  void a_leader_sends_no_more_to_a_replica_out_of_sync_than_the_rate() {
+  void a_leader_limits_an_out_of_sync_follower_to_the_throttled_rate() {
     a.throttle = ReplicationThrottle.at(2 * RECORD, 2);
     leadAlone(A);
 
@@ -72,7 +72,7 @@ class ReplicationThrottleTest {
   }
 
   @Test
-  void throttled_bytes_do_not_end_a_wait_and_the_wait_ends_without_them() {
+  void a_throttled_fetch_ignores_new_records_and_returns_empty_at_its_max_wait() {
     a.throttle = ReplicationThrottle.at(1, 2);
     leadAlone(A);
     fetch(B, 0, 0);
@@ -88,7 +88,7 @@ class ReplicationThrottleTest {
   }
 
   @Test
-  void the_leader_wakes_up_when_the_throttle_opens() {
+  void the_leader_schedules_a_timer_to_complete_a_throttled_fetch_when_the_rate_allows_it() {
     a.throttle = ReplicationThrottle.at(2 * RECORD, 2);
     leadAlone(A);
     fetch(B, 0, 0);
@@ -130,7 +130,7 @@ class ReplicationThrottleTest {
   }
 
   @Test
-  void a_follower_that_comes_in_sync_does_not_wait_for_the_throttle_any_more() {
+  void a_throttled_follower_fetches_at_once_when_it_joins_the_isr() {
     b.throttle = ReplicationThrottle.at(1, 2);
     catchUpUntilThrottled();
 
@@ -140,9 +140,9 @@ class ReplicationThrottleTest {
     assertEquals(B, scenario.network.peek().from());
   }
 
-  /** The high watermark waits for such a one: see that it does not wait for the throttle. */
+  /** The high watermark waits for a joining follower, so throttling it would delay commits. */
   @Test
-  void a_follower_that_is_about_to_join_is_throttled_on_neither_side() {
+  void a_follower_that_is_about_to_join_the_isr_is_throttled_by_neither_leader_nor_follower() {
     a.throttle = ReplicationThrottle.at(1, 2);
     b.throttle = ReplicationThrottle.at(1, 2);
     for (int i = 0; i < 10; i++) {

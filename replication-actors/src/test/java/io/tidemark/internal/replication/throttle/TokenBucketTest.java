@@ -49,7 +49,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void over_a_long_time_no_more_passes_than_the_rate() {
+  void long_term_throughput_matches_the_configured_rate() {
     long now = START;
     long passed = 0;
     while (now < START + 100 * SECOND) {
@@ -70,7 +70,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void without_a_rate_there_is_no_limit() {
+  void a_rate_of_zero_means_unlimited() {
     TokenBucket open = new TokenBucket(0);
     open.take(Long.MAX_VALUE, START);
 

@@ -52,14 +52,14 @@ class StaleConnectionDetectorTest {
   }
 
   @Test
-  void the_name_of_a_reachable_peer_is_resolved_only_if_its_connections_disagree() {
+  void the_host_name_of_a_reachable_peer_is_resolved_only_if_its_connections_use_different_addresses() {
     assertFalse(needsLookup(true, Map.of("control", "10.0.0.2", "ordinary", "10.0.0.2")));
     assertTrue(needsLookup(true, Map.of("control", "10.0.0.2", "ordinary", "10.0.0.1")));
     assertTrue(needsLookup(false, Map.of("control", "10.0.0.2")));
   }
 
   @Test
-  void only_connections_to_addresses_that_the_name_has_lost_are_reported() {
+  void only_connections_to_addresses_that_dns_no_longer_returns_are_reported_as_stale() {
     Map<String, String> open = Map.of("control", "10.0.0.2", "ordinary", "10.0.0.1");
 
     assertEquals(
@@ -75,7 +75,7 @@ class StaleConnectionDetectorTest {
   }
 
   @Test
-  void dns_decides_again_once_the_peer_is_unreachable() {
+  void dns_overrides_the_last_responsive_address_once_the_peer_is_unreachable() {
     Map<String, String> open = reopenOneStreamAtAStaleAddress();
     detector.recordAddresses(false, Set.copyOf(open.values()), 2 * HOUR);
 
@@ -83,7 +83,7 @@ class StaleConnectionDetectorTest {
   }
 
   @Test
-  void dns_decides_again_once_a_new_process_has_introduced_itself() {
+  void dns_overrides_the_last_responsive_address_after_a_handshake_with_a_new_process() {
     Map<String, String> open = reopenOneStreamAtAStaleAddress();
     detector.ofReplacedProcess(NEW_PROCESS, true, open.keySet(), 2 * HOUR);
 
@@ -99,7 +99,7 @@ class StaleConnectionDetectorTest {
   }
 
   @Test
-  void a_failed_lookup_closes_nothing() {
+  void a_failed_dns_lookup_closes_no_connection() {
     assertEquals(List.of(), detector.toFormerAddresses(Map.of("control", "10.0.0.1"), Set.of()));
   }
 

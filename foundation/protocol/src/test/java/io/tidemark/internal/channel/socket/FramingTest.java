@@ -119,7 +119,7 @@ class FramingTest {
   }
 
   @Test
-  void a_length_out_of_range_is_refused_before_anything_is_allocated() {
+  void a_frame_length_out_of_range_is_rejected_with_the_length_in_the_error() {
     for (int length : new int[] {0, -1, Integer.MIN_VALUE, MAX_FRAME + 1, Integer.MAX_VALUE}) {
       byte[] bytes = ByteBuffer.allocate(8).putInt(length).array();
       FrameReader inbox = new FrameReader(new Trickle(new Random(1), bytes)::read, MAX_FRAME);
@@ -158,7 +158,7 @@ class FramingTest {
   }
 
   @Test
-  void a_handshake_from_another_program_is_detected() {
+  void a_handshake_survives_a_round_trip_and_a_truncated_or_foreign_handshake_is_rejected() {
     FrameFormat.Hello hello =
         new FrameFormat.Hello(
             "data",

@@ -60,7 +60,7 @@ class CborCodecTest {
   }
 
   @Test
-  void a_kind_of_a_later_release_is_named_as_such() {
+  void a_record_kind_from_a_later_release_fails_with_a_newer_format_exception_that_names_the_kind() {
     byte[] later = LATER.encode(new Removed("a"));
 
     String refusal =

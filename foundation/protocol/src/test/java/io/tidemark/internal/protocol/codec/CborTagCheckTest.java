@@ -17,7 +17,7 @@ class CborTagCheckTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"d901008263616263d81900", "81c24101", "815a7ffffff0", "7bffffffffffffffff"})
-  void references_huge_numbers_and_false_lengths_are_refused(String hex) {
+  void string_references_bignums_and_false_lengths_are_rejected(String hex) {
     ByteBuffer cbor = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 
     assertThrows(IllegalArgumentException.class, () -> ClientMessageCodec.read(List.class, cbor));
@@ -32,7 +32,7 @@ class CborTagCheckTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"81", "9f", "a16161", "bf6161", "8280", "829fff", "827f6161ff"})
-  void deep_nesting_is_refused_without_the_help_of_jackson(String level) {
+  void deep_nesting_is_rejected_by_the_tag_check_without_relying_on_jackson(String level) {
     CborTagCheck.check(ByteBuffer.wrap(HexFormat.of().parseHex(level.repeat(30))));
     ByteBuffer deep = ByteBuffer.wrap(HexFormat.of().parseHex(level.repeat(33)));
 
