@@ -29,7 +29,7 @@ class RemoteReadCacheTest {
   }
 
   @Test
-  void a_reader_that_comes_back_joins_the_running_read() {
+  void a_retry_after_a_cancelled_read_shares_the_read_that_is_still_running() {
     get("a").thenApply(it -> it).cancel(true);
     CompletableFuture<String> again = get("a");
 
@@ -51,7 +51,7 @@ class RemoteReadCacheTest {
   }
 
   @Test
-  void a_failure_is_not_kept() {
+  void a_failed_read_is_not_cached() {
     CompletableFuture<String> failed =
         cache.get(
             "a",
@@ -66,7 +66,7 @@ class RemoteReadCacheTest {
   }
 
   @Test
-  void a_repeated_search_joins_the_running_one_whose_result_is_not_kept() {
+  void a_retried_uncached_read_shares_the_running_read_and_the_result_is_not_cached() {
     List<CompletableFuture<Object>> started = new ArrayList<>();
     var slow =
         new RemoteReadCache(

@@ -71,7 +71,7 @@ class LogEventDescriberTest {
   }
 
   @Test
-  void every_log_event_has_a_kind_and_its_fields() {
+  void every_log_event_type_is_described_with_a_distinct_name_and_its_fields() {
     Set<Class<?>> covered = ALL.stream().map(Object::getClass).collect(Collectors.toSet());
     Set<Class<?>> events = kindsOf(LogEvent.class).collect(Collectors.toSet());
     assertEquals(events, covered);
@@ -95,7 +95,7 @@ class LogEventDescriberTest {
   }
 
   @Test
-  void an_entry_that_is_no_log_event_has_neither() {
+  void an_entry_that_is_not_a_log_event_has_no_event_name_and_no_fields() {
     assertEquals("", entry(null).event());
     assertTrue(entry(null).fields().isEmpty());
   }

@@ -90,7 +90,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_replicated_log_is_followed_from_its_first_event() throws IOException {
+  void inspecting_an_intact_partition_log_reports_its_events_offsets_and_leader_epochs() throws IOException {
     EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, life());
     List<InspectedEntry> entries = new ArrayList<>();
 
@@ -110,7 +110,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_log_whose_first_events_are_deleted_is_followed_from_its_snapshot() throws IOException {
+  void offsets_and_epochs_are_rebuilt_from_the_snapshot_when_the_first_events_are_deleted() throws IOException {
     RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
     EventWriter.write(directory, ID, LogState::apply, deleting, life());
 
@@ -147,7 +147,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_cleaned_log_is_sound_and_shows_its_cleaned_batches() throws IOException {
+  void inspecting_a_compacted_log_lists_its_compacted_batches_and_finds_no_damage() throws IOException {
     writePass(batch(0, 0, 3), batch(0, 3, 5));
     List<InspectedEntry> entries = new ArrayList<>();
 
@@ -165,7 +165,7 @@ class StorageInspectionTest {
     "0, 3, 4, do not cover the offsets 0 to 7",
     "1, 4, 4, do not cover the offsets 0 to 7"
   })
-  void a_gap_in_the_cleaned_batches_is_damage(int first, int second, int count, String text)
+  void an_offset_gap_in_the_compacted_batches_is_reported_as_damage(int first, int second, int count, String text)
       throws IOException {
     writePass(batch(0, first, 3), batch(0, second, count));
 
@@ -173,7 +173,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_batch_with_a_wrong_checksum_is_named_although_its_entry_is_sound() throws IOException {
+  void a_batch_with_a_wrong_checksum_inside_a_valid_journal_entry_is_reported_as_damage() throws IOException {
     ByteBuffer rotten = batch(0, 0, 2);
     rotten.put(rotten.limit() - 1, (byte) 1);
     List<LogEvent> events = List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(rotten, 0));
@@ -216,7 +216,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_snapshot_beyond_the_end_of_the_log_is_damage() throws IOException {
+  void a_snapshot_beyond_the_end_of_the_log_is_reported_as_damage() throws IOException {
     RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(14, 9);
     EventWriter.write(directory, ID, LogState::apply, snapshots, life());
     for (Path file : files("journal")) {
@@ -227,7 +227,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_snapshot_that_cannot_be_read_is_damage() throws IOException {
+  void an_unreadable_snapshot_is_reported_as_damage() throws IOException {
     RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(14, 9);
     EventWriter.write(directory, ID, LogState::apply, snapshots, life());
     Path snapshot = files("snapshots").get(0);

@@ -65,7 +65,7 @@ class AnswersInOrderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"os", "each-commit"})
-  void answers_come_in_the_order_of_the_requests(String instance) {
+  void persist_defer_and_rejection_handlers_run_in_the_order_of_the_calls(String instance) {
     ActorSystem system = ActorSystem.create("in-order", TestConfig.withJournal(instance));
     try {
       TestKit probe = new TestKit(system);

@@ -37,9 +37,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One bit of a directory that a crash has left is another, for each of its bytes. Each log is as it
- * was, or its error names the damage, or the writes of its last group are cut and that is reported;
- * and the other logs are as they were.
+ * Flips one bit in each byte of a storage directory after a crash. The affected log must be intact,
+ * fail with an error that locates the damage, or report that its last group commit was truncated.
+ * The other logs must be intact.
  */
 @Tag("long")
 class BitFlipTest {

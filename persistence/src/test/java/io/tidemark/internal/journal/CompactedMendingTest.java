@@ -38,7 +38,9 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each replica cleans at other offsets, so all have other batches in their cleaned parts. */
+/**
+ * Repairs compacted logs. Replicas compact at different offsets, so their compacted batches differ.
+ */
 class CompactedMendingTest {
   private static final RepairProgress FINISHED = new RepairProgress.Finished();
   private static final int BATCHES = 120;
@@ -143,7 +145,7 @@ class CompactedMendingTest {
   }
 
   @Test
-  void each_event_of_a_compacted_log_is_mended_while_the_log_is_in_use() throws IOException {
+  void damage_in_any_event_of_a_compacted_log_is_repaired_without_stopping_the_replica() throws IOException {
     MendedReplica whole = cleanedAfter(60);
     MendedReplica sibling = cleanedAfter(60);
     MendedReplica original = uncleaned();
@@ -161,7 +163,7 @@ class CompactedMendingTest {
   }
 
   @RepeatedTest(8)
-  void a_log_takes_the_batches_of_a_later_pass_together_with_its_limits() throws IOException {
+  void repair_from_a_further_compacted_replica_requires_a_stop_and_adopts_that_replicas_compaction_state() throws IOException {
     MendedReplica replica = cleanedAfter(60);
     MendedReplica later = cleanedAfter(40, 100);
     deleteAllSegments(replica);
@@ -179,7 +181,7 @@ class CompactedMendingTest {
   }
 
   @Test
-  void a_log_does_not_take_values_whose_tombstones_it_has_removed() throws IOException {
+  void repair_rejects_a_less_compacted_source_that_would_resurrect_deleted_keys() throws IOException {
     MendedReplica replica = cleanedAfter(90, 100);
     deleteAllSegments(replica);
     replica.isStopped = true;
@@ -192,7 +194,7 @@ class CompactedMendingTest {
   }
 
   @Test
-  void a_log_does_not_take_a_pass_that_relied_on_other_records() throws IOException {
+  void repair_rejects_a_source_that_was_compacted_with_diverged_records() throws IOException {
     MendedReplica replica = cleanedAfter(60);
     MendedReplica original = uncleaned();
     for (int i = 80; i < BATCHES; i++) {
@@ -206,7 +208,7 @@ class CompactedMendingTest {
   }
 
   @Test
-  void a_quarantined_log_supplies_its_cleaned_part(@TempDir Path directory) throws IOException {
+  void a_quarantined_log_supplies_its_compacted_batches_for_the_repair_of_another_replica(@TempDir Path directory) throws IOException {
     MendedReplica source = fill(new MendedReplica(directory), 60);
     source.quarantine.take(source.logs.log(ID));
     source.state = LogState.EMPTY;

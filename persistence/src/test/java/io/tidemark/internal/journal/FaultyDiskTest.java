@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A disk that fails at times, or has no room at times, under a storage directory that is used at
- * random. What fails is never acknowledged, what was acknowledged is never lost, and when the disk
- * is well again so is every log; also when the machine loses its power after that.
+ * Runs random operations on a disk that sometimes fails or is full. A failed write is never
+ * acknowledged, an acknowledged write is never lost, and every log recovers with the disk, even
+ * after a power loss.
  */
 class FaultyDiskTest {
   private static final int ROUNDS = Integer.getInteger("tidemark.faulty-disk.rounds", 25);

@@ -78,7 +78,7 @@ class FaultySerializerTest {
   }
 
   @Test
-  void a_serializer_that_blocks_holds_up_only_its_actor() throws Exception {
+  void a_blocking_serializer_does_not_delay_the_events_and_snapshots_of_other_actors() throws Exception {
     write(new Faulty(true));
     ENTERED.acquire(2);
 
@@ -89,7 +89,7 @@ class FaultySerializerTest {
   }
 
   @Test
-  void an_error_of_a_serializer_fails_only_its_write() {
+  void an_out_of_memory_error_in_a_serializer_fails_only_the_affected_event_and_snapshot() {
     write(new Faulty(false));
     write("good");
 

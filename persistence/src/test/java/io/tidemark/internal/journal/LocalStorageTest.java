@@ -44,7 +44,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void events_and_identity_survive_an_orderly_restart_which_is_clean() {
+  void a_graceful_restart_keeps_events_and_directory_id_and_is_detected_as_a_clean_shutdown() {
     ActorTestKit kit = ActorTestKit.create(config());
     UUID id = LocalStorage.get(kit.system()).directory().directoryId();
     for (String journal : List.of("quorum", "each-commit", "os")) {
@@ -65,7 +65,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void a_second_system_on_the_same_directory_is_refused() {
+  void a_second_actor_system_on_the_same_directory_is_rejected() {
     ActorTestKit first = ActorTestKit.create(config());
     ActorTestKit second = ActorTestKit.create(config());
     LocalStorage.get(first.system());
@@ -80,7 +80,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void a_node_without_storage_refuses_the_local_journal_of_an_application() {
+  void with_storage_off_an_applications_persistent_actor_stops_but_the_quorum_journal_works() {
     ActorTestKit kit =
         ActorTestKit.create(
             ConfigFactory.parseString("tidemark.broker.storage = off").withFallback(config()));
@@ -93,7 +93,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void a_missing_directory_setting_is_named() {
+  void an_empty_directory_setting_is_rejected_with_the_name_of_the_setting() {
     ActorTestKit kit =
         ActorTestKit.create(
             ConfigFactory.parseString("tidemark.storage.directory = \"\"").withFallback(config()));
@@ -106,7 +106,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void a_setting_out_of_range_is_named_with_its_range() {
+  void a_setting_out_of_range_is_rejected_with_the_allowed_range() {
     Config wrong =
         ConfigFactory.parseString("tidemark.storage.max-open-files = 1").withFallback(config());
 
@@ -118,7 +118,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void a_damaged_newest_snapshot_falls_back_to_the_one_before() throws Exception {
+  void an_actor_recovers_although_its_newest_snapshot_is_damaged() throws Exception {
     ActorTestKit kit = ActorTestKit.create(config());
     add(kit, 1, "a", "each-commit", "snapshot 1");
     add(kit, 2, "a", "each-commit", "snapshot 2");
@@ -138,7 +138,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void a_damaged_log_fails_its_own_id_only() throws Exception {
+  void a_damaged_log_fails_the_recovery_of_only_its_own_persistence_id() throws Exception {
     ActorTestKit kit = ActorTestKit.create(config());
     for (int i = 1; i <= 3; i++) {
       add(kit, i, "a", "each-commit", "text");
@@ -159,7 +159,7 @@ class LocalStorageTest {
   }
 
   @Test
-  void partition_logs_use_the_writer_lanes_of_the_application_journal_even_if_set_late() {
+  void partition_logs_share_the_application_journals_writer_pool_and_respect_its_overridden_size() {
     Config late =
         ConfigFactory.parseString("tidemark.journal.os.writers = 5").withFallback(config());
     ActorTestKit kit = ActorTestKit.create(late);
@@ -175,9 +175,9 @@ class LocalStorageTest {
     kit.shutdownTestKit();
   }
 
-  /** What one wrote ahead would be lost with a power failure if the other took its file away. */
+  /** If one plugin deleted a shared file, the other could lose writes in a power failure. */
   @Test
-  void plugin_instances_with_the_same_last_name_have_write_ahead_files_of_their_own() {
+  void plugins_whose_ids_end_in_the_same_word_use_separate_write_ahead_files() {
     ActorTestKit kit = ActorTestKit.create(config());
     List<String> plugins = List.of("shop.journal", "billing.journal");
     for (String plugin : plugins) {

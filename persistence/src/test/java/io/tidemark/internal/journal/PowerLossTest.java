@@ -56,7 +56,7 @@ class PowerLossTest {
     }
   }
 
-  /** A short life that ends at each of its changes; where there are too many losses, any. */
+  /** Tries every combination of lost writes, or a random sample if there are too many. */
   @Test
   @Tag("long")
   void acknowledged_entries_survive_a_power_loss_at_every_step_of_a_short_run() throws IOException {

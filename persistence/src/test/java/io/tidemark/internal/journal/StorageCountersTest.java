@@ -41,7 +41,7 @@ class StorageCountersTest {
   }
 
   @Test
-  void commits_are_counted_whichever_thread_they_come_from() {
+  void commits_from_concurrent_threads_are_all_counted() {
     StorageCounters counters = new StorageCounters(StorageMetrics.NONE);
     List<CompletableFuture<Void>> writers = new ArrayList<>();
     for (int writer = 0; writer < 4; writer++) {
@@ -79,7 +79,7 @@ class StorageCountersTest {
   }
 
   @Test
-  void a_percentile_is_at_most_an_eighth_above_the_true_one() {
+  void a_latency_percentile_exceeds_the_exact_value_by_at_most_an_eighth() {
     long seed = System.nanoTime();
     System.out.println("StorageCountersTest seed " + seed);
     Random random = new Random(seed);
@@ -106,7 +106,7 @@ class StorageCountersTest {
   }
 
   @Test
-  void recoveries_and_segments_are_counted_and_passed_on() {
+  void recoveries_and_segments_are_counted_and_forwarded_to_the_metrics_listener() {
     List<String> reported = new ArrayList<>();
     StorageCounters counters =
         new StorageCounters(
@@ -167,7 +167,7 @@ class StorageCountersTest {
   }
 
   @Test
-  void the_configured_listener_is_made_and_a_wrong_one_is_named() {
+  void the_configured_metrics_listener_is_instantiated_and_an_invalid_class_is_rejected() {
     ActorTestKit kit = ActorTestKit.create(config(Listener.class.getName()));
     Listener before = Listener.latest;
     LocalStorage.get(kit.system());

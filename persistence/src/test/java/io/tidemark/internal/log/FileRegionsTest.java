@@ -96,7 +96,7 @@ class FileRegionsTest {
   }
 
   @Test
-  void a_batch_by_position_is_checked_for_damage() throws IOException {
+  void reading_a_batch_again_by_offset_detects_new_damage() throws IOException {
 
     append(1, 200_000);
     reader.batchAt(state, 0);
@@ -130,7 +130,7 @@ class FileRegionsTest {
   }
 
   @Test
-  void deleted_records_are_not_replaced_by_later_ones() throws IOException {
+  void file_regions_of_deleted_records_fail_the_transfer_instead_of_sending_later_records() throws IOException {
     append(4, 50_000);
     append(4, 50_000);
     List<FileRegion> regions = locateAll();

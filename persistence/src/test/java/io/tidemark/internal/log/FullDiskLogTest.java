@@ -170,7 +170,7 @@ class FullDiskLogTest {
 
   @Test
   @Tag("long")
-  void records_are_deleted_when_the_disk_takes_snapshots_again() throws IOException {
+  void segments_below_the_log_start_are_deleted_only_once_snapshots_can_be_written_again() throws IOException {
     start(parent.resolve("data"));
     append(40);
     takeNoSnapshots();
@@ -184,7 +184,7 @@ class FullDiskLogTest {
   }
 
   @Test
-  void a_log_is_deleted_without_a_write_of_its_own() throws IOException {
+  void deleting_a_stopped_log_removes_all_its_segments() throws IOException {
     start(parent.resolve("data"));
     append(4);
     log.tell(new PartitionLog.Stop());

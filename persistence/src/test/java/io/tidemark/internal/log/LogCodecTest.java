@@ -134,7 +134,7 @@ class LogCodecTest {
   }
 
   @Test
-  void a_newer_version_is_named_and_not_guessed_at() {
+  void an_event_with_a_newer_version_or_unknown_kind_fails_with_a_newer_format_exception() {
     ByteBuffer version = ByteBuffer.wrap(new byte[] {2, 3, 0, 0});
     ByteBuffer kind = ByteBuffer.wrap(new byte[] {1, 99, 0, 0, 0, 0});
 
@@ -163,7 +163,7 @@ class LogCodecTest {
 
   @ParameterizedTest
   @MethodSource("frozen")
-  void an_event_that_ends_too_early_is_refused(LogEvent event, String bytes) {
+  void a_truncated_event_is_rejected(LogEvent event, String bytes) {
     if (event instanceof BatchesAppended) {
       return;
     }

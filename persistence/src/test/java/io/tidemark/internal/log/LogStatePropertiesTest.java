@@ -153,7 +153,7 @@ class LogStatePropertiesTest {
   }
 
   @Property(tries = 400)
-  void offsets_and_epochs_are_those_of_the_batches(
+  void offsets_and_leader_epochs_match_the_model_after_random_operations(
       @ForAll("steps") List<Tuple.Tuple3<Kind, Integer, Integer>> steps) {
     Model model = run(steps);
     LogState state = model.log.state();
@@ -169,7 +169,7 @@ class LogStatePropertiesTest {
   }
 
   @Property(tries = 300)
-  void exactly_the_live_batches_are_read_from_every_offset(
+  void a_read_from_any_offset_returns_exactly_the_batches_that_are_neither_truncated_nor_deleted(
       @ForAll("steps") List<Tuple.Tuple3<Kind, Integer, Integer>> steps) {
     Model model = run(steps);
 
@@ -188,7 +188,7 @@ class LogStatePropertiesTest {
   }
 
   @Property(tries = 200)
-  void a_read_gives_at_least_one_batch_and_stops_at_its_limits(
+  void a_read_returns_one_batch_despite_a_tiny_byte_limit_and_nothing_for_an_empty_offset_range(
       @ForAll("steps") List<Tuple.Tuple3<Kind, Integer, Integer>> steps) {
     Model model = run(steps);
 

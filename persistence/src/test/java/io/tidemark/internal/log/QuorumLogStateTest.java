@@ -55,7 +55,7 @@ class QuorumLogStateTest {
   }
 
   @Test
-  void of_committed_sets_only_the_latest_is_kept() {
+  void only_the_latest_committed_voter_set_is_kept() {
     append(TWO, 0);
     append(THREE, 1);
     records(1, 2);
@@ -65,7 +65,7 @@ class QuorumLogStateTest {
   }
 
   @Test
-  void a_snapshot_and_the_logs_new_start_are_one_event() {
+  void a_snapshot_event_stores_the_snapshot_and_advances_the_log_start_offset() {
     records(10, 10);
     QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.wrap(new byte[] {1}));
 
@@ -110,7 +110,7 @@ class QuorumLogStateTest {
   }
 
   @Test
-  void a_log_without_records_behind_its_snapshot_ends_in_the_snapshots_epoch() {
+  void a_log_truncated_to_its_snapshot_has_the_snapshots_epoch_as_its_last_epoch() {
     QuorumLogSnapshot snapshot =
         new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
     log = log.apply(new SnapshotInstalled(snapshot));

@@ -19,7 +19,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a log's index tells of size and age. Each batch is half a MiB, so a span holds two. */
+/**
+ * Tests retention and timestamp lookups. Each batch has half a MiB, so the interval between two
+ * index entries (a span) holds two batches.
+ */
 class RetentionTest {
   private static final int HALF = (1 << 19) + 1_000;
   private static final long ALL = Long.MIN_VALUE;
@@ -68,7 +71,7 @@ class RetentionTest {
   }
 
   @Test
-  void size_retention_keeps_the_configured_size_plus_at_most_one_span() {
+  void size_retention_keeps_the_configured_size_plus_at_most_one_index_interval() {
     appendAll(1, 2, 3, 4, 5, 6, 7, 8);
 
     assertEquals(6, startAfter(1, ALL, 8));
@@ -78,7 +81,7 @@ class RetentionTest {
   }
 
   @Test
-  void expired_records_are_deleted_span_by_span() {
+  void time_retention_deletes_expired_records_in_whole_index_intervals() {
     appendAll(10, 20, 30, 40, 50, 60);
 
     assertEquals(0, startAfter(-1, 20, 6));
@@ -103,14 +106,14 @@ class RetentionTest {
   }
 
   @Test
-  void a_record_with_an_unknown_time_never_expires() {
+  void a_record_with_neither_timestamp_nor_append_time_never_expires() {
     append(-1);
 
     assertEquals(0, startAfter(-1, Long.MAX_VALUE, 1));
   }
 
   @Test
-  void size_and_age_are_as_before_after_a_recovery_and_an_advance_of_the_start() {
+  void size_and_time_retention_stay_correct_after_the_log_start_advances_and_the_log_recovers() {
     appendAll(10, 20, 30, 40, 50, 60);
     log.add(new LogStartAdvanced(2));
     log.restart();
@@ -121,7 +124,7 @@ class RetentionTest {
   }
 
   @Test
-  void truncated_records_count_neither_for_size_nor_after_a_span_for_age() {
+  void records_of_a_truncated_index_interval_affect_neither_size_nor_time_retention() {
     appendAll(10, 20, 30, 99);
     log.add(new LogTruncated(2));
     appendAll(40, 50);
@@ -131,7 +134,7 @@ class RetentionTest {
   }
 
   @Test
-  void the_first_live_event_is_the_first_one_that_reads_need() {
+  void the_oldest_journal_event_needed_for_reads_advances_with_the_log_start_offset() {
     append(10);
     append(20);
     append(30);
@@ -156,7 +159,7 @@ class RetentionTest {
   }
 
   @Test
-  void only_records_between_the_start_and_the_limit_are_found() {
+  void a_timestamp_lookup_finds_only_records_between_the_log_start_and_the_offset_limit() {
     appendAll(10, 30, 20, 50, 40);
     log.add(new LogStartAdvanced(2));
 
@@ -165,7 +168,7 @@ class RetentionTest {
   }
 
   @Test
-  void truncated_records_are_not_found() {
+  void a_timestamp_lookup_ignores_truncated_records() {
     appendAll(10, 90, 20);
     log.add(new LogTruncated(1));
     appendAll(30, 40);
@@ -175,7 +178,7 @@ class RetentionTest {
   }
 
   @Test
-  void a_timestamp_in_the_future_keeps_nothing_for_longer_than_a_true_one() {
+  void a_record_with_a_future_timestamp_expires_by_its_append_time() {
     append(1_000_000, HALF, 10);
     append(20, HALF, 20);
     append(30, HALF, 30);
@@ -198,7 +201,7 @@ class RetentionTest {
   }
 
   @Test
-  void a_record_without_a_timestamp_is_as_old_as_its_append() {
+  void a_record_without_a_timestamp_expires_by_its_append_time() {
     append(-1, HALF, 10);
 
     assertEquals(0, startAfter(-1, 10, 1));
@@ -215,7 +218,7 @@ class RetentionTest {
   }
 
   @Test
-  void only_a_log_that_skips_batches_has_earlier_producers_also_after_a_snapshot() {
+  void snapshots_record_that_producers_may_be_unknown_only_if_the_replica_skipped_batches() {
     append(10);
     log.add(new LogStartAdvanced(1));
     assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
@@ -231,7 +234,7 @@ class RetentionTest {
   }
 
   @Test
-  void the_hours_that_producers_have_aged_survive_a_restart() {
+  void the_hourly_offsets_for_producer_expiry_survive_event_and_snapshot_serialization() {
     append(10);
     LogEvent aged = new LogEvent.ProducersAged(1, true);
     ByteBuffer bytes = ByteBuffer.allocate(64);

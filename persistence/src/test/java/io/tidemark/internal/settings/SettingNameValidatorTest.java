@@ -70,9 +70,11 @@ class SettingNameValidatorTest {
         refused.getMessage());
   }
 
-  /** They would be read by nobody: the partitions' journals have those of the application's. */
+  /**
+   * The setting would have no effect, because partition logs use the application journal's writers.
+   */
   @Test
-  void lanes_of_the_partitions_journals_are_refused() {
+  void the_writers_setting_is_rejected_for_a_partition_log_journal() {
     assertThrows(
         IllegalArgumentException.class,
         () -> SettingNameValidator.check(config("tidemark.log-journal.os.writers = 5")));
@@ -118,7 +120,7 @@ class SettingNameValidatorTest {
         "tidemark.dispatcher { throughput = 7, fork-join-executor.parallelism-max = 4 }",
         "elsewhere.tidemark.x = 1"
       })
-  void names_that_are_known_or_free_pass(String settings) {
+  void known_settings_and_user_defined_plugin_settings_are_accepted(String settings) {
     assertDoesNotThrow(() -> SettingNameValidator.check(config(settings)));
   }
 

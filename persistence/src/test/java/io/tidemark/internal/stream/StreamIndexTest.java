@@ -71,7 +71,7 @@ class StreamIndexTest {
   }
 
   @Test
-  void ten_million_streams_fit_into_512_mib_whenever_the_table_has_grown() {
+  void memory_per_stream_stays_within_a_budget_of_512_mib_per_ten_million_streams() {
     int streams = Integer.getInteger("tidemark.index.streams", 50_000);
     for (int i = 1; i <= streams; i++) {
       index.put(key(i), new StreamHead(1, i));

@@ -56,7 +56,7 @@ class StreamWalkTest {
   }
 
   @Test
-  void a_walk_gives_the_same_records_with_pages_of_any_size() throws IOException {
+  void reading_a_stream_backwards_returns_the_same_records_for_any_page_size() throws IOException {
     appendHistory(5);
 
     for (int maxBytes : new int[] {0, 500, 1 << 20}) {
@@ -67,7 +67,7 @@ class StreamWalkTest {
   }
 
   @Test
-  void a_walk_ends_at_keep_from_also_on_a_later_page() throws IOException {
+  void reading_backwards_stops_at_the_keep_from_offset_found_on_an_earlier_page() throws IOException {
     appendHistory(4);
     append("a", 7, 4, 5);
     log.headMap(4L).clear();
@@ -88,7 +88,7 @@ class StreamWalkTest {
   }
 
   @Test
-  void long_values_are_cut_and_each_record_has_the_key() throws IOException {
+  void values_are_truncated_to_the_size_limit_and_the_record_keeps_its_key() throws IOException {
     appendHistory(2);
 
     Record oldest = read(new StreamWalk(3, 0, 0, 1 << 20, 10)).records().get(1);

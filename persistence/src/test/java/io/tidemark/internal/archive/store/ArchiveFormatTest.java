@@ -77,7 +77,7 @@ class ArchiveFormatTest {
   }
 
   @Test
-  void names_are_read_as_they_were_written_and_others_are_ignored() {
+  void object_names_survive_a_round_trip_and_malformed_names_parse_to_null() {
     ObjectName part = new ObjectName(9, 2, 3, 4, 5, 6, new ObjectName.Base(10, 7, 8));
 
     assertEquals(part, ObjectName.parse(part.toString()));
@@ -88,7 +88,7 @@ class ArchiveFormatTest {
   }
 
   @Test
-  void the_events_and_the_snapshot_of_a_tiered_log_are_read_as_they_were_written() {
+  void the_events_and_snapshots_of_a_tiered_log_survive_a_serialization_round_trip() {
     LogEvent installed = upload(new DirectoryObjectStore(dir)).installFor(LogRange.of(log, 2));
     LogEvent advanced = new LogEvent.LocalStartAdvanced(1);
     LogSerializer serializer = new LogSerializer(null);
@@ -117,7 +117,7 @@ class ArchiveFormatTest {
   }
 
   @Test
-  void an_oversized_object_is_damaged() throws IOException {
+  void reading_or_copying_an_oversized_object_reports_it_as_damaged() throws IOException {
     ArchivedObject object = upload(new DirectoryObjectStore(dir));
     PartitionFolder folder = object.folder();
     try (var file = new RandomAccessFile(dir.resolve(NAME).toFile(), "rw")) {
@@ -153,12 +153,12 @@ class ArchiveFormatTest {
   }
 
   @Test
-  void an_index_with_a_forged_size_is_damaged() {
+  void an_object_whose_index_has_a_forged_range_size_is_reported_as_damaged() {
     assertThatThrownBy(() -> reopenedWith(Integer.MAX_VALUE, 0)).hasMessageContaining("is damaged");
   }
 
   @Test
-  void a_trailer_may_be_larger_than_the_first_read() {
+  void an_object_trailer_with_40_000_aborted_transactions_is_read_completely() {
     assertThat(reopenedWith(69, 40_000).trailer().aborted().entries()).hasSize(40_000);
   }
 }

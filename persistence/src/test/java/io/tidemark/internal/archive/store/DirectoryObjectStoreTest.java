@@ -33,7 +33,7 @@ class DirectoryObjectStoreTest {
   }
 
   @Test
-  void a_read_returns_a_range_or_the_rest() {
+  void a_ranged_read_returns_the_requested_bytes_up_to_the_end_of_the_object() {
     store.copy("a/1", "d/5");
 
     assertEquals(UTF_8.encode("s a"), store.get("d/5", 1, 3));
@@ -42,7 +42,7 @@ class DirectoryObjectStoreTest {
   }
 
   @Test
-  void a_listing_is_sorted_by_whole_names() {
+  void a_listing_is_sorted_by_full_object_name_and_honours_prefix_start_and_limit() {
     assertEquals(List.of("a-c/4", "a/1", "a/2", "a/b/3"), store.list("", "", 10));
     assertEquals(List.of("a/2"), store.list("a/", "a/1", 1));
     assertEquals(List.of("a-c/", "a/"), store.folders(""));
@@ -75,7 +75,7 @@ class DirectoryObjectStoreTest {
   }
 
   @Test
-  void an_unknown_scheme_is_refused() {
+  void a_store_url_with_an_unknown_scheme_is_rejected() {
     var refused =
         assertThrows(
             IllegalArgumentException.class,
@@ -93,7 +93,7 @@ class DirectoryObjectStoreTest {
   }
 
   @Test
-  void no_operation_follows_a_link(@TempDir Path outside) throws IOException {
+  void no_operation_follows_a_symbolic_link(@TempDir Path outside) throws IOException {
     Path secret = Files.writeString(outside.resolve("secret"), "text");
     Files.createSymbolicLink(dir.resolve("a-c/folder"), outside);
     Files.createSymbolicLink(dir.resolve("a-c/file"), secret);
@@ -109,7 +109,7 @@ class DirectoryObjectStoreTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void a_folder_that_turns_into_a_link_or_a_pipe_does_no_harm(@TempDir Path outside)
+  void swapping_a_folder_for_a_symlink_or_named_pipe_neither_blocks_the_store_nor_exposes_outside_files(@TempDir Path outside)
       throws Exception {
     Files.writeString(outside.resolve("secret"), "text");
     Files.createSymbolicLink(dir.resolve("link"), outside);
@@ -141,7 +141,7 @@ class DirectoryObjectStoreTest {
   }
 
   @Test
-  void invalid_names_are_neither_listed_nor_used() throws IOException {
+  void invalid_object_names_are_omitted_from_listings_and_rejected_by_delete() throws IOException {
     Files.createFile(dir.resolve("a-c/line\nbreak"));
     Files.createFile(Files.createDirectories(dir.resolve("a-c/" + "d/".repeat(50))).resolve("x"));
 

@@ -36,7 +36,7 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void a_node_whose_mount_has_ended_neither_uploads_nor_lists_until_it_is_back()
+  void uploads_and_listings_fail_while_the_shared_directory_is_unmounted()
       throws IOException {
     VerifiedSharedStore store = storeOf(1, true);
     storeOf(2, true).announce();
@@ -55,7 +55,7 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void a_closed_store_waits_for_no_other_node_and_writes_nothing() {
+  void a_closed_store_rejects_announcements_and_uploads_and_writes_nothing() {
     VerifiedSharedStore store = storeOf(1, true);
 
     store.close();
@@ -67,7 +67,7 @@ class VerifiedSharedStoreTest {
 
   @Test
   @Tag("long")
-  void a_store_whose_first_answer_is_slow_is_not_taken_for_the_wrong_one() {
+  void a_slow_first_listing_does_not_fail_the_check_that_the_store_is_shared() {
     AtomicInteger looks = new AtomicInteger();
     DirectoryObjectStore mount = new DirectoryObjectStore(disk.resolve("mount"));
     InvocationHandler slowAtFirst =
@@ -86,7 +86,7 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void a_listing_from_before_another_upload_is_no_sign_of_a_wrong_store() {
+  void a_stale_listing_overtaken_by_another_upload_does_not_fail_the_check_that_the_store_is_shared() {
     AtomicInteger looks = new AtomicInteger();
     AtomicReference<VerifiedSharedStore> store = new AtomicReference<>();
     DirectoryObjectStore mount = new DirectoryObjectStore(disk.resolve("mount"));
@@ -113,7 +113,7 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void a_bare_mount_point_gets_no_objects_until_an_operator_creates_the_folder()
+  void a_cluster_with_backups_does_not_write_to_an_empty_mount_point_until_its_folder_is_created()
       throws IOException {
     hasBackups = true;
     VerifiedSharedStore alone = storeOf(1, false);
@@ -127,14 +127,14 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void a_single_node_needs_no_other_one() {
+  void a_single_node_cluster_uploads_without_checking_that_the_store_is_shared() {
     storeOf(1, false).put(FOLDER + "first", List.of());
 
     assertEquals(List.of(FOLDER + "first"), storeOf(1, false).list(FOLDER, "", 10));
   }
 
   @Test
-  void the_folders_of_other_clusters_can_always_be_read() {
+  void another_clusters_folder_is_listed_without_checking_that_the_store_is_shared() {
     assertEquals(List.of(), storeOf(1, true).list(new UUID(2, 2) + "/cuts/", "", 10));
   }
 }

@@ -101,7 +101,7 @@ class StorageScrubberTest {
   }
 
   @Test
-  void damaged_marks_are_found_of_open_and_unopened_logs() throws IOException {
+  void damaged_checkpoint_files_are_found_in_open_and_unopened_logs() throws IOException {
     assertEquals(20, fixture.log("open").recover());
     for (String id : List.of("open", "closed")) {
       LogFixture.damage(fixture.logs().folder(id).resolve(LogCheckpoint.FILE), 20);
@@ -153,7 +153,7 @@ class StorageScrubberTest {
   }
 
   @Test
-  void a_round_is_spread_over_its_time() throws IOException {
+  void a_scrub_pauses_to_spread_its_reads_over_the_scrub_interval() throws IOException {
     for (int i = 1; i <= 4; i++) {
       fixture.commit("large", i, "y".repeat(2 << 20));
     }
@@ -166,7 +166,7 @@ class StorageScrubberTest {
   }
 
   @Test
-  void a_missing_file_is_damage_even_while_its_handle_is_open(@TempDir Path journal)
+  void a_deleted_segment_is_reported_as_damage_even_while_its_file_handle_is_open(@TempDir Path journal)
       throws IOException {
     LogFixture logs = new LogFixture(journal);
     logs.commit("a", 1, "entry");

@@ -96,7 +96,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void many_ids_on_many_lanes_are_all_acknowledged_and_readable() throws Exception {
+  void writes_of_many_persistence_ids_on_several_writer_threads_are_all_acknowledged_and_readable() throws Exception {
     WriteQueueLimits limits = new WriteQueueLimits(100, 1 << 20, Duration.ofDays(1));
     JournalWriterPool all =
         new JournalWriterPool(
@@ -120,7 +120,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void with_policy_os_the_log_is_left_for_the_interval_flush() throws Exception {
+  void with_flush_policy_os_a_write_is_acknowledged_and_left_for_the_periodic_flush() throws Exception {
     await(write(writer(FlushPolicy.OS, TWO_ENTRIES), "a", 1));
 
     assertEquals(List.of(fixture.log("a")), unforced);
@@ -128,7 +128,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_second_writer_is_rejected_and_the_first_continues() throws Exception {
+  void a_write_with_a_duplicate_sequence_number_is_rejected_and_the_next_write_succeeds() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     CompletableFuture<Object> first = write(writer, "a", 1);
@@ -183,7 +183,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_full_queue_holds_writes_back_until_it_has_room() throws Exception {
+  void writes_wait_while_the_queue_is_full_and_succeed_when_it_drains() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     List<CompletableFuture<Object>> writes = new ArrayList<>();
@@ -199,7 +199,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void the_number_of_held_back_writes_is_bounded() throws Exception {
+  void a_write_is_rejected_when_too_many_writes_already_wait_for_the_full_queue() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     for (int i = 1; i <= 4; i++) {
@@ -214,7 +214,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_write_held_for_too_long_fails_although_the_disk_hangs() throws Exception {
+  void a_write_waiting_for_the_full_queue_times_out_even_while_the_disk_hangs() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     write(writer, "a", 1);
@@ -232,7 +232,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_closed_lane_completes_accepted_writes_and_rejects_new_ones() throws Exception {
+  void a_closed_writer_completes_accepted_writes_and_rejects_new_writes() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     List<CompletableFuture<Object>> writes = new ArrayList<>();
@@ -248,7 +248,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void with_each_commit_an_acknowledged_write_has_been_forced() throws Exception {
+  void with_flush_policy_each_commit_an_acknowledged_write_is_flushed_before_the_next_write() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     for (int sequenceNr = 1; sequenceNr <= 4; sequenceNr++) {
       await(write(writer, "a", sequenceNr));

@@ -89,7 +89,7 @@ class ManyActiveIdsTest {
 
   @Test
   @Tag("long")
-  void a_group_is_forced_at_once_while_the_background_is_far_behind() {
+  void a_group_commit_needs_at_most_two_flushes_even_when_background_flushing_lags() {
     for (int id = 0; id < IDS; id++) {
       commitGroup(List.of(id));
     }
@@ -108,10 +108,11 @@ class ManyActiveIdsTest {
   }
 
   /**
-   * What comes first: its folder, its name in the journal, the first segment, its name, the data.
+   * A new log must make its folder, its first segment, their directory entries and its data
+   * durable.
    */
   @Test
-  void the_first_writes_of_many_logs_cost_one_force_each_and_one_for_the_group() {
+  void the_first_writes_of_many_new_logs_cost_about_one_flush_per_log() {
     disk.faults((op, path) -> forces += op == Op.FORCE || op == Op.FORCE_DIRECTORY ? 1 : 0);
 
     commitGroup(IntStream.range(0, IDS).boxed().toList());

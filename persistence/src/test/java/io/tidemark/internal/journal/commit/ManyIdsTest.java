@@ -36,13 +36,13 @@ class ManyIdsTest {
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
-  void ten_thousand_ids_under_a_limit_of_1024_open_files() throws Exception {
+  void ten_thousand_persistence_ids_are_written_and_read_under_a_ulimit_of_1024_open_files() throws Exception {
     writeAndRead(10_000, 512, 1024);
   }
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
-  void handles_are_given_back_when_the_process_may_open_fewer_than_the_setting_says()
+  void writes_and_reads_succeed_when_the_ulimit_is_lower_than_the_max_open_files_setting()
       throws Exception {
     writeAndRead(1_000, 100_000, 200);
   }

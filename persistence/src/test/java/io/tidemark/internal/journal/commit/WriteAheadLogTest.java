@@ -102,7 +102,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_group_commit_needs_one_flush_and_is_replayed_after_a_power_loss() throws IOException {
+  void group_commits_are_replayed_from_the_write_ahead_file_after_a_power_loss() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     loseSegmentContents();
@@ -115,7 +115,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_group_of_one_log_or_of_large_writes_forces_the_logs_themselves() throws IOException {
+  void a_group_commit_of_a_single_log_or_of_large_writes_bypasses_the_write_ahead_file() throws IOException {
     commit(task("a", 1, "a1"));
     assertFalse(Files.exists(ahead));
 
@@ -126,7 +126,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void soon_after_a_group_of_several_logs_a_single_write_is_flushed_ahead_too() throws IOException {
+  void a_single_write_soon_after_a_multi_log_group_commit_also_uses_the_write_ahead_file() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"));
     loseSegmentContents();
@@ -137,7 +137,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_log_that_stays_alone_is_no_longer_written_twice() throws IOException {
+  void the_write_ahead_file_is_bypassed_again_after_many_single_log_commits() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     for (int i = 0; i < GroupCommit.AHEAD_GROUPS; i++) {
       commit(task("a", 2 + i, "soon"));
@@ -150,7 +150,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_torn_record_and_all_later_records_count_as_unacknowledged() throws IOException {
+  void replay_drops_a_torn_last_record_and_restores_the_records_before_it() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
     Path file = aheadFiles().get(0);
@@ -167,7 +167,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_write_that_erases_deletes_the_active_the_settling_and_the_spare_file() throws IOException {
+  void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries() throws IOException {
     int next = 1;
     for (boolean settled : List.of(true, false)) {
       for (int i = 0; i < 250; i++, next++) {
@@ -213,7 +213,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void without_a_place_for_the_files_logs_are_forced_one_by_one() throws IOException {
+  void logs_are_flushed_individually_when_the_write_ahead_directory_cannot_be_created() throws IOException {
     Files.writeString(ahead, "not a directory");
 
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
@@ -222,7 +222,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_reset_log_does_not_need_the_write_ahead_entries_of_the_old_log() throws IOException {
+  void replay_does_not_restore_old_entries_into_a_log_that_was_reset_to_empty() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     fixture
@@ -245,7 +245,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void damage_in_a_file_fails_the_log_that_it_belongs_to_and_no_other() throws IOException {
+  void a_damaged_write_ahead_record_fails_the_recovery_of_only_its_own_log() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
     flip(aheadFiles().get(0), "ax1");
@@ -314,7 +314,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void deleted_entries_do_not_come_back() throws IOException {
+  void replay_does_not_restore_deleted_entries() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     LogFixture.delete(fixture.log("a"), 2);
@@ -344,7 +344,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void files_that_no_write_needs_are_reported_when_they_cannot_be_written() throws IOException {
+  void failures_to_write_checkpoint_index_and_write_ahead_files_are_reported_as_background_failures() throws IOException {
     BackgroundFailures failures = new BackgroundFailures(() -> 0);
     fixture.logs().reportTo(failures);
     files.reportTo(failures);

@@ -41,7 +41,7 @@ class DiskSpaceMonitorTest {
   }
 
   @Test
-  void producers_are_refused_before_the_disk_is_full_and_until_there_is_room() throws IOException {
+  void writes_are_rejected_while_free_space_is_below_min_free_space() throws IOException {
     assertNull(space.refusal());
 
     disk.free(LEAST - 1);
@@ -56,7 +56,7 @@ class DiskSpaceMonitorTest {
   }
 
   @Test
-  void the_reserve_is_released_on_a_full_disk_and_restored_when_space_is_free() throws IOException {
+  void the_reserve_file_is_deleted_on_a_full_disk_and_recreated_when_space_is_free() throws IOException {
     assertEquals(RESERVED, Files.size(reserve));
 
     disk.free(0);
@@ -73,7 +73,7 @@ class DiskSpaceMonitorTest {
   }
 
   @Test
-  void a_start_on_a_full_disk_releases_the_reserve() throws IOException {
+  void startup_on_a_full_disk_frees_the_space_of_the_reserve_file() throws IOException {
     disk.free(100);
 
     DiskSpaceMonitor.makeRoom(directory);

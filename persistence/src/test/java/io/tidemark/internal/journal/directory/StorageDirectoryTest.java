@@ -46,7 +46,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_new_directory_is_private_and_gets_an_identity_that_stays() throws IOException {
+  void a_new_directory_has_owner_only_permissions_and_keeps_its_id_when_reopened() throws IOException {
     UUID id;
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       id = directory.directoryId();
@@ -126,7 +126,7 @@ class StorageDirectoryTest {
 
   @Test
   @Tag("long")
-  void a_directory_in_use_in_this_process_is_refused_and_stays_locked() throws Exception {
+  void opening_a_directory_twice_in_one_process_fails_and_does_not_release_the_lock() throws Exception {
     StorageDirectory directory = StorageDirectory.open(path(), NONE);
 
     String message = refusal(path(), NONE);
@@ -161,7 +161,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void the_first_broker_owns_the_directory() throws IOException {
+  void a_directory_records_its_first_broker_id_and_rejects_a_different_broker_id() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
     StorageDirectory.open(path(), NONE).close();
@@ -173,7 +173,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void the_first_cluster_owns_the_directory_and_another_one_is_refused() throws IOException {
+  void a_directory_records_its_first_cluster_id_and_rejects_a_different_cluster_id() throws IOException {
     UUID own = UUID.randomUUID();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       assertEquals(Optional.empty(), directory.identity().clusterId());
@@ -205,7 +205,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_newer_format_is_refused() throws IOException {
+  void a_directory_with_a_newer_format_version_is_rejected() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
     Files.writeString(
@@ -217,7 +217,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void an_older_format_is_refused() throws IOException {
+  void a_directory_with_an_older_format_version_is_rejected() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Files.writeString(
         path().resolve("meta.properties"), "format.version=1\ndirectory.id=0-0-0-0-1");
@@ -228,7 +228,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void an_unreadable_identity_is_refused_and_kept() throws IOException {
+  void meta_properties_without_a_directory_id_is_rejected_and_left_unchanged() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
     Files.writeString(meta, "format.version=6\n");
@@ -238,7 +238,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_start_detects_how_the_previous_run_ended() throws IOException {
+  void opening_distinguishes_a_clean_shutdown_a_process_crash_and_a_host_crash() throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").markCleanAndClose();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(StartCondition.CLEAN_SHUTDOWN, directory.start());
@@ -256,7 +256,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void without_a_boot_id_only_the_clean_shutdown_marker_is_trusted() throws IOException {
+  void without_an_os_boot_id_a_start_without_the_clean_shutdown_marker_is_unclean() throws IOException {
     StorageDirectory.open(path(), NONE, "").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "")) {
       assertEquals(StartCondition.UNCLEAN, directory.start());
@@ -282,7 +282,7 @@ class StorageDirectoryTest {
     }
   }
 
-  /** Today's settings say nothing of how the records were written. */
+  /** The flush policy of the previous run decides, not the current configuration. */
   @Test
   void journals_that_flush_before_acknowledging_are_complete_after_a_power_loss()
       throws IOException {
@@ -325,7 +325,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_used_directory_whose_lock_file_is_gone_is_not_taken_for_a_new_one() throws IOException {
+  void a_used_directory_without_its_lock_file_starts_as_unclean_and_not_as_new() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Files.createDirectory(path().resolve("journal"));
     Files.delete(path().resolve("lock"));
@@ -348,7 +348,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_directory_of_a_later_level_is_refused_with_the_version_to_run_and_stays_as_it_is()
+  void a_directory_with_a_newer_feature_level_is_rejected_unchanged_and_the_error_names_the_required_release()
       throws IOException {
     StorageDirectory later = StorageDirectory.open(path(), NONE);
     later.recordLevel(new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0"));
@@ -375,7 +375,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void the_recorded_time_outlasts_later_uses(@TempDir Path own) throws IOException {
+  void the_clock_checkpoint_survives_several_restarts(@TempDir Path own) throws IOException {
     try (StorageDirectory first = StorageDirectory.open(own, OptionalInt.empty())) {
       first.recordTime(new ClockCheckpoint(1_234, 56_000));
     }

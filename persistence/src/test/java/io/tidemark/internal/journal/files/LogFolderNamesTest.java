@@ -41,7 +41,7 @@ class LogFolderNamesTest {
           "n".repeat(5_000));
 
   @Test
-  void every_id_has_a_safe_name_of_its_own_and_is_listed_as_itself(@TempDir Path parent)
+  void every_persistence_id_gets_a_unique_portable_folder_name_that_decodes_to_the_same_id(@TempDir Path parent)
       throws IOException {
     Set<String> names = new HashSet<>();
     for (String id : NASTY) {

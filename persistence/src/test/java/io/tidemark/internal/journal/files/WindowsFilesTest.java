@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class WindowsFilesTest {
   @Test
-  void a_rename_is_repeated_only_while_a_file_may_be_in_use() {
+  void a_file_operation_is_retried_after_file_in_use_errors_but_not_for_a_missing_file() {
     var failures =
         List.of(
                 new AccessDeniedException("open"),

@@ -122,7 +122,7 @@ class DeletionTest {
   }
 
   @Test
-  void writers_do_not_wait_while_the_disk_takes_its_time_to_delete() throws IOException {
+  void segment_files_are_deleted_without_holding_the_logs_lock() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     LogFixture fixture = new LogFixture(disk.path("/journal"));
     fill(fixture);
@@ -140,9 +140,9 @@ class DeletionTest {
     assertFalse(locked.contains(true));
   }
 
-  /** On the thread that reads the sockets, maybe. */
+  /** The write may run on a network thread, which must not block. */
   @Test
-  void a_write_does_not_wait_until_the_disk_has_taken_a_deletion() throws Exception {
+  void a_write_is_not_blocked_while_a_deletion_flushes_the_log_checkpoint() throws Exception {
     SimulatedDisk disk = new SimulatedDisk();
     LogFixture fixture = new LogFixture(disk.path("/journal"));
     fill(fixture);
@@ -268,7 +268,7 @@ class DeletionTest {
   }
 
   @Test
-  void late_work_on_a_removed_log_does_not_touch_its_successor(
+  void late_operations_on_a_removed_log_do_not_affect_a_new_log_with_the_same_persistence_id(
       @TempDir Path journal, @TempDir Path away) throws IOException {
     LogFixture logs = new LogFixture(journal);
     logs.commit("a", 1, "old");

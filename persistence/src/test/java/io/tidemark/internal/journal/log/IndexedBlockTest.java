@@ -114,7 +114,7 @@ class IndexedBlockTest {
   }
 
   @Test
-  void copies_that_compaction_writes_count_only_when_the_pass_is_complete() throws IOException {
+  void lookups_return_compacted_batches_only_after_the_compaction_pass_is_complete() throws IOException {
     append(1_000);
     List<RecordBatch> copies =
         expected.stream().map(it -> batch(it.baseOffset(), it.recordCount())).toList();
@@ -184,7 +184,7 @@ class IndexedBlockTest {
   }
 
   @Test
-  void rows_of_entries_that_a_power_loss_has_taken_are_forgotten() throws IOException {
+  void index_rows_of_entries_lost_in_a_power_loss_are_discarded() throws IOException {
     append(200);
     Path segment = LogFixture.segmentsIn(logs.folder(ID)).get(0);
     byte[] flushed = Files.readAllBytes(segment);

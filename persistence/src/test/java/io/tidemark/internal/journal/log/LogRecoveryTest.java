@@ -113,7 +113,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void damage_below_a_later_forced_entry_fails_that_id_alone_and_names_the_place()
+  void damage_before_a_flushed_entry_fails_only_that_log_and_reports_file_and_position()
       throws IOException {
     for (int i = 1; i <= 3; i++) {
       fixture.commit("a", i, "entry");
@@ -155,7 +155,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_missing_segment_in_the_middle_is_damage() throws IOException {
+  void reading_a_log_with_a_missing_middle_segment_reports_damage() throws IOException {
     for (int i = 1; i <= 30; i++) {
       fixture.commit("a", i, BIG);
     }
@@ -167,7 +167,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void damage_at_the_end_of_an_orderly_closed_log_is_found_when_it_is_read() throws IOException {
+  void damage_at_the_end_of_a_cleanly_closed_log_is_found_when_it_is_read() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.commit("a", 2, "two");
     fixture.logs().close();
@@ -211,7 +211,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_damaged_index_file_is_rebuilt() throws IOException {
+  void a_log_with_a_damaged_index_file_recovers_and_is_fully_readable() throws IOException {
     for (int i = 1; i <= 40; i++) {
       fixture.commit("a", i, BIG);
     }
@@ -245,7 +245,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_failed_log_refuses_everything_until_it_is_recovered() throws IOException {
+  void after_a_write_error_the_log_rejects_writes_and_flushes_until_it_is_recovered() throws IOException {
     fixture.commit("a", 1, "one");
     Path segment = onlySegment();
     Path movedAway = segment.resolveSibling("moved");
@@ -263,7 +263,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_segment_truncated_to_empty_is_replaced_by_a_larger_one() throws IOException {
+  void a_log_truncated_to_an_empty_segment_accepts_an_entry_larger_than_that_segment() throws IOException {
     fixture.write("a", 1, "lost");
     Path segment = onlySegment();
     LogFixture.damage(segment, LogFixture.entryPositions(segment).get(0) + 60);
@@ -296,7 +296,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void segments_of_a_log_deleted_as_a_whole_stay_deleted_when_they_come_back() throws IOException {
+  void recovery_deletes_a_segment_that_reappears_after_all_entries_were_deleted() throws IOException {
     for (int i = 1; i <= 20; i++) {
       fixture.commit("a", i, BIG);
     }
@@ -314,7 +314,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_write_whose_force_failed_is_not_seen_before_a_recovery_has_forced_it() throws IOException {
+  void a_write_whose_flush_failed_is_invisible_to_readers_until_the_log_is_recovered() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     Path segment = onlySegment();

@@ -48,7 +48,9 @@ class SegmentLogTest {
     assertEquals(List.of("1=one"), fixture.read("a", 1));
   }
 
-  /** Otherwise a power loss that takes the folder makes a log of it that was lost. */
+  /**
+   * Otherwise the log would be reported as missing if a power loss removed its unflushed folder.
+   */
   @Test
   void a_new_log_enters_the_manifest_when_its_folder_is_flushed() throws IOException {
     fixture.write("a", 1, "one");
@@ -60,7 +62,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void a_log_grows_over_segments_that_double_up_to_the_largest() throws IOException {
+  void each_new_segment_doubles_in_size_up_to_the_maximum_segment_size() throws IOException {
     List<String> written = new ArrayList<>();
     for (int i = 1; i <= 80; i++) {
       fixture.commit("a", i, BIG);
@@ -79,7 +81,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void an_entry_larger_than_a_segment_has_one_of_its_own() throws IOException {
+  void an_entry_larger_than_the_segment_size_gets_its_own_segment() throws IOException {
     String huge = "y".repeat(100_000);
     fixture.commit("a", 1, "one");
     fixture.commit("a", 2, huge);
@@ -92,7 +94,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void a_sequence_number_out_of_order_is_refused_and_changes_nothing() throws IOException {
+  void an_out_of_order_sequence_number_is_rejected_and_leaves_the_log_unchanged() throws IOException {
     fixture.commit("a", 1, "one");
 
     WriteRejectedException refused =
@@ -148,7 +150,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void a_deletion_beyond_the_log_end_deletes_all_entries() throws IOException {
+  void a_deletion_beyond_the_end_of_an_empty_log_does_not_affect_later_writes() throws IOException {
     LogFixture.delete(fixture.log("a"), 5);
     assertEquals(0, fixture.log("a").recover());
 
@@ -170,7 +172,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void a_reader_starts_near_the_entry_it_wants() throws IOException {
+  void after_a_restart_a_read_from_the_middle_of_the_log_starts_with_the_requested_entry() throws IOException {
     String payload = "z".repeat(8_000);
     for (int i = 1; i <= 200; i++) {
       fixture.commit("a", i, payload);

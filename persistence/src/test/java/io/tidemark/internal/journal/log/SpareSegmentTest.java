@@ -93,7 +93,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_spare_is_created_when_the_segment_of_a_large_log_is_half_full() throws IOException {
+  void a_spare_segment_is_preallocated_in_the_background_when_a_large_logs_segment_is_half_full() throws IOException {
     writeUntilSegments(2);
     background.runAll();
     assertFalse(DurableFiles.exists(spare), "made for a small log, or too early");
@@ -106,7 +106,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void the_writer_that_begins_a_segment_has_only_its_header_to_write() throws IOException {
+  void rolling_to_a_preallocated_spare_segment_needs_only_a_header_write_and_a_rename() throws IOException {
     halfFill();
     background.runAll();
     List<String> touched = new ArrayList<>();
@@ -161,7 +161,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void an_emptied_log_has_no_spare() throws IOException {
+  void deleting_all_entries_also_deletes_the_spare_segment() throws IOException {
     halfFill();
     background.runAll();
 
@@ -214,7 +214,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_spare_that_contains_foreign_bytes_is_emptied_first() throws IOException {
+  void an_existing_spare_file_with_old_content_is_zeroed_before_use() throws IOException {
     halfFill();
     DurableFiles.replace(spare, LogFixture.encoded(ID, 1, "old".repeat(THIRD)).bytes());
 
@@ -224,7 +224,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void the_log_continues_while_the_storage_is_closing() throws IOException {
+  void segments_still_roll_when_the_background_executor_rejects_the_preallocation() throws IOException {
     open(
         task -> {
           throw new RejectedExecutionException();
@@ -253,7 +253,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_failed_log_continues_with_a_new_spare() throws IOException {
+  void a_log_that_recovers_from_a_write_error_while_a_spare_is_pending_loses_no_entries() throws IOException {
     halfFill();
     SegmentLog log = logs.log(ID);
     disk.faults(
@@ -269,7 +269,7 @@ class SpareSegmentTest {
     }
 
     assertEquals(written, log.recover());
-    // What the log before had asked for comes only now.
+    // The preallocation that was requested before the failure runs only now.
     background.runAll();
     write();
     background.runAll();

@@ -70,7 +70,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void a_directory_that_could_not_be_forced_is_forced_before_it_is_used() throws IOException {
+  void a_directory_whose_flush_failed_is_flushed_again_by_the_next_snapshot_save() throws IOException {
     Key key = new Key(1, 1);
     for (String unforced : List.of("/", "/data", "/data/snapshots")) {
       disk = new SimulatedDisk();
@@ -105,7 +105,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void segments_are_deleted_only_after_their_deletion_marks_are_flushed() throws IOException {
+  void segments_are_deleted_only_after_the_checkpoint_that_records_the_deletion_is_flushed() throws IOException {
     for (long seed = 0; seed < 50; seed++) {
       disk = new SimulatedDisk();
       LogFixture fixture = new LogFixture(disk.path("/journal"));
@@ -152,7 +152,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void write_ahead_files_are_deleted_only_after_the_marks_of_failed_replays_are_flushed()
+  void write_ahead_files_are_deleted_only_after_a_failed_replay_is_durably_recorded()
       throws IOException {
     Path journal = disk.path("/journal");
     Path ahead = disk.path("/ahead");

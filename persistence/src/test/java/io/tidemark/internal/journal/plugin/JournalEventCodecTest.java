@@ -98,7 +98,7 @@ class JournalEventCodecTest {
   }
 
   @Test
-  void a_large_event_grows_the_write_buffer() throws Exception {
+  void a_large_event_and_an_empty_event_survive_a_round_trip() throws Exception {
     byte[] large = new byte[300_001];
     new Random(1).nextBytes(large);
 
@@ -107,7 +107,7 @@ class JournalEventCodecTest {
   }
 
   @Test
-  void a_serializer_can_supply_the_checksum() throws Exception {
+  void the_serializers_checksum_is_used_so_that_a_corrupted_batch_gets_no_valid_entry_checksum() throws Exception {
     byte[] value = new byte[40_000];
     new Random(1).nextBytes(value);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, value.length);

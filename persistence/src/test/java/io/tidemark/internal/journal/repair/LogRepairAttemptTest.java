@@ -93,7 +93,7 @@ class LogRepairAttemptTest {
   }
 
   @RepeatedTest(8)
-  void a_log_in_use_is_mended_wherever_it_is_damaged() throws IOException {
+  void random_damage_in_an_open_log_is_repaired_from_another_replica() throws IOException {
     produce(250, 20_000, 4);
     MendedReplica replica = replica(true);
     replica.write(new LogEvent.LogStartAdvanced(random.nextInt(100)));
@@ -115,7 +115,7 @@ class LogRepairAttemptTest {
   }
 
   @RepeatedTest(8)
-  void a_log_that_was_damaged_while_its_node_was_stopped_is_mended() throws IOException {
+  void a_log_damaged_while_its_node_was_stopped_is_repaired_from_another_replica() throws IOException {
     produce(150, 20_000, 4);
     MendedReplica stopped = replica(true);
     stopped.saveSnapshot();
@@ -154,7 +154,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void a_reader_that_continues_in_a_mended_segment_misses_no_batch() throws IOException {
+  void a_reader_that_continues_in_a_repaired_segment_misses_no_batch() throws IOException {
     produce(40, 10, 1);
     MendedReplica replica = new MendedReplica(new SimulatedDisk());
     for (int i = 0; i < 10; i++) {
@@ -171,7 +171,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void logs_without_a_snapshot_mend_each_other_after_a_crash() throws IOException {
+  void two_damaged_replicas_without_snapshots_repair_each_other_after_a_crash() throws IOException {
     produce(100, 1_000, 1);
     MendedReplica one = replica(false);
     MendedReplica other = replica(false);
@@ -192,7 +192,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void lost_events_that_may_have_truncated_the_log_are_not_guessed() throws IOException {
+  void repair_is_reported_as_impossible_if_the_lost_events_may_include_a_truncation() throws IOException {
     produce(100, 1_000, 100);
     MendedReplica crashed = replica(false);
     Files.delete(crashed.segments().get(2));
@@ -226,7 +226,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void a_record_that_nobody_has_does_not_keep_other_files_damaged() throws IOException {
+  void a_record_damaged_on_all_replicas_does_not_prevent_the_repair_of_other_segments() throws IOException {
     produce(100, 1_000, 1);
     MendedReplica replica = replica(false);
     MendedReplica source = replica(false);
@@ -242,7 +242,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void a_read_error_is_damage_and_is_mended() throws IOException {
+  void a_segment_with_a_read_error_is_treated_as_damaged_and_repaired() throws IOException {
     produce(100, 1_000, 2);
     MendedReplica replica = replica(true);
     Path bad = replica.segments().get(2);
@@ -306,7 +306,7 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void a_disk_error_at_any_step_of_a_repair_is_made_good_by_the_next_attempt() throws IOException {
+  void after_a_disk_error_at_any_step_of_a_repair_the_next_attempt_succeeds() throws IOException {
     produce(30, 500, 2);
     MendedReplica damaged = replica(true);
     MendedReplica source = replica(true);

@@ -36,7 +36,7 @@ class QuarantineDirectoryTest {
   }
 
   @Test
-  void a_damaged_log_restarts_empty_and_its_old_files_are_kept_until_it_is_refilled()
+  void a_quarantined_log_restarts_empty_and_its_old_files_are_preserved()
       throws IOException {
     quarantine.take(fixture.log("a"));
 

@@ -23,7 +23,7 @@ class EntryEncoderTest {
   }
 
   @Test
-  void a_small_write_does_not_hold_the_memory_of_a_large_one_while_it_waits() {
+  void a_write_much_smaller_than_expected_is_copied_and_returns_the_large_buffer_to_the_pool() {
     ByteBuffer small = encode(LARGE, new byte[] {1, 2, 3});
 
     assertThat(small.capacity()).as(small.toString()).isLessThanOrEqualTo(8 * 1024);

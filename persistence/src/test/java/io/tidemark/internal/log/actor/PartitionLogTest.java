@@ -172,7 +172,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void a_cleaned_log_with_a_running_pass_survives_a_restart_and_its_replaced_events_are_deleted()
+  void a_compacted_log_deletes_its_replaced_events_and_survives_a_restart_during_the_next_compaction()
       throws IOException {
     ParsedBatches cleaned = new ParsedBatches(LogFixtures.batch(1, 0, 3));
     CleanedRange range = new CleanedRange(0, 3, 3, 2, 1, new CleanedRange.Tombstones(2, 77));
@@ -204,7 +204,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void records_are_not_published_to_the_actor_system() throws IOException {
+  void persisted_records_are_not_published_to_the_event_stream() throws IOException {
     inSystem(
         kit -> {
           TestProbe<Object> listener = kit.createTestProbe();
@@ -237,7 +237,7 @@ class PartitionLogTest {
 
   @Test
   @Tag("long")
-  void a_recovery_starts_at_the_snapshot() throws IOException {
+  void a_log_takes_a_snapshot_after_the_snapshot_interval_and_recovers_the_same_state() throws IOException {
     int batchBytes = 1 << 20;
     LogState written =
         inSystem(
@@ -271,7 +271,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void after_an_orderly_stop_there_is_a_snapshot_of_the_log_s_end() throws IOException {
+  void after_a_graceful_stop_the_newest_snapshot_covers_the_last_event() throws IOException {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
 
     String newest = snapshots().get(snapshots().size() - 1).getFileName().toString();
@@ -282,7 +282,7 @@ class PartitionLogTest {
 
   /** Akka would put all events into the actor's mailbox at once, whatever memory that takes. */
   @Test
-  void after_a_crash_the_actor_gets_a_state_with_all_events_in_it() throws IOException {
+  void without_a_snapshot_file_the_snapshot_store_replays_all_events_and_returns_the_resulting_state() throws IOException {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
     deleteSnapshots();
 
@@ -346,7 +346,7 @@ class PartitionLogTest {
 
   @Test
   @Tag("long")
-  void disk_space_comes_back_when_the_start_advances_and_the_log_recovers_and_reads_after_it()
+  void advancing_the_log_start_frees_disk_space_and_the_remaining_records_survive_a_restart()
       throws IOException {
     LogState written =
         inSystem(
@@ -368,7 +368,7 @@ class PartitionLogTest {
 
   @Test
   @Tag("long")
-  void a_dropped_log_frees_its_space_and_accepts_new_writes() throws IOException {
+  void a_log_reset_to_a_higher_offset_frees_its_disk_space_and_accepts_new_writes() throws IOException {
     LogState written =
         inSystem(
             kit -> {
@@ -402,7 +402,7 @@ class PartitionLogTest {
 
   @Test
   @Tag("long")
-  void a_log_with_missing_snapshots_fails_with_advice_instead_of_starting_with_a_gap()
+  void a_log_with_deleted_events_and_no_snapshot_stops_instead_of_recovering_with_a_gap()
       throws IOException {
     inSystem(
         kit -> {
@@ -482,7 +482,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void an_erased_log_is_removed_from_disk_and_restarts_empty() throws IOException {
+  void a_deleted_log_is_removed_from_disk_and_restarts_empty() throws IOException {
     LogState erased =
         inSystem(
             kit -> {

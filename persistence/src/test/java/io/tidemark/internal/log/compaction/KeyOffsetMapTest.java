@@ -23,9 +23,8 @@ class KeyOffsetMapTest {
     return ByteBuffer.wrap(HexFormat.of().parseHex(hex));
   }
 
-  /** From {@code openssl mac -macopt hexkey:000102030405060708090a0b0c0d0e0f siphash}. */
   @Test
-  void it_keeps_all_keys_while_it_grows_to_its_limit() {
+  void the_map_keeps_all_keys_while_it_grows_to_its_size_limit() {
     long spread = 0x9E3779B97F4A7C15L;
     KeyOffsetMap growing = new KeyOffsetMap(24 * 200_000, Long.MAX_VALUE);
     long count = 0;
@@ -39,15 +38,16 @@ class KeyOffsetMapTest {
     }
   }
 
+  /** From {@code openssl mac -macopt hexkey:000102030405060708090a0b0c0d0e0f siphash}. */
   @Test
-  void the_hash_is_siphash() {
+  void the_key_hash_matches_openssls_siphash() {
     assertEquals("a3817f04ba25a8e66df67214c7550293", hashOf(""));
     assertEquals(
         "e4545d6ab7084dbfa440e44ebce91742", hashOf("80ff0102030405060708090a0b0c0d0e0f10fe"));
   }
 
   @Test
-  void c13_two_keys_with_the_same_md5_stay_apart() throws Exception {
+  void two_keys_with_the_same_md5_hash_do_not_collide() throws Exception {
     String key =
         "4dc968ff0ee35c209572d4777b721587d36fa7b21bdc56b74a3dc0783e7b9518afbfa2%sa8284bf36e8e4b55b35f427593d849676da0d1%s5d8360fb5f07fea2";
     ByteBuffer one = bytes(key.formatted("00", "55"));
@@ -63,7 +63,7 @@ class KeyOffsetMapTest {
   }
 
   @Test
-  void the_default_map_holds_a_million_keys_and_then_refuses_only_new_ones() {
+  void the_default_map_holds_a_million_keys_and_when_full_rejects_only_new_keys() {
     KeyOffsetMap keys = new KeyOffsetMap(CleanerSizes.DEFAULT.map(), Long.MAX_VALUE);
     ByteBuffer key = ByteBuffer.allocate(Integer.BYTES);
     int held = 0;

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Logs of up to 10 TiB, of which there is only what is known of them. Event n holds record n − 1,
- * in a batch that counts for 16 MiB.
+ * Simulates logs of up to 10 TiB by building only their state and index. Event n holds record n −
+ * 1, in a batch that counts as 16 MiB.
  */
 class LargeLogTest {
   private static final int MIB = 1 << 20;
@@ -148,7 +148,7 @@ class LargeLogTest {
   }
 
   @Test
-  void a_small_read_passes_few_of_the_many_events_in_its_span() throws IOException {
+  void a_small_read_scans_at_most_five_events_even_if_its_index_interval_has_many() throws IOException {
     LogLayout layout = LogLayout.EMPTY;
     int end = 5_000;
     for (int i = 0; i < end; i++) {
@@ -167,7 +167,7 @@ class LargeLogTest {
 
   @Test
   @Tag("long")
-  void a_time_is_found_in_the_right_span_of_10_tib() {
+  void a_timestamp_lookup_in_a_10_tib_log_starts_at_most_one_index_interval_early() {
     LogLayout layout = grown(10_240 * GIB);
     long end = 10_240 * GIB / BATCH;
 
@@ -194,9 +194,9 @@ class LargeLogTest {
         .isLessThanOrEqualTo(interval / 100 + 1_000);
   }
 
-  /** As an index that was thinned left it. */
+  /** Thinning an index can leave such an interval. */
   @Test
-  void a_span_that_is_far_too_large_is_read_and_expires_like_others() throws IOException {
+  void a_40_gib_index_interval_is_read_without_a_long_scan_and_is_deleted_by_retention() throws IOException {
     long huge = 40 * GIB / BATCH;
     LogLayout layout =
         new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.OF_NONE);

@@ -34,7 +34,7 @@ class LeaderEpochsTest {
   }
 
   @Test
-  void s06_below_the_first_epoch_the_answer_is_the_asked_epoch_and_the_start() {
+  void s06_an_epoch_older_than_all_cached_epochs_ends_at_the_log_start_offset() {
     LeaderEpochs trimmed = SIX.truncateFromStart(5);
 
     assertEquals(new OffsetsForLeaderEpoch(2, 5), trimmed.endOffsetFor(2, 17));
@@ -66,14 +66,14 @@ class LeaderEpochsTest {
   }
 
   @Test
-  void the_epoch_of_an_offset_is_the_last_that_started_by_then() {
+  void the_epoch_of_an_offset_is_the_latest_epoch_that_starts_at_or_before_it() {
     assertEquals(3, SIX.epochAt(7));
     assertEquals(4, SIX.epochAt(8));
     assertEquals(-1, SIX.truncateFromStart(5).epochAt(4));
   }
 
   @Test
-  void entries_that_do_not_increase_are_refused() {
+  void entries_with_a_duplicate_epoch_are_rejected() {
     List<Entry> twice = List.of(new Entry(1, 0), new Entry(1, 5));
 
     assertThrows(IllegalArgumentException.class, () -> LeaderEpochs.of(twice));
@@ -107,7 +107,7 @@ class LeaderEpochsTest {
   }
 
   @Property
-  void entries_always_increase_in_both_fields(@ForAll("changes") List<Change> changes) {
+  void epochs_and_start_offsets_keep_increasing_after_random_assignments_and_truncations(@ForAll("changes") List<Change> changes) {
     LeaderEpochs epochs = LeaderEpochs.EMPTY;
     for (Change change : changes) {
       epochs = change.on(epochs);
@@ -117,7 +117,7 @@ class LeaderEpochsTest {
   }
 
   @Property
-  void an_epochs_end_is_where_the_first_higher_one_starts(
+  void after_random_changes_an_epoch_ends_at_the_start_offset_of_the_next_higher_epoch(
       @ForAll("changes") List<Change> changes, @ForAll("epoch") int asked) {
     LeaderEpochs epochs = LeaderEpochs.EMPTY;
     for (Change change : changes) {

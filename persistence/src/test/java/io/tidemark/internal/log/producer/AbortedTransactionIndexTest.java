@@ -14,7 +14,7 @@ import net.jqwik.api.Property;
 class AbortedTransactionIndexTest {
 
   @Property(tries = 30)
-  void the_packed_index_answers_like_a_list_of_its_entries(@ForAll Random random) {
+  void range_queries_and_trimming_of_the_packed_index_match_a_plain_list(@ForAll Random random) {
     AbortedTransactionIndex index = AbortedTransactionIndex.EMPTY;
     List<Entry> model = new ArrayList<>();
     long end = random.nextLong(1L << 50) + 100;

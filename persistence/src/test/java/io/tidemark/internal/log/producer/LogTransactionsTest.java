@@ -48,7 +48,7 @@ class LogTransactionsTest {
   }
 
   @Property(tries = 100)
-  void a_truncated_snapshot_has_the_transaction_state_of_the_shorter_log(
+  void truncating_a_log_restored_from_a_snapshot_gives_the_transaction_state_of_the_shorter_log(
       @ForAll @Size(max = 30) List<@IntRange(max = 8) Integer> steps) {
     List<LogState> logs = new ArrayList<>(List.of(LogState.EMPTY));
     steps.forEach(
@@ -71,7 +71,7 @@ class LogTransactionsTest {
 
   /** With {@code -Dtidemark.aborted=1000000} it prints the cost of a very large index. */
   @Test
-  void a_large_aborted_index_is_kept_in_a_snapshot() {
+  void a_large_aborted_transaction_index_survives_a_snapshot_round_trip() {
     int entries = Integer.getInteger("tidemark.aborted", 2_000);
     LogState log = LogState.EMPTY;
     for (int i = 0; i < entries; i++) {

@@ -21,7 +21,7 @@ class ProducersOfPrincipalsTest {
   }
 
   @Test
-  void a_principal_with_many_producers_displaces_only_its_own() {
+  void a_principal_that_exceeds_the_producer_limit_evicts_only_its_own_producers() {
     RecordBatch victim = batchOf(1, 0);
     ProducerStates states = ProducerStates.EMPTY.append(victim, 0, 0);
 
@@ -34,9 +34,9 @@ class ProducersOfPrincipalsTest {
     assertThat(states.asMap().size()).isLessThanOrEqualTo(ProducerStates.MAX_PRODUCERS);
   }
 
-  /** Each search passes over all producers, which takes a millisecond. */
+  /** Each eviction scans all producers, which takes a millisecond. */
   @Test
-  void a_full_log_makes_room_for_a_hundred_new_producers_with_one_search() {
+  void exceeding_the_producer_limit_evicts_producers_in_bulk_down_to_10_000() {
     ProducerStates states = ProducerStates.EMPTY;
 
     for (int i = 0; i <= ProducerStates.MAX_PRODUCERS; i++) {

@@ -36,7 +36,7 @@ class BatchReaderTest {
     assertEquals(8, log.state().endOffset());
   }
 
-  /** A reader that goes on finds its place, whatever became of the log meanwhile. */
+  /** The reader's cached position must stay correct across truncations and appends. */
   @Test
   void the_next_read_continues_where_the_last_read_ended() throws IOException {
     for (int i = 0; i < 40; i++) {
@@ -76,7 +76,7 @@ class BatchReaderTest {
   }
 
   @Test
-  void an_answer_ends_where_records_were_deleted_while_it_was_read() throws IOException {
+  void a_read_ends_before_records_that_were_deleted_concurrently() throws IOException {
     for (int i = 0; i < 10; i++) {
       log.add(new BatchesAppended(LogFixtures.batch(1, 2 * i, 2), 0));
     }
