@@ -108,27 +108,27 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   }
 
   @Test
-  void a_backup_that_cannot_complete_refuses_the_deletion() {
+  void the_deletion_is_rejected_if_the_final_backup_does_not_complete_in_time() {
     uploaded = 10;
     assertThat(deleteFor(21_000)).contains("no backup has its last records");
   }
 
   @Test
-  void a_failing_upload_refuses_the_deletion_also_with_a_full_disk() {
+  void the_deletion_is_rejected_if_the_upload_fails_even_when_the_disk_is_full() {
     failure = "access denied";
     apply(new MetadataRecord.NodeChanged(1, NodeState.ACTIVE.with(NodeState.Disk.FULL)));
     assertThat(deleteFor(6_000)).contains("access denied");
   }
 
   @Test
-  void a_topic_without_a_leader_is_refused_after_the_time_for_an_election() {
+  void deleting_a_leaderless_topic_waits_for_an_election_and_is_then_rejected() {
     lead(PartitionState.NO_LEADER);
     assertEquals("waits", deleteFor(4_000));
     assertThat(deleteFor(2_000)).contains("'orders' is unavailable");
   }
 
   @Test
-  void a_topic_that_keeps_no_records_needs_no_backup() {
+  void a_topic_with_retention_bytes_0_needs_no_backup_before_its_deletion() {
     UUID id = new UUID(1, 2);
     apply(new MetadataRecord.TopicCreated("junk", id, Map.of("retention-bytes", "0")));
     assertNull(TopicDeletion.of(new ControllerRequest.DeleteTopic("junk", id), image));

@@ -36,7 +36,7 @@ class BackupCoreSupervisorTest extends QuietPort {
   }
 
   @Test
-  void a_request_that_throws_fails_alone() {
+  void an_exception_fails_its_own_request_and_gives_other_requests_a_retriable_error() {
     ask(1, BackupTask.Kind.TAKE);
 
     assertEquals(UnexpectedServerError.ERROR, ask(2, BackupTask.Kind.LIST));

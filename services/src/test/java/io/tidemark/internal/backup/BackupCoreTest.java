@@ -39,7 +39,7 @@ class BackupCoreTest extends QuietPort {
   }
 
   @Test
-  void repeated_lists_take_one_thread_and_leave_room_for_a_backup() {
+  void many_list_requests_start_only_one_store_listing_and_do_not_block_a_backup_request() {
     for (int call = 1; call <= 1_000; call++) {
       ask(call, BackupTask.Kind.LIST);
     }
@@ -49,7 +49,7 @@ class BackupCoreTest extends QuietPort {
   }
 
   @Test
-  void calls_that_nobody_asks_for_any_more_make_room_for_lists() {
+  void abandoned_backup_requests_expire_so_that_list_requests_are_accepted() {
     for (int call = 10; call < 50; call++) {
       ask(call, BackupTask.Kind.TAKE);
     }
@@ -63,7 +63,7 @@ class BackupCoreTest extends QuietPort {
   }
 
   @Test
-  void a_list_is_answered_only_by_a_listing_that_began_after_it() {
+  void a_list_request_is_completed_only_by_a_store_listing_that_began_after_the_request() {
     ask(1, BackupTask.Kind.LIST);
     ask(2, BackupTask.Kind.LIST);
 

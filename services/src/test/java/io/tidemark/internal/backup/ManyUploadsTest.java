@@ -155,7 +155,7 @@ class ManyUploadsTest extends QuietPort {
     return check.result();
   }
 
-  /** One after the other at 30 ms, the requests would take 6 s. */
+  /** At 30 ms each, 200 sequential requests take 6 s. */
   @Test
   @Tag("long")
   void a_year_of_100_000_uploads_with_a_new_leader_each_day_is_restored_with_200_requests() {
@@ -215,7 +215,7 @@ class ManyUploadsTest extends QuietPort {
   }
 
   @Test
-  void a_check_follows_the_objects_that_are_merged_meanwhile_and_names_only_the_lost_one() {
+  void verification_tolerates_a_concurrent_merge_and_reports_only_the_object_that_is_really_missing() {
     IntStream.range(0, 20).forEach(it -> upload());
     new BackupCatalog(store).write(cut());
     BackupVerification check = new BackupVerification();

@@ -92,7 +92,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void an_answer_waits_until_its_record_is_committed() {
+  void a_response_is_sent_only_after_its_record_is_committed() {
     lead(1);
 
     ask(new Add(5));
@@ -103,7 +103,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void the_next_coordinator_loads_the_state() {
+  void the_coordinator_of_a_new_leader_epoch_loads_the_state_from_the_log() {
     lead(1);
     add(5);
 
@@ -114,7 +114,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_coordinator_refuses_requests_while_it_loads() {
+  void a_coordinator_rejects_requests_while_it_loads_its_log() {
     elect(SELF, 1);
 
     ask(new Add(5));
@@ -123,7 +123,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_deposed_coordinator_refuses_waiting_and_later_requests() {
+  void a_deposed_coordinator_rejects_pending_and_new_requests_with_not_coordinator() {
     lead(1);
     ask(new Add(5));
 
@@ -135,7 +135,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_write_with_an_unknown_result_is_found_after_the_restart() {
+  void a_write_that_timed_out_but_was_stored_is_applied_when_the_coordinator_reloads() {
     lead(1);
     replica.fails(ErrorCode.REQUEST_TIMED_OUT);
     add(5);
@@ -149,7 +149,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void stopping_the_runtime_refuses_waiting_requests() {
+  void stopping_the_runtime_rejects_pending_requests_with_not_coordinator() {
     lead(1);
     ask(new Add(5));
 
@@ -159,7 +159,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_request_goes_only_to_its_own_kind() {
+  void a_group_request_is_not_routed_to_a_coordinator_of_another_type() {
     lead(1);
 
     ask(new GroupRequest.DescribeGroup("readers"));
@@ -169,7 +169,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_kind_can_address_its_coordinator_on_another_broker() {
+  void a_request_for_a_remote_coordinator_is_sent_to_the_leader_of_its_partition() {
     elect(OTHER, 1);
 
     ask(new CounterKind.Ping());
@@ -189,7 +189,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_request_is_repeated_until_its_time_is_up() {
+  void an_unanswered_request_to_a_remote_coordinator_is_retried_until_it_times_out() {
     elect(OTHER, 1);
     ask(new CounterKind.Ping());
     CoordinatorRuntimeEffect first = effects.poll();
@@ -220,12 +220,12 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void a_request_of_no_kind_fails_loudly() {
+  void a_request_that_no_coordinator_type_handles_throws_an_exception() {
     assertThrows(IllegalArgumentException.class, () -> ask(new ControllerRequest.DescribeQuorum()));
   }
 
   @Test
-  void two_kinds_cannot_share_a_topic() {
+  void two_coordinator_types_with_the_same_topic_are_rejected() {
     assertThrows(
         IllegalArgumentException.class,
         () -> new CoordinatorRuntime(SELF, List.of(new CounterKind(), new CounterKind()), 0));
@@ -233,7 +233,7 @@ class CoordinatorRuntimeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {CounterKind.THROWS, CounterKind.UNLOADABLE})
-  void a_bad_request_fails_alone_and_leaves_nothing_in_the_log(long amount) {
+  void a_request_that_throws_or_creates_an_unloadable_record_fails_and_leaves_nothing_in_the_log(long amount) {
     List<ErrorCode> ofBad = new ArrayList<>();
     lead(1);
     ask(new Add(5));

@@ -76,7 +76,7 @@ class JournalLimitsTest {
   }
 
   @Test
-  void without_memory_known_entities_write_and_are_purged_but_no_new_one_begins() {
+  void with_memory_full_new_entities_are_rejected_but_existing_entities_can_write_and_be_purged() {
     write("old");
     MemoryAccount others = memory.open(MemoryCategory.KEYS, "others");
     others.set(others.limit());
@@ -91,7 +91,7 @@ class JournalLimitsTest {
   }
 
   @Test
-  void outboxes_are_reported_before_their_limit() {
+  void the_number_of_outboxes_is_reported_as_a_ratio_of_the_limit() {
     for (int i = 0; i < 750; i++) {
       run(new JournalCommand.SetCompactionLimit("outbox" + i, 0));
     }

@@ -33,7 +33,7 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void a_node_waits_for_the_records_that_it_had_and_not_for_later_ones() {
+  void the_initial_load_waits_only_for_records_that_were_in_the_log_when_it_began() {
     declare(TopicName.LOCKS, 1);
     applied = 99;
     assertFalse(isDone(0, TopicName.LOCKS));
@@ -44,7 +44,7 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void it_waits_for_the_journal_as_long_as_that_makes_progress() {
+  void the_initial_load_waits_for_the_replicated_journal_until_progress_stalls() {
     declare(TopicName.JOURNAL, 2);
     assertFalse(isDone(0));
     applied = 50;
@@ -53,7 +53,7 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void a_type_that_is_not_started_has_nothing_to_load() {
+  void the_initial_load_does_not_wait_for_a_state_machine_type_that_is_not_started() {
     declare(TopicName.LOCKS, 1);
     assertTrue(isDone(0));
   }
@@ -68,7 +68,7 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void a_type_is_missing_on_a_node_that_ran_it_until_it_is_started_or_retired() {
+  void after_a_restart_a_state_machine_type_is_reported_missing_until_it_is_started_or_retired() {
     declare(TopicName.LOCKS, 1);
     declare(TopicName.MACHINES + "map.prices", 1);
     declare(TopicName.JOURNAL, 1);
@@ -80,7 +80,7 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void a_type_stays_missing_when_another_node_restarts_and_declares_it_again() {
+  void a_state_machine_type_stays_missing_on_a_node_when_another_node_restarts_and_declares_it() {
     declare(TopicName.LOCKS, 1);
     declare(TopicName.LOCKS, 2);
     restart(1);
@@ -92,7 +92,7 @@ class InitialLoadTrackerTest {
   }
 
   @Test
-  void it_waits_neither_for_a_topic_to_be_created_nor_for_other_nodes() {
+  void the_initial_load_waits_neither_for_topic_creation_nor_for_nodes_that_are_down() {
     assertTrue(isDone(0, TopicName.LOCKS));
     declare(TopicName.LOCKS, 1);
     cluster.die(2);

@@ -30,17 +30,17 @@ class RevisionMappingTest {
   }
 
   @Test
-  void a_leader_whose_clock_is_behind_counts_on() {
+  void a_new_leader_whose_clock_is_behind_continues_the_previous_leaders_revisions() {
     assertEquals(backup.base(), after(backup, 1, TIME - DAY).base());
   }
 
   @Test
-  void they_leap_when_all_nodes_return_to_a_snapshot_of_their_disks() {
+  void revisions_skip_past_lost_revisions_when_all_nodes_roll_back_to_disk_snapshots() {
     assertLeapsOver(after(backup, 1, TIME + 1_000), after(backup, 1, TIME + 2_000));
   }
 
   @Test
-  void each_restore_leaps_over_all_earlier_ones_whichever_backup_it_takes() {
+  void revisions_after_a_restore_exceed_those_of_all_earlier_restores_whichever_backup_is_used() {
     RevisionMapping first = restored(backup, TIME + 1_000);
     RevisionMapping second = restored(after(first, 1, TIME + 1_500), TIME + 2_000);
     RevisionMapping third = restored(backup, TIME + 3_000);
@@ -52,7 +52,7 @@ class RevisionMappingTest {
 
   @ParameterizedTest
   @ValueSource(longs = {TIME - 8 * DAY, 0})
-  void a_restore_leaps_with_wrong_clocks(long timeMs) {
+  void revisions_after_a_restore_skip_past_lost_revisions_even_if_the_clock_is_far_behind(long timeMs) {
     assertLeapsOver(after(backup, 1, TIME + DAY), restored(backup, timeMs));
   }
 }

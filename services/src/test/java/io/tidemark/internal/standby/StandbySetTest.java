@@ -33,7 +33,7 @@ class StandbySetTest {
   }
 
   @Test
-  void a_leader_of_machines_learns_where_the_other_types_are() {
+  void a_leading_standby_gets_new_metadata_when_another_state_machine_type_is_created() {
     set.host(TopicName.MACHINES + "order");
     MetadataImage withOne = withMachines(cluster.image, "order");
     List<PartitionId> orders = set.imageChanged(withOne).told();
@@ -43,7 +43,7 @@ class StandbySetTest {
   }
 
   @Test
-  void a_type_does_not_run_before_the_metadata_lists_this_process_as_its_host() {
+  void a_state_machine_type_does_not_start_before_the_metadata_lists_this_process_as_its_host() {
     set.host(TopicName.MACHINES + "order");
 
     assertEquals(
@@ -73,7 +73,7 @@ class StandbySetTest {
   }
 
   @Test
-  void a_silent_follower_counts_as_loaded_for_3_s_and_a_silent_leader_stays() {
+  void a_followers_loaded_status_expires_after_3_seconds_but_a_leaders_status_does_not() {
     set.host("hosted");
     set.imageChanged(cluster.image);
     set.reported(new StandbyStatus("hosted", partition, false, true, false, 0, 0, 0, null), 0);

@@ -209,7 +209,7 @@ class StandbyTest {
   }
 
   @Test
-  void after_an_unclean_election_it_loads_again_when_its_replica_is_in_sync() {
+  void after_an_unclean_election_the_standby_reloads_from_offset_0_once_its_replica_is_in_the_isr() {
     elected(1, List.of(2));
     assertNull(fetch);
 
@@ -255,7 +255,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_serves_nothing_below_the_cleaned_high_watermark() {
+  void the_standby_is_not_caught_up_until_it_reaches_the_high_watermark_of_the_last_compaction() {
     fetched(2, 4, new FetchResponse.Cleaned(6, 1, 0, 6));
     assertFalse(host().isCaughtUp());
 
@@ -264,7 +264,7 @@ class StandbyTest {
   }
 
   @Test
-  void the_late_answer_of_a_query_counts_but_it_does_not_wait_for_ever() {
+  void a_slow_query_succeeds_after_20_seconds_but_times_out_after_30_seconds() {
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       ByteBuffer query = LengthPrefixedList.join(List.of(ByteBuffer.allocate(1)));
@@ -279,7 +279,7 @@ class StandbyTest {
   }
 
   @Test
-  void watches_leave_room_for_reads() {
+  void a_watch_beyond_the_limit_is_rejected_but_a_query_is_still_served() {
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i <= SessionRequest.MAX_WATCHES + 1; i++) {
       SessionRequest request =
@@ -308,7 +308,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_allows_compaction_only_after_it_has_loaded() {
+  void compaction_is_allowed_only_after_the_standby_has_loaded() {
     compactionLimits.clear();
     start();
     elected(0, List.of(1, 2));
@@ -322,7 +322,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_continues_at_the_checkpoint_of_a_graceful_stop() {
+  void after_a_graceful_stop_the_standby_resumes_from_its_checkpoint() {
     restartFromCheckpoint();
     answerChecksOfCheckpoint(FetchResponse.Cleaned.NONE);
 
@@ -331,7 +331,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_writes_a_checkpoint_when_the_log_has_grown_enough() {
+  void a_checkpoint_is_written_when_the_log_has_grown_by_the_checkpoint_interval() {
     tickAt(1);
     assertNull(checkpoint);
 
@@ -341,7 +341,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_deletes_a_checkpoint_that_compaction_has_passed_if_it_cannot_replace_it() {
+  void a_checkpoint_older_than_the_last_compaction_is_deleted_if_it_cannot_be_replaced() {
     take(standby.prepareStop(() -> {}));
     isDiskFull = true;
     fetched(2, 4, new FetchResponse.Cleaned(4, 1, 0, 4));
@@ -352,7 +352,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_deletes_a_checkpoint_that_is_ahead_of_the_log() {
+  void a_checkpoint_beyond_the_log_end_is_deleted_and_the_whole_log_is_replayed() {
     restartFromCheckpoint();
     elected(0, List.of(1, 2));
     answer(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 0));
@@ -363,7 +363,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_waits_a_limited_time_for_the_high_watermark_to_reach_its_checkpoint() {
+  void a_checkpoint_above_the_high_watermark_is_abandoned_only_after_a_timeout() {
     restartFromCheckpoint();
     elected(0, List.of(1, 2));
     answer(FetchResponse.of(1, 0, 2, 0));
@@ -376,7 +376,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_keeps_its_checkpoint_for_a_limited_time_while_the_log_serves_no_records() {
+  void while_the_log_serves_no_records_the_checkpoint_is_abandoned_only_after_a_timeout() {
     restartFromCheckpoint();
     elected(0, List.of(1, 2));
     answer(FetchResponse.of(2, 0, 2, 0));
@@ -389,7 +389,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_ignores_a_checkpoint_from_before_an_unclean_election() {
+  void a_checkpoint_from_before_an_unclean_election_is_ignored() {
     restartFromCheckpoint();
     elected(1, List.of(1, 2));
 
@@ -397,7 +397,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_ignores_a_checkpoint_from_before_a_removed_tombstone() {
+  void a_checkpoint_from_before_a_tombstone_that_compaction_removed_is_ignored() {
     restartFromCheckpoint();
     answerChecksOfCheckpoint(new FetchResponse.Cleaned(4, 1, 3, 4));
 
@@ -405,7 +405,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_ignores_a_checkpoint_that_the_state_cannot_decode() {
+  void an_undecodable_checkpoint_is_reported_as_damaged_and_the_whole_log_is_replayed() {
     restartFromCheckpoint();
     isOwnPartMalformed = true;
 
@@ -413,7 +413,7 @@ class StandbyTest {
   }
 
   @Test
-  void it_ignores_a_truncated_checkpoint() {
+  void a_truncated_checkpoint_is_reported_as_damaged_and_the_whole_log_is_replayed() {
     restartFromCheckpoint();
     checkpoint.fields().limit(20);
 
@@ -427,7 +427,7 @@ class StandbyTest {
     "wrong count of replies, 70, 2",
     "huge reply length, 74, 2147483647"
   })
-  void it_ignores_a_checkpoint_with_a_wrong_number(String damage, int position, int value) {
+  void a_checkpoint_with_an_invalid_length_or_count_is_reported_as_damaged_and_the_whole_log_is_replayed(String damage, int position, int value) {
     var replies = ReplicatedSession.Replies.of(1, 7, 0, 0, List.of(ByteBuffer.allocate(3)));
     ((LogApplier) host()).runtime.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
     restartFromCheckpoint();

@@ -285,7 +285,7 @@ class StateExceptionGuardTest {
   }
 
   @Test
-  void a_restarted_core_ignores_an_old_answer_that_arrives_before_the_metadata() {
+  void a_restarted_standby_ignores_a_stale_response_that_arrives_before_the_metadata() {
     var setup =
         new Standby.Setup(
             1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
@@ -295,14 +295,14 @@ class StateExceptionGuardTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"bug", "huge", ""})
-  void a_bad_command_fails_alone_and_leaves_no_record(String bad) {
+  void a_command_that_throws_is_rejected_without_a_record_and_the_rest_of_its_batch_is_applied(String bad) {
     assertEquals(List.of("a", "refused", "b"), replies(OperationKind.COMMAND, "a", bad, "b"));
     assertEquals(List.of("a", "b"), applied);
     assertEquals(1, faults);
   }
 
   @Test
-  void only_the_last_thousand_failed_commands_are_refused_without_running_again() {
+  void only_the_last_thousand_failed_commands_are_rejected_without_running_again() {
     Words broken =
         new Words() {
           @Override
@@ -326,12 +326,12 @@ class StateExceptionGuardTest {
   }
 
   @Test
-  void a_query_that_throws_fails_alone() {
+  void a_query_that_throws_is_rejected_and_the_rest_of_its_batch_succeeds() {
     assertEquals(List.of("a", "refused", "b"), replies(OperationKind.READ_LOCAL, "a", "bug", "b"));
   }
 
   @Test
-  void an_early_answer_names_only_a_committed_position() {
+  void a_partial_response_to_a_batch_with_a_waiting_command_carries_a_committed_log_position() {
     List<Long> uncommitted = new ArrayList<>();
     ByteBuffer calls = LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode("wait")));
     effects.addAll(
@@ -361,7 +361,7 @@ class StateExceptionGuardTest {
   }
 
   @Test
-  void sessions_that_fill_their_memory_hold_up_new_ones_until_they_expire() {
+  void opening_a_session_times_out_while_session_memory_is_full_and_succeeds_after_old_sessions_expire() {
     replies(OperationKind.COMMAND, "x".repeat(10_000));
     passSeconds(2);
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, openSession().error());

@@ -105,7 +105,7 @@ class FrozenFormatsTest {
   }
 
   @Test
-  void each_kind_of_record_and_message_is_there() throws IOException {
+  void every_record_and_message_type_has_a_sample_in_the_version_1_file() throws IOException {
     Set<List<String>> frozen =
         Files.readAllLines(FILE).stream()
             .map(line -> recordsIn(line.split(" ", 4)[3]))

@@ -45,7 +45,7 @@ class BackupExpiryTest {
   }
 
   @Test
-  void the_longest_retention_of_the_registered_nodes_counts() {
+  void expiry_uses_the_longest_retention_among_the_registered_nodes() {
     holds.setRetention(1, 250);
     holds.setRetention(9, 1_000);
 
@@ -53,14 +53,14 @@ class BackupExpiryTest {
   }
 
   @Test
-  void a_damaged_cut_does_not_become_the_oldest() {
+  void expiry_keeps_an_older_backup_if_the_oldest_retained_manifest_is_damaged() {
     store.bytesOf(store.list(CLUSTER + "/cuts/", "", 3).get(2))[9] ^= 1;
 
     assertEquals(200, oldestAfterExpiry(store));
   }
 
   @Test
-  void a_pin_keeps_its_backup_until_it_is_a_day_old() {
+  void a_pinned_backup_does_not_expire_until_the_pin_is_a_day_old() {
     holds.pin(READER, catalog.list(CLUSTER).get(1));
     assertEquals(200, oldestAfterExpiry(store));
 

@@ -102,7 +102,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void an_offline_partition_is_named_as_older_until_it_is_back() {
+  void backups_reuse_the_last_state_of_an_offline_partition_and_report_this_until_it_has_a_leader() {
     cluster.lead(scratch, PartitionState.NO_LEADER);
 
     assertHas("done, but partition 0 of topic 'scratch' was unavailable", cluster.await(TAKE));
@@ -116,7 +116,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void an_older_partition_is_mixed_only_with_transactions_that_have_not_written_to_it() {
+  void backups_become_partial_once_a_transaction_commits_to_an_offline_partition() {
     PartitionId coordinator = cluster.create(TopicName.TRANSACTIONS, 1);
     cluster.lead(scratch, PartitionState.NO_LEADER);
     commit(coordinator, orders);
@@ -129,14 +129,14 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void records_that_are_never_uploaded_do_not_stop_the_other_topics() {
+  void a_topic_whose_upload_never_completes_does_not_prevent_partial_backups_of_other_topics() {
     cluster.ends.put(scratch, 1L);
 
     assertOnlySingleTopicsAreBackedUp();
   }
 
   @Test
-  void a_slow_leader_is_in_the_backup_and_the_others_hold_no_longer() {
+  void a_slow_leader_is_included_in_the_backup_without_prolonging_the_commit_pause_of_other_leaders() {
     cluster.delays.put(2, 3_000L);
 
     assertHas("step=done, done=2", cluster.await(TAKE));
@@ -144,7 +144,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void a_damaged_object_is_found_without_verify_and_makes_room_for_a_new_upload() {
+  void the_background_scrub_deletes_a_damaged_object_and_reports_it_as_missing() {
     String object = uploadGarbage();
 
     run(12_000, cluster);
@@ -154,7 +154,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void a_store_that_was_emptied_gets_no_backup_that_relies_on_its_old_objects() {
+  void after_the_store_is_emptied_no_backup_is_written_that_refers_to_the_lost_objects() {
     commit(orders, orders);
     run(2_000, cluster);
     store.list("", "", Integer.MAX_VALUE).forEach(store::delete);
@@ -166,7 +166,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void a_store_that_went_back_in_time_is_noticed_before_the_scrub_comes() {
+  void the_loss_of_the_newest_objects_is_reported_without_waiting_for_the_scrub() {
     List<String> old = store.list("", "", Integer.MAX_VALUE);
     commit(orders, orders);
     run(3_000, cluster);
@@ -180,7 +180,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void another_store_is_reported_until_it_has_a_backup() {
+  void a_store_that_lacks_the_last_backup_is_reported_after_a_restart() {
     cluster.ends.put(orders, 1L);
     store.list("", "", Integer.MAX_VALUE).forEach(store::delete);
     cluster.restartAt("production:1");
@@ -191,7 +191,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void a_damaged_only_copy_stays_and_the_next_controller_knows_it() {
+  void a_damaged_object_without_a_local_copy_is_kept_and_still_reported_after_a_controller_failover() {
     String object = uploadGarbage();
     cluster.localStart = 1;
     run(12_000, cluster);

@@ -87,7 +87,7 @@ class ManifestCaptureAttemptTest extends QuietPort {
   }
 
   @Test
-  void a_cut_has_the_high_watermarks_that_were_held() {
+  void the_manifest_has_the_high_watermarks_at_which_commits_were_paused() {
     answer(DescribeLog.class, 1, 2);
     answer(PauseCommits.class, 3, 4);
     answer(ResumeCommits.class, 3, 4);
@@ -97,15 +97,16 @@ class ManifestCaptureAttemptTest extends QuietPort {
   }
 
   @Test
-  void a_dead_leader_makes_no_other_leader_hold() {
+  void an_unresponsive_leader_fails_the_capture_before_any_leader_pauses_commits() {
     answer(DescribeLog.class, 1);
 
     assertFailed("partition 1 of topic 'orders': broker 1 does not answer");
     assertEquals(Map.of(), asked);
   }
 
+  /** Checks scenario a03. */
   @Test
-  void a03_a_leader_that_is_cut_off_during_a_hold_fails_the_cut_and_the_others_are_released() {
+  void a_leader_that_ignores_the_pause_request_fails_the_capture_and_all_leaders_are_resumed() {
     answer(DescribeLog.class, 1, 2);
     answer(PauseCommits.class, 3);
     answer(ResumeCommits.class, 3, 4);
@@ -113,8 +114,9 @@ class ManifestCaptureAttemptTest extends QuietPort {
     assertFailed("does not answer");
   }
 
+  /** Checks scenario a03. */
   @Test
-  void a03_a_leader_that_has_released_itself_and_committed_more_fails_the_cut() {
+  void a_high_watermark_that_advances_during_the_commit_pause_fails_the_capture() {
     answer(DescribeLog.class, 1, 2);
     answer(PauseCommits.class, 3, 4);
     answer(ResumeCommits.class, 3, 5);
@@ -122,8 +124,9 @@ class ManifestCaptureAttemptTest extends QuietPort {
     assertFailed("within 200 ms");
   }
 
+  /** Checks scenario a03. */
   @Test
-  void a03_a_leader_that_is_replaced_during_a_hold_fails_the_cut() {
+  void a_leader_epoch_change_during_the_commit_pause_fails_the_capture() {
     answer(DescribeLog.class, 1, 2);
     answer(PauseCommits.class, 3, 4);
     lead(1, 1);
@@ -163,7 +166,7 @@ class ManifestCaptureAttemptTest extends QuietPort {
   }
 
   @Test
-  void unlike_a_cut_the_check_before_a_restore_takes_late_answers() {
+  void the_empty_cluster_check_before_a_restore_retries_instead_of_failing_when_leaders_time_out() {
     asked.clear();
     List<String> results = new ArrayList<>();
     new EmptyClusterCheck(image, false, results::add, results::add).start(rounds, 1_000);

@@ -54,7 +54,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void an_old_copy_is_fenced_even_while_its_original_is_down() {
+  void a_cluster_cloned_from_outdated_disks_is_fenced_even_while_the_original_is_down() {
     ScriptedCluster staging = production.copy();
     run(2_000, production);
     run(60_000, staging);
@@ -64,7 +64,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void a_fresh_copy_at_the_same_address_is_fenced_by_an_original_that_takes_no_cuts() {
+  void an_up_to_date_clone_at_the_same_address_is_fenced_even_if_the_originals_backups_are_stalled() {
     production.create("silent", 2);
     production.delays.put(2, 1_000_000L);
     ScriptedCluster staging = production.copy();
@@ -74,7 +74,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void an_original_that_starts_a_little_after_its_copy_keeps_the_folder() {
+  void an_original_cluster_that_starts_shortly_after_its_clone_keeps_the_backup_folder() {
     ScriptedCluster staging = production.copy();
     production.restartAt("production:1");
     run(10_000, staging);
@@ -83,7 +83,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void a_recovered_copy_stays_fenced_when_its_original_stops() {
+  void a_clone_with_a_force_recovered_quorum_stays_fenced_when_the_original_stops() {
     ScriptedCluster staging = recovered(production.copy());
     run(5_000, production);
     assertNeverWrites(staging);
@@ -95,7 +95,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void a_survivor_that_has_missed_the_last_backups_continues_after_them() {
+  void a_force_recovered_cluster_whose_metadata_lacks_the_last_backups_resumes_taking_backups() {
     ScriptedCluster survivor = recovered(production.copy());
     survivor.restartAt("production:1");
     run(60_000, production);
@@ -110,7 +110,7 @@ class StoreFolderOwnershipTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"production:1", "staging:1"})
-  void a_survivor_that_has_missed_the_first_mark_continues_only_at_home(String address) {
+  void a_force_recovered_cluster_that_lacks_the_first_fencing_token_writes_only_at_its_original_address(String address) {
     ScriptedCluster original = new ScriptedCluster(store);
     ScriptedCluster survivor = original.copy();
     survivor.restartAt("production:1");
@@ -123,12 +123,12 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void a_recovery_does_not_count_as_a_use_of_a_store() {
+  void a_forced_quorum_recovery_does_not_mark_the_cluster_as_having_used_a_backup_store() {
     assertFalse(recovered(new ScriptedCluster(store)).image.backups().hasHadStore());
   }
 
   @Test
-  void a_paused_owner_writes_nothing_after_a_takeover_and_the_winner_deletes_nothing() {
+  void a_stalled_owner_is_fenced_after_a_takeover_and_no_backup_expires_while_both_clusters_run() {
     ScriptedCluster staging = production.copy();
     staging.restartAt(ScriptedCluster.SETTINGS.newClusterAddress());
     run(22_000, staging);
@@ -162,7 +162,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void a_new_controller_in_a_running_cluster_does_not_wait() {
+  void backups_continue_without_delay_after_a_controller_failover() {
     int before = production.backups().size();
     production.newController();
 
@@ -173,7 +173,7 @@ class StoreFolderOwnershipTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_current_copy_never_takes_the_folder_of_an_original_that_is_down(boolean isRecovered) {
+  void an_up_to_date_clone_at_a_new_address_cannot_take_over_the_folder_while_the_original_is_down(boolean isRecovered) {
     ScriptedCluster staging = isRecovered ? recovered(production.copy()) : production.copy();
     run(120_000, staging);
     assertFalse(writes(staging));

@@ -51,7 +51,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void an_expired_time_never_gives_the_backup_of_another_cluster() {
+  void restoring_to_a_time_whose_backup_has_expired_fails_instead_of_using_another_clusters_backup() {
     other.create("orders", 1);
     run(3_000, other);
     run(30_000, production);
@@ -63,7 +63,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_later_backup_with_a_slow_clock_is_the_latest_but_replaces_no_earlier_time() {
+  void a_backup_taken_after_the_clock_went_back_is_chosen_as_latest_but_not_for_an_earlier_backups_time() {
     Backup wanted = chosen(restore("orders", LATEST));
     production.clockAheadMs = -2_500;
     run(1_000, production);
@@ -73,7 +73,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_topic_is_restored_from_a_newer_partial_cut() {
+  void a_topic_restore_chooses_a_partial_backup_that_is_newer_than_the_last_full_backup() {
     production.create("never-backed-up", PartitionState.NO_LEADER);
     run(20_000, production);
 
@@ -81,7 +81,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void another_clusters_restore_keeps_its_backup_until_it_is_cancelled() {
+  void a_backup_that_another_cluster_is_restoring_does_not_expire_until_the_restore_is_cancelled() {
     other.ask(CALL, restore("", LATEST));
     run(30_000, other, production);
     Backup used = other.image.backups().restore().backup();
@@ -97,7 +97,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_cancelled_copy_is_deleted_and_only_a_new_call_begins_it_again() {
+  void cancelling_a_topic_restore_deletes_the_new_topic_and_only_a_new_request_id_restarts_the_restore() {
     production.ask(CALL, restore("orders", LATEST));
     run(1_000, production);
 
@@ -157,7 +157,7 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_new_controller_hurries_the_uploads_if_the_last_backup_precedes_the_finish() {
+  void a_new_controller_requests_immediate_uploads_if_no_backup_was_taken_since_the_restore_finished() {
     var orders = other.create("orders", 1);
     other.apply(restoredFromProduction(true));
     run(5_000, other);

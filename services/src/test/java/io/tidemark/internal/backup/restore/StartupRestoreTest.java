@@ -132,12 +132,12 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void an_empty_store_gives_no_empty_cluster() {
+  void with_an_empty_store_the_restore_waits_instead_of_starting_an_empty_cluster() {
     assertWaits("/store has no backup", LATEST);
   }
 
   @Test
-  void it_waits_for_a_store_that_is_away() {
+  void the_restore_waits_for_an_unreachable_store_and_starts_when_the_store_returns() {
     Backup backup = backUpNewCluster();
     isAway = true;
     assertWaits("the store is away", LATEST);
@@ -150,7 +150,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void nodes_must_not_contradict_each_other() {
+  void the_restore_waits_if_nodes_have_conflicting_restore_settings() {
     assertWaits(
         "restart those that are wrong: nodes [",
         LATEST,
@@ -158,14 +158,14 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_time_before_the_first_backup_is_reported() {
+  void the_restore_waits_if_the_requested_time_is_before_the_first_backup() {
     backUpNewCluster();
 
     assertWaits("1970", order(NO_CLUSTER, 1));
   }
 
   @Test
-  void each_further_disaster_takes_the_cluster_that_ran_last() {
+  void each_successive_restore_uses_the_backup_of_the_most_recently_restored_cluster() {
     Backup last = backUpNewCluster();
     for (int disaster = 0; disaster < 3; disaster++) {
       assertEquals(last, start(LATEST));
@@ -174,7 +174,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void one_of_several_clusters_must_be_named_and_its_successors_keep_that_name() {
+  void a_store_with_several_clusters_requires_a_cluster_id_which_also_selects_restored_successors() {
     Backup ours = backUpNewCluster();
     backUpNewCluster();
     RestoreOrder named = order(ours.clusterId(), Long.MAX_VALUE);
@@ -185,7 +185,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_copy_does_not_replace_a_cluster_that_went_on() {
+  void the_restore_waits_for_a_cluster_id_if_both_the_original_and_a_restored_copy_kept_taking_backups() {
     Backup production = backUpNewCluster();
     start(LATEST);
     Backup staging = backUp();
@@ -197,7 +197,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_finished_restore_also_replaces_abandoned_attempts() {
+  void the_backup_of_a_finished_restore_is_preferred_to_backups_of_earlier_abandoned_restores() {
     Backup first = backUpNewCluster();
     start(LATEST);
     UUID staging = image.clusterId();
@@ -210,14 +210,14 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_drill_can_restore_an_unfinished_fork() {
+  void a_restore_drill_can_use_the_backup_of_a_forked_cluster_whose_side_effects_are_still_paused() {
     Backup fork = backUp(new UUID(8, 8), RestoreOrigin.NONE.with(RestoreOrder.NONE, true));
 
     assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
   }
 
   @Test
-  void a_drill_is_never_restored() {
+  void a_restore_ignores_backups_taken_by_a_restore_drill() {
     Backup production = backUpNewCluster();
     start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true));
     backUp(image.clusterId(), image.backups().origin());
@@ -226,7 +226,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_forgotten_time_does_not_undo_later_work_but_another_time_does() {
+  void a_restore_time_that_was_already_used_is_rejected_but_a_different_time_is_accepted() {
     Backup first = backUpNewCluster();
     Backup second = backUp();
     assertEquals(second, start(order(NO_CLUSTER, second.timeMs())));
@@ -238,7 +238,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_store_that_the_cluster_has_left_serves_only_its_own_times() {
+  void a_former_backup_store_is_used_only_for_times_before_the_backups_in_the_current_store() {
     Backup old = backUpNewCluster();
     own = new BackupCatalog(new MemoryStore());
     Backup newer = backUp();
@@ -249,7 +249,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_store_that_outlasts_the_time_in_the_settings_does_not_undo_later_work() {
+  void after_a_point_in_time_restore_the_old_store_is_rejected_if_the_current_store_has_newer_backups() {
     Backup old = backUpNewCluster();
     own = new BackupCatalog(new MemoryStore());
     start(order(NO_CLUSTER, old.timeMs()));
@@ -259,7 +259,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_name_that_outlasts_the_time_in_the_settings_does_not_undo_later_work() {
+  void after_a_point_in_time_restore_the_old_cluster_id_is_rejected_if_the_new_cluster_has_backups() {
     Backup old = backUpNewCluster();
     start(order(old.clusterId(), old.timeMs()));
     Backup newer = backUp();
@@ -269,7 +269,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_damaged_last_cut_is_not_skipped_but_an_earlier_time_works() {
+  void a_damaged_latest_manifest_blocks_the_restore_but_an_earlier_time_can_be_restored() {
     Backup first = backUpNewCluster();
     backUp();
     store.store().put(store.store().list(first.clusterId() + "/cuts/", "", 2).get(1), List.of());
@@ -279,7 +279,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_forgotten_store_does_not_undo_later_work() {
+  void repeating_a_restore_from_the_old_store_is_rejected_once_the_restored_cluster_has_backups() {
     backUpNewCluster();
     own = new BackupCatalog(new MemoryStore());
     start(LATEST);
@@ -289,7 +289,7 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void the_writes_of_an_unfinished_restore_are_not_dropped_unasked() {
+  void backups_of_an_unfinished_restore_make_the_next_restore_wait_for_an_explicit_cluster_id() {
     Backup original = backUpNewCluster();
     start(LATEST);
     Backup moved = backUp(image.clusterId(), image.backups().origin().with(LATEST, true));

@@ -235,7 +235,7 @@ class GroupCoordinatorsTest {
 
   @Test
   @Tag("long")
-  void a_log_with_a_gap_is_not_taken_for_a_shorter_one() {
+  void a_coordinator_does_not_finish_loading_while_its_log_has_a_gap() {
     leads(SELF, 1);
     assertEquals(1, joined("a").generation());
     ByteBuffer lost = replica.losesItsFirstBatch();
@@ -257,7 +257,7 @@ class GroupCoordinatorsTest {
 
   @Test
   @Tag("long")
-  void a_damaged_log_is_read_again_after_a_while_and_not_written_to_each_time() {
+  void loading_a_damaged_log_is_retried_without_appending_a_record_per_attempt() {
     replica.isDamaged(true);
     leads(SELF, 1);
     member.awaitAssert(

@@ -91,7 +91,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void a_stable_group_continues_at_the_next_coordinator() {
+  void a_stable_group_keeps_its_generation_and_assignments_after_a_coordinator_failover() {
     stabilize();
     coordinator.failOver(2);
     coordinator.pass(SESSION_MS - 1);
@@ -100,7 +100,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void an_unfinished_rebalance_is_repeated_in_a_newer_generation() {
+  void a_rebalance_interrupted_by_a_coordinator_failover_is_repeated_in_a_newer_generation() {
     joinBoth();
     coordinator.failOver(2);
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, reply(sync(A, 2)).error());
@@ -109,7 +109,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void only_members_of_the_generation_commit_and_not_while_they_wait_for_assignments() {
+  void offset_commits_are_rejected_from_non_members_from_old_generations_and_before_sync_group() {
     joinBoth();
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, commit(A, 2));
     sync(A, 2);
@@ -120,7 +120,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void a_leader_that_dies_before_it_assigns_is_replaced() {
+  void a_group_leader_whose_session_expires_before_sync_group_is_replaced() {
     joinBoth();
     long follower = sync(B, 2);
     coordinator.pass(SESSION_MS);
@@ -152,7 +152,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void a_group_changes_its_kind_only_while_it_is_empty() {
+  void a_member_with_an_incompatible_protocol_can_join_only_when_the_group_is_empty() {
     stabilize();
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, reply(join(C, true, "new")).error());
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, coordinator.join("native").error());

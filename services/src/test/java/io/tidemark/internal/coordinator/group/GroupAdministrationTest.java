@@ -32,14 +32,14 @@ class GroupAdministrationTest {
   }
 
   @Test
-  void members_protect_their_group_and_its_offsets() {
+  void deleting_a_group_or_its_offsets_is_rejected_while_it_has_members() {
     coordinator.join("a");
     assertEquals(ErrorCode.NON_EMPTY_GROUP, coordinator.ask(new DeleteGroup(GROUP)).error());
     assertEquals(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, coordinator.ask(deleteOffsets).error());
   }
 
   @Test
-  void an_offset_can_be_deleted_while_its_commit_waits_for_the_log() {
+  void an_offset_can_be_deleted_while_its_commit_is_still_being_written() {
     coordinator.hold();
     coordinator.commit("", 0, 0, 7);
     coordinator.commit("", 0, 0, 8);
@@ -49,7 +49,7 @@ class GroupAdministrationTest {
   }
 
   @Test
-  void a_deletion_that_waits_for_the_log_spares_the_next_group_of_that_name() {
+  void a_pending_group_deletion_does_not_delete_a_new_group_with_the_same_id() {
     coordinator.hold();
     coordinator.commit("", 0, 0, 7);
     coordinator.join("a");
@@ -63,7 +63,7 @@ class GroupAdministrationTest {
   }
 
   @Test
-  void the_offsets_of_a_group_always_fit_into_one_record() {
+  void a_commit_is_rejected_if_the_groups_offsets_would_no_longer_fit_into_one_record() {
     coordinator.topic(300);
     List<ErrorCode> errors =
         IntStream.range(0, 300).mapToObj(this::commitWithMetadata).distinct().toList();
@@ -81,7 +81,7 @@ class GroupAdministrationTest {
   }
 
   @Test
-  void offsets_of_deleted_topics_make_room() {
+  void offsets_of_deleted_topics_do_not_count_against_the_groups_size_limit() {
     assertEquals(ErrorCode.NONE, commitWithMetadata(0));
     for (int i = 0; i < 100; i++) {
       var offset =

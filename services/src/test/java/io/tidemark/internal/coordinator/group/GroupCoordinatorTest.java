@@ -74,7 +74,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_silent_member_loses_its_partitions_and_gets_an_error() {
+  void a_member_whose_session_expires_loses_its_partitions_and_gets_unknown_member_id() {
     coordinator.join("a");
     coordinator.join("b");
     coordinator.pass(9_000);
@@ -90,7 +90,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void without_memory_a_group_commits_as_before_but_does_not_grow() {
+  void with_coordinator_memory_full_existing_offsets_are_updated_but_new_offsets_and_members_are_rejected() {
     MemoryBudget memory = new MemoryBudget(1 << 20);
     coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
     coordinator.join("a");
@@ -104,7 +104,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void members_join_although_keys_fill_the_memory_and_their_limits_are_reported() {
+  void members_can_join_when_stored_keys_fill_the_memory_budget_and_group_capacity_usage_is_reported() {
     MemoryBudget memory = new MemoryBudget(1 << 20);
     coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
     memory.open(MemoryCategory.KEYS, "others").set(memory.total());
@@ -159,7 +159,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void an_expired_member_cannot_rejoin_with_an_old_join_request() {
+  void a_heartbeat_from_an_expired_session_is_rejected_even_after_the_member_id_has_rejoined() {
     coordinator.join("a");
     Assigned old = coordinator.last.get("a");
     coordinator.join("b");
@@ -175,7 +175,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void nothing_is_answered_before_the_log_is_read() {
+  void a_join_is_rejected_with_coordinator_load_in_progress_until_the_log_is_loaded() {
     CoordinatorFixture starting = new CoordinatorFixture();
     starting.hold();
     starting.lead(1, 4);
@@ -214,7 +214,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_commit_from_before_a_fail_over_may_have_been_overtaken_and_is_refused() {
+  void after_a_coordinator_failover_a_members_commit_is_rejected_until_its_next_heartbeat() {
     coordinator.join("a");
     coordinator.lead(2, 4);
 
@@ -225,7 +225,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_record_that_was_written_after_the_leadership_was_lost_does_not_count() {
+  void loading_ignores_a_record_that_a_deposed_coordinator_appended_in_a_later_leader_epoch() {
     coordinator.join("a");
     GroupRecord late =
         new OffsetsCommitted(1, GROUP, List.of(new CommittedOffset(partition(0), 99, 3)));
@@ -237,7 +237,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void pending_requests_are_redirected_when_the_coordinator_stops() {
+  void pending_requests_fail_with_not_coordinator_when_the_coordinator_stops() {
     coordinator.hold();
     long token = coordinator.send(new Leave(GROUP, "nobody"));
     long waiting =
@@ -331,7 +331,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void the_log_is_rewritten_although_there_is_always_more_to_write() {
+  void the_log_is_rewritten_and_trimmed_even_under_continuous_offset_commits() {
     CoordinatorFixture busy = underLoad();
 
     for (int i = 60; i < 400 && busy.deletedBefore < 0; i += 10) {
@@ -356,7 +356,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_consumer_without_a_group_commits_while_the_group_has_no_members() {
+  void a_non_member_can_commit_offsets_only_while_the_group_is_empty() {
     assertEquals(ErrorCode.NONE, coordinator.commit("", 0, 1, 5).error());
 
     coordinator.join("a");
@@ -387,7 +387,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void the_offsets_of_an_outbox_outlast_the_expiry_and_the_deletion_of_empty_groups() {
+  void an_outboxs_offsets_survive_offset_expiry_and_a_delete_group_request() {
     coordinator.commit("", 0, 1, 5);
     List<CommittedOffset> stored = offsets();
     String outbox = GroupRequestRules.OUTBOX_PREFIX + "orders";
@@ -401,7 +401,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void fail_overs_do_not_prolong_the_life_of_offsets() {
+  void a_coordinator_failover_does_not_delay_offset_expiry() {
     coordinator.join("a");
     coordinator.commit("a", 1, 2, 30);
     coordinator.ask(new Leave(GROUP, "a"));
@@ -479,7 +479,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void invalid_requests_are_rejected_with_the_allowed_values() {
+  void requests_with_an_invalid_group_id_session_timeout_subscription_or_offset_are_rejected() {
     assertEquals(ErrorCode.INVALID_GROUP_ID, coordinator.ask(commitAlone("", 1)).error());
     assertEquals(
         ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("x".repeat(32_768))).error());
@@ -494,7 +494,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_member_cannot_outgrow_its_groups_record_by_changing_its_topics() {
+  void a_subscription_change_that_exceeds_the_group_record_size_is_rejected() {
     coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10_000));
     Heartbeat huge =
         new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("x".repeat(2_000_000)), 10_000);
@@ -503,7 +503,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_group_takes_no_more_members_than_its_record_can_hold() {
+  void a_join_beyond_the_maximum_number_of_members_is_rejected() {
     CoordinatorFixture small =
         new CoordinatorFixture()
             .with(
@@ -526,7 +526,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_first_commit_needs_no_membership_and_counts_once_for_a_topic() {
+  void a_commit_of_initial_offsets_needs_no_membership_and_is_ignored_if_the_topic_has_offsets() {
     coordinator.join("a");
     var ends = List.of(new CommittedOffset(partition(0), 7, -1));
     var later =

@@ -30,7 +30,7 @@ class GroupListingTest {
   }
 
   @Test
-  void pages_have_each_group_once() {
+  void a_long_group_listing_is_split_into_pages_that_add_up_to_the_number_of_groups() {
     List<CommittedOffset> offsets = List.of(new CommittedOffset(PARTITION, 7, 1));
     for (int i = 0; i < GroupListing.PAGE_ENTRIES; i++) {
       coordinator.ask(new CommitOffsets("g" + i, "", 0, 0, 0, offsets));

@@ -27,7 +27,7 @@ class GroupPrincipalLimitsTest {
   }
 
   @Test
-  void a_principal_gets_half_of_the_groups_also_after_a_fail_over() {
+  void a_principal_is_limited_to_half_of_the_maximum_groups_even_after_a_log_rewrite_and_failover() {
     assertEquals(GroupSettings.DEFAULT.maxGroups() / 2, takeAll());
     // Until a rewrite of the log has replaced the first records of the owners.
     long first = coordinator.log.get(coordinator.log.size() - 1).offset();
@@ -44,7 +44,7 @@ class GroupPrincipalLimitsTest {
   }
 
   @Test
-  void a_deleted_group_no_longer_counts() {
+  void a_deleted_group_no_longer_counts_against_its_principals_limit() {
     takeAll();
 
     coordinator.ask(new GroupRequest.DeleteGroup("greedy-0"));

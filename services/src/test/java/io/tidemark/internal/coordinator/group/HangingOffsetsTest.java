@@ -13,7 +13,7 @@ class HangingOffsetsTest {
   private static final long MINUTE_MS = 60_000;
 
   @Test
-  void offsets_that_have_waited_for_twenty_minutes_are_reported_with_the_remedy() {
+  void transactional_offsets_pending_for_twenty_minutes_cause_one_warning_with_the_abort_command() {
     CoordinatorFixture coordinator = new CoordinatorFixture();
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 5, 0);
     var pending = new GroupRecord.Pending(42, (short) 0, 0, 1, List.of(offset));

@@ -73,7 +73,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void an_older_epoch_commits_only_the_partitions_that_the_member_has_had_ever_since() {
+  void a_commit_with_an_older_member_epoch_is_accepted_only_for_partitions_owned_since_that_epoch() {
     int first = beat("a", 0).epoch();
     beat("b", 0);
     int revoking = beat("a", first, 0, 1, 2, 3).epoch();
@@ -91,7 +91,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_lost_answer_is_repeated_by_the_next_coordinator_and_older_epochs_are_fenced() {
+  void a_lost_heartbeat_response_is_repeated_after_a_failover_and_older_member_epochs_are_fenced() {
     int first = beat("a", 0).epoch();
     beat("b", 0);
     ConsumerAssigned lost = beat("a", first, 0, 1, 2, 3);
@@ -106,7 +106,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_revocation_counts_although_the_last_answer_was_lost() {
+  void revoked_partitions_are_reassigned_even_if_the_previous_heartbeat_response_was_lost() {
     int first = beat("a", 0).epoch();
     int other = beat("b", 0).epoch();
     int revoking = beat("a", first, 0, 1, 2, 3).epoch();
@@ -124,7 +124,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_client_that_has_lost_its_id_does_not_commit_with_its_generation_or_instance() {
+  void a_commit_with_a_generation_or_instance_id_but_no_member_id_is_fenced() {
     Group group = new Group(GROUP);
     String instance = ClassicMemberIds.ofInstance("pod");
     assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, fencingOfTransaction(group, "", 5));
@@ -170,7 +170,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void the_topics_of_a_pattern_survive_a_move_and_are_then_matched_again() {
+  void a_regex_subscription_keeps_its_topics_after_a_failover_and_is_marked_for_matching_again() {
     int epoch = ((ConsumerAssigned) send("a", List.of(), "o.*", 0)).epoch();
     coordinator.ask(new PatternMatched(GROUP, "a", "o.*", List.of("orders"), 17));
     coordinator.ask(new PatternMatched(GROUP, "a", "outdated", List.of(), 18));
@@ -226,7 +226,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void classic_consumers_assign_again_when_the_last_other_member_has_left() {
+  void a_mixed_group_returns_to_client_side_assignment_when_only_classic_consumers_remain() {
     coordinator.join("native");
     sync("c", joined("c", true).generation());
 
@@ -245,7 +245,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_reserved_id_joins_only_once() {
+  void a_reserved_member_id_cannot_rejoin_after_the_member_was_removed() {
     coordinator.ask(new ReserveMemberId(GROUP, "c"));
     assertEquals(1, joined("c", false).generation());
     coordinator.ask(new RemoveMember(GROUP, "c"));
@@ -254,7 +254,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_follower_that_never_asks_for_its_assignment_is_removed() {
+  void a_member_that_sends_no_sync_group_within_the_rebalance_timeout_is_removed() {
     joined("a", true);
     long follower = join("b", true);
     assertNull(coordinator.replies.get(follower));
@@ -267,7 +267,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void classic_consumers_protect_the_offsets_of_their_topics_only() {
+  void deleting_offsets_is_rejected_only_for_topics_that_a_classic_consumer_subscribes_to() {
     joined("c", true);
     var other = new PartitionId(GroupSimulation.LOG.topicId(), 0);
 
@@ -278,7 +278,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_group_without_members_and_offsets_is_shown_for_ten_minutes() {
+  void a_group_without_members_and_offsets_expires_after_ten_minutes() {
     joined("c", true);
     coordinator.ask(new RemoveMember(GROUP, "c"));
     coordinator.pass(1);
@@ -305,7 +305,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void members_cannot_subscribe_to_more_partitions_than_a_small_record_holds() {
+  void a_subscription_too_large_for_the_group_record_is_rejected_except_from_classic_consumers() {
     coordinator.with(GroupSettings.DEFAULT.within(256 << 10)).lead(2, 9_000);
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("native").error());
@@ -314,7 +314,7 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_subscription_that_claims_more_than_it_has_is_unreadable() {
+  void a_subscription_or_assignment_with_a_forged_array_length_decodes_as_empty() {
     ByteBuffer lying = ByteBuffer.allocate(8).putShort((short) 1).putInt(Integer.MAX_VALUE);
 
     assertEquals(Optional.empty(), ConsumerProtocol.subscription(lying.rewind()));

@@ -29,7 +29,7 @@ class PartitionAssignorTest {
   }
 
   @Test
-  void only_as_many_partitions_move_as_a_newcomer_gets() {
+  void adding_a_member_moves_only_the_partitions_that_the_new_member_gets() {
     Map<String, TopicIdAndPartitionCount> topics =
         Map.of("orders", new TopicIdAndPartitionCount(ORDERS, 9));
     Map<String, List<String>> two = Map.of("a", List.of("orders"), "b", List.of("orders"));
@@ -87,7 +87,7 @@ class PartitionAssignorTest {
   }
 
   @Test
-  void equal_numbers_of_equal_topics_stay_together_while_members_come() {
+  void co_partitioned_topics_keep_equal_partition_numbers_on_the_same_member_as_members_join() {
     Map<String, TopicIdAndPartitionCount> topics =
         Map.of(
             "orders",

@@ -85,7 +85,7 @@ class WideGroupTest {
 
   @Test
   @Tag("long")
-  void classic_members_form_a_group_that_survives_a_fail_over() {
+  void a_group_of_1000_classic_members_survives_a_coordinator_failover() {
     formClassic(MEMBERS);
     var before = described();
 
@@ -96,7 +96,7 @@ class WideGroupTest {
 
   @Test
   @Tag("long")
-  void consumers_and_native_members_form_a_group_that_survives_a_fail_over() {
+  void a_group_of_1000_kip_848_and_native_members_survives_a_coordinator_failover() {
     for (int i = 0; i < MEMBERS / 2; i++) {
       var consumer = new ConsumerMembership("c" + i, "", "app", "host", 10_000, null, TOPICS, null);
       assertEquals(
@@ -116,7 +116,7 @@ class WideGroupTest {
 
   /** Otherwise the retries of a slow wave of joins take as long again, and time out for ever. */
   @Test
-  void a_repeated_join_gets_its_partitions_in_a_new_epoch_without_a_new_plan() {
+  void a_retried_join_gets_its_partitions_in_a_new_member_epoch_without_another_rebalance() {
     var consumer = new ConsumerMembership("c", "", "app", "host", 10_000, null, TOPICS, null);
     var join = new GroupRequest.ConsumerHeartbeat(GROUP, consumer, 0, List.of(), 10_000);
     var other = new GroupRequest.Heartbeat(GROUP, "n", 0, 0, List.of(), TOPICS, 10_000);
@@ -133,7 +133,7 @@ class WideGroupTest {
   }
 
   @Test
-  void a_change_whose_last_part_is_lost_does_not_count() {
+  void a_multi_record_group_change_is_ignored_after_a_failover_if_its_last_record_is_lost() {
     formClassic(20);
     coordinator.log.remove(coordinator.log.size() - 1);
 
@@ -149,7 +149,7 @@ class WideGroupTest {
   }
 
   @Test
-  void a_leader_that_leaves_and_returns_within_one_write_is_last_after_a_fail_over() {
+  void a_group_leader_that_leaves_and_rejoins_within_one_write_is_the_last_member_after_a_failover() {
     formClassic(20);
     coordinator.hold();
     coordinator.send(new GroupRequest.RemoveMember(GROUP, "m5"));

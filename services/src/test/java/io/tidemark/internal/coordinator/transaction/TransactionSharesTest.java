@@ -52,7 +52,7 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   }
 
   @Test
-  void a_principal_gets_half_of_the_ids_also_after_a_fail_over() {
+  void a_principal_is_limited_to_half_of_the_maximum_transactional_ids_even_after_a_failover() {
     int taken = 0;
     while (init(1, "greedy-" + taken).error() == ErrorCode.NONE) {
       taken++;
@@ -77,7 +77,7 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
   }
 
   @Test
-  void without_memory_only_known_ids_work() {
+  void with_memory_full_new_transactional_ids_are_rejected_but_existing_ids_are_accepted() {
     init(1, "old");
     noMemory = "full";
     assertEquals(ErrorCode.INVALID_REQUEST, init(1, "new").error());

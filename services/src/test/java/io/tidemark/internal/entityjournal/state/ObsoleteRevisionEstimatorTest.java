@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ObsoleteRevisionEstimatorTest {
   @Test
-  void revisions_count_once_a_hold_has_passed_them_also_if_it_never_catches_up() {
+  void superseded_bytes_are_reported_once_the_compaction_limit_passes_them_even_if_the_limit_keeps_lagging() {
     ObsoleteRevisionEstimator old = new ObsoleteRevisionEstimator();
 
     old.add(5, 100);

@@ -17,7 +17,7 @@ class OffsetRangeIndexTest {
   }
 
   @Test
-  void a_full_index_stays_small_misses_no_record_and_keeps_a_rare_term_exact() {
+  void a_full_index_stays_small_misses_no_record_and_keeps_exact_offsets_for_a_rare_tag() {
     OffsetRangeIndex written = new OffsetRangeIndex();
     for (int i = 0; i < 200_000; i++) {
       written.add(termAt(i), 100L * i);

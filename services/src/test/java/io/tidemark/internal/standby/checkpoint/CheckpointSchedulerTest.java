@@ -84,7 +84,7 @@ class CheckpointSchedulerTest {
   }
 
   @Test
-  void what_a_failed_write_may_have_left_is_deleted_after_compaction() {
+  void after_a_failed_write_and_a_compaction_the_checkpoint_file_is_deleted_with_retries() {
     scheduler.applied(100);
     assertThat(attemptsAt(0, READY)).containsExactly("write");
 

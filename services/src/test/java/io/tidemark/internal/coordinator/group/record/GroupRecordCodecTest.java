@@ -80,7 +80,7 @@ class GroupRecordCodecTest {
   }
 
   @Test
-  void nothing_in_a_record_is_null() throws IOException {
+  void decoding_rejects_a_null_record_field_or_list_element() throws IOException {
     CBORMapper mapper = new CBORMapper();
     for (String json :
         List.of(
@@ -102,7 +102,7 @@ class GroupRecordCodecTest {
   }
 
   @Test
-  void half_a_surrogate_pair_is_replaced() {
+  void an_unpaired_surrogate_in_a_group_id_is_encoded_as_the_replacement_character() {
     assertEquals(
         new GroupRecord.GroupExpired(7, "a\ufffd"),
         GroupRecordCodec.decode(
@@ -110,7 +110,7 @@ class GroupRecordCodecTest {
   }
 
   @Test
-  void the_estimate_counts_bytes_and_not_characters() {
+  void the_size_estimate_counts_utf_8_bytes_and_not_characters() {
     GroupRecord record =
         new GroupChanged(
             7,
