@@ -95,7 +95,7 @@ class CommitterTest {
   }
 
   @Test
-  void a_commit_that_its_consumer_never_reads_fails_at_the_consumers_end() throws Exception {
+  void a_pending_commit_fails_when_its_consumer_stops() throws Exception {
     var commit = read(0, 0).commit();
 
     handle.ended().complete(Done.getInstance());
@@ -114,7 +114,7 @@ class CommitterTest {
   }
 
   @Test
-  void a_slow_commit_stops_the_stream_at_a_hundred_times_max_batch() throws Exception {
+  void a_slow_commit_backpressures_the_stream_at_a_hundred_times_max_batch() throws Exception {
     CompletableFuture<Void> isFull = new CompletableFuture<>();
     var sizes =
         Source.range(1, 250)
@@ -175,7 +175,7 @@ class CommitterTest {
   }
 
   @Test
-  void committers_have_ended_only_when_there_were_some_and_none_runs() {
+  void committers_count_as_finished_only_after_at_least_one_has_registered_and_all_have_stopped() {
     assertFalse(committers.haveEnded());
     var stages = List.of(new CommitterRegistration(), new CommitterRegistration());
     stages.forEach(it -> it.received(read(0, 0)));
@@ -189,7 +189,7 @@ class CommitterTest {
   }
 
   @Test
-  void a_commit_that_was_overtaken_is_logged() {
+  void committing_an_offset_after_a_higher_offset_logs_a_warning() {
     CommittableOffset slow = read(0, 0);
     read(0, 1).commit();
 
@@ -197,7 +197,7 @@ class CommitterTest {
   }
 
   @Test
-  void an_offset_that_comes_with_each_part_of_its_work_is_logged_once() {
+  void committing_each_offset_twice_logs_one_warning() {
     var parts =
         Source.range(0, 2)
             .map(offset -> read(0, offset))

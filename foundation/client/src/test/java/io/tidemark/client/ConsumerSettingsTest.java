@@ -40,7 +40,7 @@ class ConsumerSettingsTest {
   }
 
   @Test
-  void the_defaults_are_those_of_the_configuration() {
+  void the_reference_configuration_gives_the_expected_defaults() {
     assertEquals(
         List.of(
             "",

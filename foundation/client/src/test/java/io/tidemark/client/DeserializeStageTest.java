@@ -51,7 +51,7 @@ class DeserializeStageTest {
 
   @Test
   @Tag("long")
-  void two_runs_of_a_feed_that_emit_at_the_same_time_skip_no_record() throws Exception {
+  void two_concurrent_materializations_for_one_partition_skip_no_record() throws Exception {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var settings = settings(kit);
@@ -77,7 +77,7 @@ class DeserializeStageTest {
   }
 
   @Test
-  void after_a_stop_no_record_is_emitted_and_the_end_is_behind_the_last_one() throws Exception {
+  void stopping_a_partition_ends_its_stream_mid_batch_and_reports_the_offset_after_the_last_emitted_record() throws Exception {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var settings = settings(kit);

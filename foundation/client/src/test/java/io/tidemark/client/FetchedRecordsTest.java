@@ -57,25 +57,25 @@ class FetchedRecordsTest {
   }
 
   @Test
-  void the_last_record_of_a_batch_continues_after_the_markers_that_follow() {
+  void the_next_offset_after_a_batch_skips_the_transaction_markers_that_follow() {
     assertEquals(
         List.of(1L, 4L, 5L),
         nextOffsets(fetched(5, batch(0, 2, 1), marker(2, 1), marker(3, 1), batch(4, 1, 1))));
   }
 
   @Test
-  void the_last_record_continues_after_removed_offsets_and_empty_batches() {
+  void the_next_offset_after_a_batch_skips_compacted_offsets_and_empty_batches() {
     assertEquals(List.of(1L, 9L), nextOffsets(fetched(9, cleaned(0, 2, 5), cleaned(5, 0, 4))));
   }
 
   @Test
-  void a_position_stays_within_its_epoch_and_below_the_high_watermark() {
+  void the_next_offset_does_not_skip_a_marker_in_a_later_leader_epoch_or_at_the_high_watermark() {
     assertEquals(List.of(1L), nextOffsets(fetched(2, batch(0, 1, 1), marker(1, 2))));
     assertEquals(List.of(1L), nextOffsets(fetched(1, batch(0, 1, 1), marker(1, 1))));
   }
 
   @Test
-  void a_deserializer_leaves_the_record_whole_for_the_dead_letter_topic() {
+  void a_deserializer_does_not_consume_the_bytes_of_the_raw_record() {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     batch.append(0, null, UTF_8.encode("tea"), List.of());
     FetchedRecords records = fetched(1, batch.build(0, 1));

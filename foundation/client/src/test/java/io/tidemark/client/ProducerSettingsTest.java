@@ -26,7 +26,7 @@ class ProducerSettingsTest {
   }
 
   @Test
-  void the_defaults_are_those_of_the_configuration() {
+  void the_reference_configuration_gives_the_expected_defaults() {
     assertEquals(
         new ProducerCoreSettings(
             Acks.ALL,

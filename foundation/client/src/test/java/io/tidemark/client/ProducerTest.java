@@ -130,7 +130,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_caller_may_fill_its_arrays_again_and_read_its_buffers_after_a_send() throws Exception {
+  void changing_the_callers_arrays_and_buffers_after_a_send_does_not_change_the_written_record() throws Exception {
     var producer =
         Producer.create(
             ProducerSettings.create(
@@ -154,7 +154,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_producer_id_that_arrives_after_the_request_was_repeated_counts() throws Exception {
+  void a_producer_id_that_arrives_after_the_request_was_retried_is_accepted() throws Exception {
     broker.givesIdsLate = true;
 
     assertEquals(0, get(Producer.create(settings).send(record("tea"))).offset());
@@ -270,7 +270,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_plain_sink_is_done_when_all_is_written() throws Exception {
+  void a_plain_sink_completes_only_after_all_records_are_acknowledged() throws Exception {
     broker.hold();
     CompletionStage<?> done =
         Source.from(List.of("tea", "cake"))
@@ -286,7 +286,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_flow_waits_while_the_memory_is_full() throws Exception {
+  void a_stream_is_backpressured_while_the_buffer_memory_is_full() throws Exception {
     broker.hold();
     CompletionStage<?> done =
         Source.from(large(20))
@@ -304,7 +304,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_send_fails_at_once_while_the_memory_is_full_and_room_comes_back() throws Exception {
+  void a_send_fails_at_once_while_the_buffer_memory_is_full_and_succeeds_after_it_drains() throws Exception {
     Producer<String, String> producer = Producer.create(small());
     broker.hold();
     List<CompletionStage<RecordMetadata>> fitting =
@@ -325,7 +325,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_record_larger_than_all_of_the_memory_fails_a_flow_instead_of_waiting_for_ever() {
+  void a_record_larger_than_the_buffer_memory_fails_the_stream_instead_of_waiting_forever() {
     CompletionStage<?> done =
         Source.single("x".repeat(2_000))
             .map(ProducerTest::record)
@@ -337,7 +337,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_rejected_record_fails_the_stream_with_the_record_and_the_reason() {
+  void a_rejected_record_fails_the_stream_with_its_topic_partition_and_error_code() {
     CompletionStage<?> done =
         Source.from(List.of("tea", "x".repeat(5_000)))
             .map(ProducerTest::record)
@@ -421,7 +421,7 @@ class ProducerTest {
   }
 
   @Test
-  void closing_while_others_send_settles_every_record() throws Exception {
+  void closing_during_concurrent_sends_completes_every_send_and_writes_only_acknowledged_records() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     List<CompletionStage<RecordMetadata>> results = new ArrayList<>();
     CompletableFuture<Void> half = new CompletableFuture<>();
@@ -463,7 +463,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_producer_works_until_entities_and_singletons_have_stopped() throws Exception {
+  void a_record_sent_in_the_cluster_exiting_phase_of_coordinated_shutdown_is_written() throws Exception {
     Producer<String, String> producer =
         Producer.create(settings.withLinger(Duration.ofSeconds(120)));
     CompletableFuture<CompletionStage<RecordMetadata>> last = new CompletableFuture<>();
@@ -513,7 +513,7 @@ class ProducerTest {
   }
 
   @Test
-  void an_actor_answers_each_command_and_writes_accepted_records_before_it_stops() {
+  void the_producer_actor_replies_to_each_command_and_writes_accepted_records_when_it_is_stopped() {
     var actor =
         kit.spawn(ProducerBehavior.create(settings.withLinger(Duration.ofSeconds(60))), "orders");
     TestProbe<ProducerBehavior.Reply> replies = kit.createTestProbe();
@@ -537,7 +537,7 @@ class ProducerTest {
 
     actor.tell(new ProducerBehavior.Send<>(record("cake"), replies.getRef()));
     actor.tell(new ProducerBehavior.Send<>(huge, refusals.getRef()));
-    // Its answer tells that the one before was taken: a stop overtakes what is not.
+    // This reply proves that the previous send was accepted, so the stop cannot overtake it.
     refusals.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
     kit.stop(actor, TIMEOUT);
 

@@ -43,7 +43,7 @@ class SpawnerTest {
   }
 
   @Test
-  void a_pause_of_the_process_does_not_fail_a_start() throws Exception {
+  void spawning_an_actor_does_not_time_out_during_a_ten_second_process_pause() throws Exception {
     Semaphore pause = new Semaphore(0);
     kit.system().executionContext().execute(pause::acquireUninterruptibly);
     CompletableFuture<?> started = spawn();
@@ -55,7 +55,7 @@ class SpawnerTest {
   }
 
   @Test
-  void a_start_fails_when_the_actor_system_has_ended() {
+  void spawning_an_actor_fails_after_the_actor_system_has_terminated() {
     kit.shutdownTestKit();
 
     var failure = assertThrows(ExecutionException.class, () -> spawn().get(30, TimeUnit.SECONDS));
@@ -65,7 +65,7 @@ class SpawnerTest {
 
   /** On two cores, the JDK's default executor starts a thread for each task. */
   @Test
-  void a_start_completes_in_the_pool_of_the_application() throws Exception {
+  void the_result_of_a_spawn_completes_on_the_application_dispatcher() throws Exception {
     Semaphore pause = new Semaphore(0);
     kit.system().executionContext().execute(pause::acquireUninterruptibly);
     CompletableFuture<String> thread = new CompletableFuture<>();

@@ -25,7 +25,7 @@ class TableViewTest {
   }
 
   @Test
-  void a_slow_stream_gets_the_last_values_and_no_keys_that_came_and_went() {
+  void a_slow_subscriber_gets_only_the_latest_values_and_no_keys_added_and_deleted_in_between() {
     view.replace(Map.of("tea", "1"));
     var stream = view.subscribe();
     assertEquals(List.of(new TableChange<>("tea", "1")), next(stream).join().orElseThrow());
@@ -40,7 +40,7 @@ class TableViewTest {
   }
 
   @Test
-  void a_second_load_emits_only_its_differences() {
+  void reloading_the_table_emits_only_the_changed_added_and_deleted_keys() {
     var stream = view.subscribe();
     view.replace(Map.of("same", "1", "changed", "1", "deleted", "1"));
     next(stream);
@@ -55,7 +55,7 @@ class TableViewTest {
   }
 
   @Test
-  void a_failure_reaches_reads_streams_and_waiting_calls() {
+  void a_table_failure_fails_reads_change_streams_and_pending_catch_up_requests() {
     var changes = next(view.subscribe());
     var call = new CompletableFuture<Done>();
     view.awaitCatchUp(call);
@@ -66,7 +66,7 @@ class TableViewTest {
   }
 
   @Test
-  void calls_are_answered_in_order_and_their_number_is_limited() {
+  void catch_up_requests_complete_in_order_and_are_rejected_beyond_10_000_pending() {
     var calls = Stream.generate(CompletableFuture<Done>::new).limit(10_001).toList();
     calls.forEach(view::awaitCatchUp);
     view.caughtUp(1);

@@ -238,7 +238,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void all_readers_reject_a_leader_that_one_reader_found_deposed() throws Exception {
+  void a_new_reader_rejects_a_leader_epoch_older_than_another_reader_of_the_client_has_seen() throws Exception {
     TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     impatientBroker.leaderEpoch = 5;
     assertEquals(8, get(repeatUntilAnswered(get(fresh.reader(TOPIC, 0))::latest)));
@@ -256,7 +256,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_reader_in_use_also_learns_from_others_that_its_leader_is_deposed() throws Exception {
+  void an_existing_reader_rejects_its_leader_after_another_reader_has_seen_a_newer_leader_epoch() throws Exception {
     TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     PartitionReader first = get(fresh.reader(TOPIC, 0));
     assertEquals(8, get(repeatUntilAnswered(first::latest)));
@@ -270,7 +270,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void idle_readers_of_a_topic_share_their_look_ups() throws Exception {
+  void idle_readers_of_a_topic_share_their_metadata_lookups() throws Exception {
     AtomicInteger asks = new AtomicInteger();
     ClusterNodes nodes = new ClusterNodes(counting(asks), List.of(broker.address()));
     List<ActorRef<ReaderActor.Command>> readers = new ArrayList<>();
@@ -301,7 +301,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void an_answer_of_a_broker_starts_no_thread_of_its_own() throws Exception {
+  void a_broker_response_completes_on_tidemarks_blocking_dispatcher() throws Exception {
     CompletableFuture<ActorRef<Object>> asker = new CompletableFuture<>();
     var thread =
         new ActorTransport(kit.system())
@@ -345,7 +345,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void two_calls_of_a_reader_at_once_are_both_answered() throws Exception {
+  void two_concurrent_offset_lookups_on_one_reader_both_succeed() throws Exception {
     PartitionReader reader = get(client.reader(TOPIC, 0));
 
     CompletionStage<Long> earliest = reader.earliest();
@@ -371,7 +371,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void another_broker_is_asked_when_one_does_not_answer() throws Exception {
+  void the_client_tries_the_next_bootstrap_broker_when_the_first_is_unreachable() throws Exception {
     // Each attempt has a new client, so that it begins with the unreachable broker.
     CompletionStage<TopicDescription> described =
         repeatUntilAnswered(
@@ -438,7 +438,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void topics_are_listed_over_several_answers() throws Exception {
+  void listing_topics_combines_all_pages_of_a_paginated_response() throws Exception {
     Map<String, UUID> all = new HashMap<>();
     IntStream.range(0, 2 * TopicsListed.MAX_TOPICS + 5)
         .forEach(i -> all.put("topic-" + i, new UUID(0, i)));
@@ -478,7 +478,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_coordinator_that_still_reads_its_log_is_asked_again() throws Exception {
+  void describing_a_group_is_retried_after_coordinator_load_in_progress() throws Exception {
     AtomicInteger asked = new AtomicInteger();
     broker.answering(
         message -> {
@@ -510,7 +510,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_client_whose_actor_system_has_ended_says_so() {
+  void creating_a_reader_after_actor_system_termination_fails_with_the_systems_name() {
     ActorTestKit ended = ActorTestKit.create("ended", FakeBroker.config(""));
     TidemarkClient late =
         TidemarkClient.connectByRemoting(ended.system(), List.of(broker.address()));
@@ -520,7 +520,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_consumer_since_a_time_gets_a_record_that_arrives_during_its_search() throws Exception {
+  void a_consumer_starting_at_a_timestamp_does_not_skip_a_record_appended_during_the_offset_lookup() throws Exception {
     ActorTestKit own = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var growing = new ScriptedBroker(own.system());

@@ -23,7 +23,7 @@ class UnfinishedMessagesTest {
   }
 
   @Test
-  void messages_are_undelivered_until_the_last_one_is_acknowledged() {
+  void outgoing_messages_block_the_removal_of_a_state_machine_type_until_all_are_acknowledged() {
     append("\0m\0order", VALUE, MESSAGE);
     long last = append("\0m\0order", VALUE, MESSAGE);
 
@@ -35,7 +35,7 @@ class UnfinishedMessagesTest {
   }
 
   @Test
-  void messages_are_parked_until_all_queues_are_deleted() {
+  void parked_messages_block_the_removal_of_a_state_machine_type_until_all_their_queues_are_deleted() {
     append("\0qapples\0sender", VALUE);
     append("\0qpears\0sender", VALUE);
 
@@ -47,7 +47,7 @@ class UnfinishedMessagesTest {
   }
 
   @Test
-  void undelivered_messages_within_the_type_are_no_obstacle() {
+  void undelivered_messages_to_the_same_state_machine_type_do_not_block_its_removal() {
     append("\0m\0stock", VALUE, MESSAGE);
 
     assertThat(messages.obstacle()).isEmpty();

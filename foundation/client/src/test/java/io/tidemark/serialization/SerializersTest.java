@@ -81,7 +81,7 @@ class SerializersTest {
   }
 
   @Test
-  void json_holds_records_with_times_and_optional_values() {
+  void a_record_with_instant_and_optional_fields_survives_a_json_round_trip() {
     Order order = new Order("c-7", Instant.parse("2024-05-06T07:08:09Z"), Optional.of("hot"));
 
     ByteBuffer json =
@@ -98,14 +98,14 @@ class SerializersTest {
   }
 
   @Test
-  void json_with_a_property_that_the_class_lacks_is_read() throws Exception {
+  void json_deserialization_ignores_unknown_properties() throws Exception {
     ByteBuffer newer = UTF_8.encode("{\"customer\":\"c-7\",\"colour\":\"red\"}");
 
     assertEquals("c-7", Deserializer.json(Order.class).deserialize("orders", newer).customer());
   }
 
   @Test
-  void an_object_goes_through_the_serialization_as_the_system_is_configured() {
+  void an_object_survives_a_round_trip_through_the_actor_systems_serialization() {
     Wish wish = new Wish("tea");
 
     assertEquals(
@@ -117,7 +117,7 @@ class SerializersTest {
   }
 
   @Test
-  void an_object_of_another_class_and_bytes_of_no_object_are_failures() {
+  void the_actor_system_deserializer_rejects_an_unexpected_class_and_malformed_bytes() {
     ByteBuffer wish =
         KeyValueSerialization.serialize(
             RecordPart.VALUE, Serializer.ofSystem(KIT.system()), "orders", -1, new Wish("tea"));
@@ -169,7 +169,7 @@ class SerializersTest {
   }
 
   @Test
-  void bytes_that_are_no_utf_8_are_a_failure_and_not_replaced() {
+  void invalid_utf_8_fails_deserialization_instead_of_being_replaced() {
     ByteBuffer bad = ByteBuffer.wrap(new byte[] {(byte) 0xc3, 0x28});
 
     assertThrows(
@@ -180,7 +180,7 @@ class SerializersTest {
   }
 
   @Test
-  void a_serializer_that_returns_null_fails_the_record_and_deletes_nothing() {
+  void a_serializer_that_returns_null_fails_instead_of_creating_a_tombstone() {
     SerializationException failure =
         assertThrows(
             SerializationException.class,

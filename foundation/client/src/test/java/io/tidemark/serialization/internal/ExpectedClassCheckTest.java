@@ -45,7 +45,7 @@ class ExpectedClassCheckTest {
   }
 
   @Test
-  void a_writer_chooses_neither_another_class_nor_another_serializer() throws Exception {
+  void a_record_that_names_an_unexpected_class_or_serializer_is_rejected_before_deserialization() throws Exception {
     ActorTestKit kit =
         ActorTestKit.create(
             ConfigFactory.parseString(

@@ -64,7 +64,7 @@ class ProducerMemoryLimiterTest {
   }
 
   @Test
-  void threads_never_have_more_than_the_limit_and_none_waits_for_ever() throws Exception {
+  void concurrent_reservations_never_exceed_the_limit_and_all_complete() throws Exception {
     AtomicInteger inUse = new AtomicInteger();
     AtomicInteger most = new AtomicInteger();
     List<CompletableFuture<Void>> threads = new ArrayList<>();

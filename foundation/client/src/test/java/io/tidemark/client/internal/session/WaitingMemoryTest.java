@@ -30,7 +30,7 @@ class WaitingMemoryTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_full_queue_leaves_room_for_commands_and_for_other_partitions(boolean isJournal) {
+  void a_full_read_queue_leaves_memory_for_commands_and_for_other_partitions(boolean isJournal) {
     OperationMemoryLimiter calls =
         new OperationMemoryLimiter(memory.open(MemoryCategory.WRITES, "a"), isJournal);
 
@@ -40,7 +40,7 @@ class WaitingMemoryTest {
   }
 
   @Test
-  void slow_callbacks_pause_the_calls_and_only_blocked_ones_lose_large_replies() {
+  void slow_callbacks_pause_new_requests_and_only_blocked_callbacks_cause_replies_to_be_dropped() {
     ReplyMemoryLimiter replies = new ReplyMemoryLimiter(memory.open(MemoryCategory.READS, "a"));
     replies.add(40 << 20);
     for (int i = 0; i < 2 * ReplyMemoryLimiter.PATIENT_TICKS; i++) {

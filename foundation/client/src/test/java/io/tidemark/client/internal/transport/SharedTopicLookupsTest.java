@@ -15,7 +15,7 @@ class SharedTopicLookupsTest {
   }
 
   @Test
-  void readers_of_one_topic_share_a_recent_look_up() {
+  void readers_of_one_topic_share_a_recent_lookup() {
     assertSame(get("orders", 0), get("orders", SHARED_NANOS - 1));
   }
 
@@ -25,7 +25,7 @@ class SharedTopicLookupsTest {
   }
 
   @Test
-  void an_old_look_up_is_not_shared_even_if_it_is_unanswered_and_was_just_used() {
+  void an_expired_lookup_is_not_shared_even_if_it_is_still_pending_and_was_just_used() {
     Object first = get("orders", 0);
     get("orders", SHARED_NANOS - 1);
 

@@ -54,7 +54,7 @@ class TopicLookupThrottleTest {
   }
 
   @Test
-  void look_ups_of_a_few_topics_never_wait() {
+  void lookups_of_a_few_topics_are_not_throttled() {
     askFiveTimesASecond(8, 10);
 
     assertEquals(Collections.nCopies(8, 50), List.copyOf(lookUps.values()));
@@ -62,7 +62,7 @@ class TopicLookupThrottleTest {
   }
 
   @Test
-  void look_ups_of_10000_partitions_keep_to_the_budget_take_turns_and_are_all_answered() {
+  void lookups_of_10000_partitions_are_throttled_fairly_and_all_complete() {
     askFiveTimesASecond(100, 20);
     pass(3_000);
 

@@ -177,7 +177,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void a_commit_under_way_is_not_sent_again_when_its_partition_was_elsewhere_meanwhile() {
+  void an_in_flight_commit_is_not_retried_after_its_partition_was_revoked_and_assigned_again() {
     joined(P0);
     commit(1, P0, 8);
     answerHeartbeat(assigned(2, 11));
@@ -219,7 +219,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void commits_that_come_while_one_is_under_way_go_together() {
+  void commits_made_while_a_commit_is_in_flight_are_merged_into_one_request() {
     joined(P0, P1);
     commit(1, P0, 6);
     Send first = sent(CommitOffsets.class);
@@ -287,7 +287,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void a_leave_that_a_hanging_coordinator_does_not_answer_goes_to_its_successor() {
+  void an_unanswered_leave_request_is_resent_to_the_new_coordinator() {
     joined();
     did(member.leave(now));
     effects.clear();
@@ -301,7 +301,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void a_leave_is_repeated_until_the_coordinator_has_loaded_the_group() {
+  void a_leave_request_is_retried_until_the_coordinator_has_loaded_the_group() {
     joined();
     did(member.leave(now));
     long id = sent(Leave.class).requestId();
@@ -316,7 +316,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void a_member_ends_although_nobody_answers_its_leave() {
+  void a_member_stops_after_a_timeout_if_its_leave_request_gets_no_response() {
     joined();
     did(member.leave(now));
 
@@ -400,7 +400,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void the_answers_of_a_slow_coordinator_count_although_the_requests_were_repeated() {
+  void join_and_commit_responses_that_arrive_after_the_requests_were_retried_are_accepted() {
     did(member.coordinatorFound(1, 3, now));
     long join = sent(Heartbeat.class).requestId();
     pass(2_500);

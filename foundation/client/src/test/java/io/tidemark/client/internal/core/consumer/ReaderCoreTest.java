@@ -54,7 +54,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void an_answer_is_delivered_once() {
+  void a_duplicated_fetch_response_is_delivered_only_once() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
     FetchResponse answer = FetchResponse.of(5, 0, 1, 3);
@@ -104,7 +104,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_new_leader_is_asked_at_once_and_the_old_ones_answer_is_dropped() {
+  void after_a_leader_change_the_fetch_is_resent_at_once_and_the_old_leaders_response_is_ignored() {
     reader.read(5, -1, 100, 0);
     long old = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
@@ -127,7 +127,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_reader_that_gets_prompt_answers_does_not_look_up_its_topic() {
+  void a_reader_that_gets_prompt_responses_does_not_refresh_its_topic_metadata() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
@@ -152,7 +152,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void callers_that_cancel_early_do_not_hide_a_silent_leader() {
+  void cancelling_and_repeating_a_read_does_not_delay_the_metadata_refresh_for_an_unresponsive_leader() {
     reader.read(5, -1, 100, 0);
     reader.described(TOPIC, led(1, 3), 1);
     reader.cancelRead();
@@ -162,7 +162,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void the_in_sync_replicas_are_looked_up_before_a_failed_disk_ends_the_read() {
+  void a_storage_error_makes_the_reader_refresh_a_stale_isr_and_try_another_replica() {
     PartitionState alone = new PartitionState(List.of(1, 2), List.of(1), List.of(), 1, 3, 2, false);
     FetchResponse lost = FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3);
     reader.read(5, -1, 100, 0);
@@ -323,7 +323,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void an_answer_of_a_leader_that_turns_out_to_be_deposed_is_dropped() {
+  void a_response_from_the_old_leader_is_ignored_once_a_newer_leader_epoch_is_known() {
     reader.read(20, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
@@ -347,7 +347,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void the_answer_of_a_slow_disk_counts_although_the_fetch_was_repeated() {
+  void a_fetch_response_that_arrives_after_the_fetch_was_retried_is_delivered() {
     reader.read(5, -1, 100, 0);
     long first = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
     assertEquals(5, offsetIn(reader.timePassed(3_000 * MS)));
@@ -359,7 +359,7 @@ class ReaderCoreTest {
 
   /** After an unclean election, the old leader can still pass its own leadership check. */
   @Test
-  void a_reader_that_reaches_only_a_deposed_leader_never_asks_it_and_waits_for_the_new_one() {
+  void a_reader_with_stale_metadata_never_fetches_from_the_deposed_leader_and_waits_for_the_new_leader() {
     reader.read(20, 9, 100, 0);
     for (long now = 0; now < 60_000 * MS; now += 500 * MS) {
       assertThat(reader.described(TOPIC, led(1, 3), now))
@@ -385,7 +385,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void an_offset_is_foreign_only_after_the_quorum_has_confirmed_it() {
+  void an_offset_with_an_unknown_epoch_is_reported_as_from_another_log_only_after_the_controller_confirms() {
     long first = readAheadUntilControllerIsAsked();
     assertThat(reader.controllerAnswered(first, ErrorCode.REQUEST_TIMED_OUT, 5_001 * MS)).isEmpty();
 
@@ -397,7 +397,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_late_confirmation_does_not_apply_to_another_position() {
+  void the_controllers_response_to_an_epoch_check_is_ignored_after_the_read_position_has_changed() {
     long requestId = readAheadUntilControllerIsAsked();
     reader.cancelRead();
     reader.read(10, 4, 100, 5_001 * MS);
@@ -406,7 +406,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_reader_without_permission_for_the_confirmation_fails_instead_of_waiting() {
+  void an_authorization_error_from_the_controllers_epoch_check_fails_the_read() {
     ErrorCode denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
     assertThat(reader.controllerAnswered(readAheadUntilControllerIsAsked(), denied, 5_001 * MS))

@@ -42,7 +42,7 @@ class TableCoreTest {
   }
 
   @Test
-  void a_load_is_shown_only_at_its_end_and_later_records_are_changes() {
+  void the_initial_load_is_published_only_when_complete_and_later_records_are_published_as_changes() {
     beginLoad(2);
     assertEquals(List.of(), read(0, "a", "old", UNCLEANED));
     assertEquals(new Loaded<>(Map.of("a", "new")), read(1, "a", "new", UNCLEANED).get(0));
@@ -50,7 +50,7 @@ class TableCoreTest {
   }
 
   @Test
-  void a_call_waits_for_ends_that_were_found_after_it() {
+  void a_catch_up_request_waits_for_end_offsets_that_were_looked_up_after_the_request() {
     beginLoad(1);
     assertEquals(List.of(), core.catchUp(1));
     assertEquals(
@@ -63,7 +63,7 @@ class TableCoreTest {
   }
 
   @Test
-  void a_table_that_may_have_missed_a_tombstone_loads_again_and_answers_its_calls_afterwards() {
+  void a_table_that_may_have_missed_a_tombstone_reloads_before_it_completes_catch_up_requests() {
     beginLoad(1);
     read(0, "deleted", "1", UNCLEANED);
     core.catchUp(1);
@@ -76,7 +76,7 @@ class TableCoreTest {
   }
 
   @Test
-  void expired_tombstones_cause_no_load_if_they_were_read_or_delete_nothing_that_was_read() {
+  void expired_tombstones_cause_no_reload_if_they_were_read_or_delete_nothing_that_was_read() {
     beginLoad(200);
     read(0, "a", "1", new Log(0, 100, 10));
     assertEquals(List.of(), read(120, "b", "2", new Log(0, 150, 100)));
@@ -85,7 +85,7 @@ class TableCoreTest {
   }
 
   @Test
-  void a_table_loads_from_a_replica_that_has_copied_a_cleaned_log() {
+  void a_table_loads_from_a_replica_that_has_copied_a_compacted_log() {
     beginLoad(21);
     Log copied = new Log(0, 0, 10);
     read(0, "a", "1", copied);
@@ -103,7 +103,7 @@ class TableCoreTest {
   }
 
   @Test
-  void a_key_is_deleted_when_the_logs_start_passes_its_record() {
+  void a_key_is_deleted_when_the_log_start_offset_passes_its_record() {
     beginLoad(0);
     read(0, "a", "1", UNCLEANED);
     read(1, "b", "2", UNCLEANED);
@@ -113,7 +113,7 @@ class TableCoreTest {
   }
 
   @Test
-  void a_key_that_has_moved_has_its_newest_value_whichever_partition_is_read_first() {
+  void for_a_key_in_two_partitions_the_newer_record_wins_whichever_partition_is_read_first() {
     var old = new Fetch<>(1, List.of(new Row<>("a", "old", 1, 0, 100)), 1, UNCLEANED);
     var deleted = new Fetch<>(0, List.of(new Row<>("a", (String) null, 0, 0, 200)), 1, UNCLEANED);
     for (var order : List.of(List.of(old, deleted), List.of(deleted, old))) {
@@ -135,7 +135,7 @@ class TableCoreTest {
   }
 
   @Test
-  void loads_that_keep_failing_are_repeated_less_and_less_often() {
+  void failing_loads_are_retried_with_exponential_backoff() {
     int loads = 0;
     for (int second = 0; second < 127; second++) {
       if (!core.secondPassed().isEmpty()) {
@@ -148,7 +148,7 @@ class TableCoreTest {
   }
 
   @Test
-  void only_a_topic_that_has_never_existed_ends_the_table() {
+  void a_missing_topic_fails_the_table_after_30_seconds_only_if_the_topic_was_never_found() {
     TableCore<String, String> typo = new TableCore<>();
     beginLoad(0);
     for (int second = 0; second <= 30; second++) {

@@ -45,7 +45,7 @@ class PartitionerTest {
   }
 
   @Property
-  void any_key_goes_where_kafka_s_producer_sends_it(
+  void any_key_gets_the_same_partition_as_with_kafkas_partitioner(
       @ForAll byte[] key, @ForAll @IntRange(min = 1, max = 1_000) int partitions) {
     assertEquals(Utils.murmur2(key), Partitioner.murmur2(ByteBuffer.wrap(key)));
     assertEquals(
@@ -54,14 +54,14 @@ class PartitionerTest {
   }
 
   @Test
-  void a_key_in_the_middle_of_a_buffer_is_hashed_as_if_it_were_alone() {
+  void only_the_bytes_between_a_key_buffers_position_and_limit_are_hashed() {
     ByteBuffer middle = bytes("..abc..").position(2).limit(5);
 
     assertEquals(479470107, Partitioner.murmur2(middle));
   }
 
   @Test
-  void a_key_goes_to_its_partition_also_while_that_has_no_leader() {
+  void a_keyed_record_keeps_its_partition_even_if_the_partition_has_no_leader() {
     OutgoingRecord record = withKey(bytes("abc"));
 
     assertEquals(
@@ -70,7 +70,7 @@ class PartitionerTest {
   }
 
   @Test
-  void records_without_a_key_stay_with_a_partition_until_the_next_one_is_asked_for() {
+  void records_without_a_key_stick_to_one_partition_until_the_partitioner_is_advanced() {
     OutgoingRecord record = withKey(null);
 
     assertEquals(1, partitioner.choose(record, 3, ALL_HAVE_LEADERS));
@@ -83,7 +83,7 @@ class PartitionerTest {
   }
 
   @Test
-  void records_without_a_key_pass_over_partitions_without_a_leader() {
+  void records_without_a_key_skip_partitions_without_a_leader() {
     OutgoingRecord record = withKey(null);
     IntPredicate led = Set.of(1, 3)::contains;
 
@@ -94,13 +94,13 @@ class PartitionerTest {
   }
 
   @Test
-  void where_no_partition_has_a_leader_records_without_a_key_still_go_round() {
+  void records_without_a_key_rotate_through_the_partitions_if_no_partition_has_a_leader() {
     assertEquals(5, partitioner.next(7, partition -> false));
     assertEquals(6, partitioner.next(7, partition -> false));
   }
 
   @Test
-  void a_partition_that_the_record_names_is_taken() {
+  void an_explicit_partition_overrides_the_hash_of_the_key() {
     OutgoingRecord record =
         ProducerFixture.outgoing(new ProducerRecord<>("topic", 2, bytes("abc"), bytes("v")), 0);
 

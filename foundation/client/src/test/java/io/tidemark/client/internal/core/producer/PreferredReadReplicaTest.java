@@ -87,7 +87,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void s48_out_of_range_at_the_closer_replica_goes_back_to_the_leader_without_a_reset() {
+  void s48_offset_out_of_range_from_the_preferred_replica_is_retried_at_the_leader_without_an_offset_reset() {
     theLeaderNamesAPreferredReadReplica();
 
     List<ReaderEffect> after = answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
@@ -179,7 +179,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void after_a_while_the_leader_is_asked_again_which_replica_is_in_sync() {
+  void the_preferred_replica_expires_after_30_seconds_and_the_reader_fetches_from_the_leader() {
     theLeaderNamesAPreferredReadReplica();
     answer(served());
     now += 30_000 * MS;
@@ -190,7 +190,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void a_new_leader_is_asked_first() {
+  void a_leader_change_discards_the_preferred_replica_and_the_reader_fetches_from_the_new_leader() {
     theLeaderNamesAPreferredReadReplica();
 
     takeFetch(reader.described(new UUID(7, 7), led(3, 4), now));

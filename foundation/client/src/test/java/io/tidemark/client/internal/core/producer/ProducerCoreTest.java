@@ -47,7 +47,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_batch_that_is_not_full_gets_more_records_while_another_is_under_way() {
+  void a_partly_filled_batch_collects_more_records_while_another_batch_is_in_flight() {
     ProducerFixture lazy = ProducerFixture.ready(ProducerFixture.lingering(0));
     lazy.sendEach(5);
     List<SendBatch> first = lazy.sent();
@@ -85,7 +85,7 @@ class ProducerCoreTest {
     fresh.sendEach(2);
     assertEquals(List.of(0), sequences(fresh.sent()));
 
-    // Lost: what comes again is the first batch alone, to this leader or to another.
+    // The batch is lost. The retry must again contain only the first batch.
     fresh.leader(2, 2);
     List<SendBatch> again = fresh.sent();
     assertEquals(List.of(0), sequences(again));
@@ -107,7 +107,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void the_pause_grows_while_a_leader_keeps_refusing_and_a_new_leader_ends_it() {
+  void the_retry_backoff_grows_while_the_leader_rejects_a_batch_and_ends_at_a_leader_change() {
     producer.sendEach(1);
     int attempts = 0;
     for (int ms = 0; ms < 10_000; ms += 10) {
@@ -129,7 +129,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void out_of_order_behind_an_unsettled_batch_is_retried() {
+  void an_out_of_order_sequence_error_is_retried_while_an_earlier_batch_is_unacknowledged() {
     producer.sendEach(2);
     List<SendBatch> first = producer.sent();
 
@@ -159,7 +159,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_failure_of_an_attempt_that_was_repeated_since_does_not_count() {
+  void an_error_response_to_a_superseded_attempt_is_ignored() {
     producer.sendEach(1);
     SendBatch first = producer.sent().get(0);
     producer.leader(2, 2);
@@ -196,7 +196,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void s52_after_a_delivery_time_out_a_new_identity_waits_until_all_in_flight_are_settled() {
+  void s52_after_a_delivery_timeout_a_new_producer_id_is_requested_only_when_no_batch_is_in_flight() {
     producer.sendEach(1);
     producer.pass(60_000);
     producer.sendEach(1);
@@ -229,7 +229,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_lost_answer_does_not_let_the_leader_forget_the_batch() {
+  void after_a_lost_response_new_batches_wait_so_that_the_retry_stays_in_the_leaders_deduplication_window() {
     producer.sendEach(8);
     List<SendBatch> first = producer.sent();
 
@@ -250,7 +250,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void records_that_arrive_within_the_linger_travel_together() {
+  void records_sent_within_the_linger_time_share_a_batch() {
     ProducerFixture longTimeout = ProducerFixture.ready(lingering(5));
     longTimeout.send("a");
     longTimeout.send("b");
@@ -280,7 +280,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_flush_does_not_linger_and_is_done_when_all_is_settled() {
+  void a_flush_skips_the_linger_time_and_completes_when_its_records_are_acknowledged() {
     ProducerFixture longTimeout = ProducerFixture.ready(lingering(5_000));
     longTimeout.send("a");
 
@@ -339,7 +339,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void without_acks_a_flush_ends_when_the_leader_has_taken_the_batch() {
+  void with_acks_0_a_flush_completes_when_the_leader_has_received_the_batch() {
     ProducerFixture careless = new ProducerFixture(with(Acks.NONE));
     careless.send("a");
     careless.effects.addAll(careless.core.flush(9, 0));
@@ -352,7 +352,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void without_acks_the_producer_waits_while_too_many_batches_are_unconfirmed() {
+  void with_acks_0_at_most_five_batches_are_in_flight() {
     ProducerFixture careless = ProducerFixture.ready(with(Acks.NONE));
     careless.sendEach(7);
     List<SendBatch> first = careless.sent();
@@ -366,7 +366,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void without_acks_nothing_is_sent_twice_and_a_lost_answer_makes_room_after_a_while() {
+  void with_acks_0_no_batch_is_resent_and_unanswered_batches_stop_blocking_after_the_request_timeout() {
     ProducerFixture careless = ProducerFixture.ready(with(Acks.NONE));
     careless.sendEach(6);
     assertEquals(5, careless.sent().size());
@@ -393,7 +393,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void with_the_leaders_ack_a_batch_waits_for_the_one_before_it() {
+  void with_acks_1_only_one_batch_is_in_flight() {
     ProducerFixture one = ProducerFixture.ready(with(Acks.LEADER));
     one.sendEach(2);
     List<SendBatch> first = one.sent();
@@ -405,7 +405,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_record_above_the_topics_limit_is_refused_and_names_it() {
+  void a_record_above_the_topics_size_limit_fails_with_an_error_that_states_the_limit() {
     producer.leader(1, 2, 1_000);
 
     producer.send("x".repeat(1_000));
@@ -417,7 +417,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_refusal_after_an_unanswered_attempt_does_not_say_that_nothing_was_written() {
+  void a_batch_rejected_after_an_unanswered_attempt_is_reported_as_possibly_written() {
     producer.sendEach(1);
     producer.sent();
     producer.pass(40_000);
@@ -453,7 +453,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_record_that_waits_for_its_topic_names_it_when_the_producer_ends() {
+  void a_record_waiting_for_topic_metadata_fails_with_the_topic_name_when_the_producer_stops() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
     fresh.send("first");
 
@@ -465,7 +465,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_late_producer_id_counts_although_its_request_was_repeated() {
+  void a_producer_id_that_arrives_after_the_request_was_retried_is_accepted() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
     fresh.leader(1, 1);
     fresh.send("first");
@@ -480,7 +480,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void records_for_an_added_partition_outlast_old_metadata_and_keep_their_order() {
+  void records_for_a_newly_added_partition_wait_for_fresh_metadata_and_keep_their_order() {
     ProducerFixture it = ProducerFixture.ready(ProducerFixture.SETTINGS);
     it.send(1, "first");
     it.pass(1_000);
@@ -501,7 +501,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_record_for_a_missing_partition_fails_alone_and_a_flush_waits_for_the_others() {
+  void only_the_record_for_a_nonexistent_partition_fails_and_a_flush_waits_for_the_other_records() {
     ProducerFixture it = ProducerFixture.ready(ProducerFixture.SETTINGS);
     it.send(1, "missing");
     it.pass(5_000);

@@ -39,7 +39,7 @@ class TransactionCoreTest {
   }
 
   @Test
-  void the_answer_of_a_slow_coordinator_counts_although_the_request_was_repeated() {
+  void an_init_producer_response_that_arrives_after_the_request_was_retried_is_accepted() {
     core.begin(0);
     var led = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
     long first = requestIn(core.described(TopicName.TRANSACTIONS, new UUID(2, 2), List.of(led), 0));

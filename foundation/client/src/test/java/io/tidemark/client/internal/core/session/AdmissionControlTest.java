@@ -23,12 +23,12 @@ class AdmissionControlTest {
   }
 
   @Test
-  void a_fixed_number_of_calls_may_collect_at_the_slowest_partition() {
+  void a_growing_partition_queue_is_not_treated_as_overload_while_the_total_of_queued_requests_is_constant() {
     assertFalse(refusesGrowingQueue(queued -> 4_000));
   }
 
   @Test
-  void many_calls_that_wait_elsewhere_hide_no_overload() {
+  void a_growing_partition_queue_rejects_requests_when_an_already_large_total_grows_with_it() {
     assertTrue(refusesGrowingQueue(queued -> 20_000 + queued));
   }
 }

@@ -56,7 +56,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void a_call_to_a_partition_that_the_topic_lacks_fails_alone() {
+  void a_request_for_a_nonexistent_partition_fails_without_affecting_other_requests() {
     read(1);
     read(0);
 
@@ -68,7 +68,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void the_time_of_a_call_begins_when_the_restore_ends() {
+  void a_requests_timeout_starts_only_when_the_cluster_restore_ends() {
     read(0);
 
     core.restoring(100 * SECOND);
@@ -80,7 +80,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void a_caller_asks_less_often_the_longer_a_type_takes_to_start() {
+  void topic_lookups_and_retries_back_off_while_a_state_machine_type_is_starting() {
     core.submit(
         new SessionOperation(
             OperationKind.COMMAND, count -> 0, ByteBuffer.allocate(1), 0, 60 * SECOND, this),
@@ -105,7 +105,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void a_paused_client_sends_its_calls_later() {
+  void a_paused_client_sends_its_requests_only_after_it_is_resumed() {
     described(new UUID(1, 1));
     core.setPaused(true);
     read(0);
@@ -137,7 +137,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void a_time_out_says_that_the_topic_was_deleted() {
+  void the_timeout_error_says_that_the_topic_was_removed_while_the_request_was_pending() {
     described(new UUID(1, 1));
     read(0);
 
@@ -172,7 +172,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void watches_are_limited_and_a_read_passes_them() {
+  void a_watch_beyond_the_limit_is_rejected_and_pending_watches_do_not_delay_a_read() {
     described(new UUID(1, 1));
     for (int i = 0; i <= SessionRequest.MAX_WATCHES; i++) {
       core.submit(
@@ -194,7 +194,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   }
 
   @Test
-  void the_leader_gets_no_time_for_a_command_whose_caller_has_given_up() {
+  void a_command_that_its_caller_has_abandoned_is_sent_with_an_expired_timeout() {
     described(new UUID(1, 1));
     core.submit(
         new SessionOperation(
