@@ -124,7 +124,7 @@ class AdminAsInKafkaTest {
         "cleanup.policy=compact, delete",
         "retention.ms= 5"
       })
-  void the_spelling_of_a_value_does_not_matter(String setting) throws Exception {
+  void setting_values_with_different_case_or_extra_spaces_are_accepted(String setting) throws Exception {
     assertNotNull(validate(setting).get());
   }
 
@@ -145,7 +145,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void a_topic_has_37_settings_with_types_and_accepts_all_of_their_values() throws Exception {
+  void describe_configs_returns_37_typed_topic_settings_that_can_all_be_written_back() throws Exception {
     String topic = BROKERS.topic(1);
     Config config = settings(ConfigResource.Type.TOPIC, topic);
 
@@ -163,7 +163,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void a_change_is_checked_like_a_creation() throws Exception {
+  void incremental_alter_configs_rejects_invalid_changes_and_appends_to_a_list_setting() throws Exception {
     String topic = BROKERS.topic(1);
 
     assertFails(
@@ -175,7 +175,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void a_value_that_equals_the_default_is_the_topics_own_until_all_are_replaced() throws Exception {
+  void a_setting_equal_to_the_default_stays_a_topic_override_until_alter_configs_replaces_all_settings() throws Exception {
     String topic = BROKERS.topic(1, "retention.bytes", "-1");
     assertEquals(ConfigSource.DYNAMIC_TOPIC_CONFIG, setting(topic, "retention.bytes").source());
 
@@ -192,7 +192,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void a_broker_has_the_settings_that_consoles_show() throws Exception {
+  void describe_configs_returns_the_broker_settings_that_admin_uis_show() throws Exception {
     Config config = settings(ConfigResource.Type.BROKER, "1");
 
     for (String name :
@@ -209,7 +209,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void a_validation_describes_the_topic_that_it_would_create() throws Exception {
+  void create_topics_with_validate_only_describes_the_new_topic_and_rejects_an_existing_topic() throws Exception {
     String topic = name();
     var result = validate(new NewTopic(topic, Optional.of(3), Optional.of((short) 2)));
 
@@ -220,7 +220,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void without_access_rules_all_operations_are_authorized() throws Exception {
+  void without_acls_all_topic_and_cluster_operations_are_reported_as_authorized() throws Exception {
     String topic = BROKERS.topic(1);
     var ofTopic =
         admin.describeTopics(
@@ -246,7 +246,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void an_empty_topic_name_is_invalid() throws Exception {
+  void a_metadata_request_for_an_empty_topic_name_gets_an_invalid_topic_error() throws Exception {
     MetadataResponseData response = ask(BROKERS.node(1), metadataOf(""), 7);
 
     assertEquals(Errors.INVALID_TOPIC_EXCEPTION.code(), response.topics().find("").errorCode());
@@ -254,7 +254,7 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void the_first_calls_of_consoles_are_answered() throws Exception {
+  void log_dirs_features_quotas_and_scram_credentials_can_be_described() throws Exception {
     var disk =
         admin.describeLogDirs(List.of(1)).allDescriptions().get().get(1).values().iterator().next();
     assertThat(disk.usableBytes().orElseThrow())

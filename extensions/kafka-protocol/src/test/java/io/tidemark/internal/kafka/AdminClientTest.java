@@ -75,7 +75,7 @@ class AdminClientTest {
   }
 
   @Test
-  void validation_creates_nothing() throws Exception {
+  void create_topics_with_validate_only_checks_the_replication_factor_and_creates_no_topic() throws Exception {
     CreateTopicsOptions only = new CreateTopicsOptions().validateOnly(true);
     admin.createTopics(List.of(new NewTopic("checked", 1, (short) 1)), only).all().get();
     assertFails(
@@ -135,7 +135,7 @@ class AdminClientTest {
   }
 
   @Test
-  void a_log_has_a_size_and_a_newest_record() throws Exception {
+  void list_offsets_finds_the_max_timestamp_and_describe_log_dirs_reports_the_log_size() throws Exception {
     try (var producer = Clients.producer(PORT)) {
       for (long time : new long[] {5, 1_001, 1_000, 7}) {
         producer.send(new ProducerRecord<>("timed", 0, time, null, "x".repeat(1_000)));
@@ -156,7 +156,7 @@ class AdminClientTest {
 
   @Test
   @Tag("long")
-  void a_member_is_described_and_protects_its_group() throws Exception {
+  void a_group_with_a_member_describes_that_member_and_cannot_be_deleted() throws Exception {
     KIT.createTopic("read", 2);
     try (var consumer = Clients.consumer(PORT, "group.id", "readers", "client.id", "reader")) {
       consumer.subscribe(List.of("read"));
@@ -180,7 +180,7 @@ class AdminClientTest {
   }
 
   @Test
-  void an_idle_consumer_fetches_twice_a_second() {
+  void an_idle_consumer_fetches_at_most_twice_a_second() {
     KIT.createTopic("idle", 2);
     try (var consumer = Clients.consumer(PORT)) {
       long start = System.nanoTime();
@@ -198,7 +198,7 @@ class AdminClientTest {
   }
 
   @Test
-  void the_controller_decides_on_voters_and_brokers() {
+  void removing_or_adding_an_unknown_voter_and_unregistering_a_running_broker_are_rejected() {
     assertFails(VoterNotFoundException.class, admin.removeRaftVoter(7, Uuid.randomUuid()).all());
     assertFails(
         BrokerIdNotRegisteredException.class,
@@ -210,7 +210,7 @@ class AdminClientTest {
   }
 
   @Test
-  void a_topic_that_a_client_asks_for_has_the_default_number_of_partitions() throws Exception {
+  void auto_created_topics_and_topics_without_a_partition_count_use_num_partitions() throws Exception {
     try (var producer = Clients.producer(PORT)) {
       assertEquals(2, producer.partitionsFor("automatic").size());
     }
@@ -219,7 +219,7 @@ class AdminClientTest {
   }
 
   @Test
-  void a_batch_size_above_the_frame_size_is_rejected_with_the_remedy() throws Exception {
+  void max_message_bytes_above_the_frame_size_is_rejected_with_the_required_frame_size() throws Exception {
     var size = new ConfigEntry("max.message.bytes", "10485760");
     KIT.createTopic("small", 1);
     var creation =

@@ -109,7 +109,7 @@ class AuthorizationTest {
   }
 
   @Test
-  void only_an_administrator_creates_describes_and_deletes_rules() throws Exception {
+  void only_an_administrator_can_create_describe_and_delete_acls() throws Exception {
     List<AclBinding> rules =
         IntStream.range(0, 150).mapToObj(i -> writes(ResourceType.TOPIC, "t" + i)).toList();
     try (Admin admin = Admin.create(as("admin"));
@@ -135,7 +135,7 @@ class AuthorizationTest {
   }
 
   @Test
-  void a_user_writes_only_where_a_rule_allows_it_and_within_its_quota() throws Exception {
+  void a_user_can_write_only_where_an_acl_allows_it_and_is_throttled_by_its_quota() throws Exception {
     try (Admin admin = Admin.create(as("admin"))) {
       admin.createAcls(List.of(writes(ResourceType.TOPIC, "ord"))).all().get();
     }
@@ -160,7 +160,7 @@ class AuthorizationTest {
 
   @Test
   @Tag("long")
-  void a_user_without_rules_administers_nothing() throws Exception {
+  void admin_requests_of_a_user_without_acls_fail_with_authorization_errors() throws Exception {
     KIT.createTopic("guarded", 1);
     List<String> names = List.of("guarded");
     ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "guarded");
@@ -251,7 +251,7 @@ class AuthorizationTest {
   }
 
   @Test
-  void the_throttle_of_a_broker_is_set_and_removed_as_by_kafkas_tools() throws Exception {
+  void a_brokers_replication_throttle_is_set_and_removed_with_incremental_alter_configs() throws Exception {
     var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
     var rate = new ConfigEntry("follower.replication.throttled.rate", "1000");
     var ofLogDirs = new ConfigEntry("replica.alter.log.dirs.io.max.bytes.per.second", null);

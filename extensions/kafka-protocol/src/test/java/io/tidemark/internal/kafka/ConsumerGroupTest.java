@@ -124,7 +124,7 @@ class ConsumerGroupTest {
 
   @ParameterizedTest
   @EnumSource
-  void consumers_share_the_partitions_and_take_over_those_of_one_that_leaves(Protocol protocol)
+  void two_consumers_share_the_partitions_and_one_takes_over_all_when_the_other_leaves(Protocol protocol)
       throws InterruptedException {
     String topic = "shared-" + protocol;
     KIT.createTopic(topic, PARTITIONS);
@@ -158,7 +158,7 @@ class ConsumerGroupTest {
   }
 
   @Test
-  void a_static_member_finds_its_partitions_again_after_a_restart() throws InterruptedException {
+  void a_static_member_gets_the_same_partitions_after_a_restart() throws InterruptedException {
     KIT.createTopic("static", PARTITIONS);
     try (Member one = new Member("static", "static", named(Protocol.EAGER, "one"));
         Member two = new Member("static", "static", named(Protocol.EAGER, "two"))) {
@@ -176,7 +176,7 @@ class ConsumerGroupTest {
 
   @ParameterizedTest
   @EnumSource(names = {"EAGER", "OPAQUE"})
-  void the_older_of_two_members_with_one_name_is_fenced(Protocol protocol)
+  void the_older_of_two_classic_members_with_the_same_instance_id_is_fenced(Protocol protocol)
       throws InterruptedException {
     String name = "fenced-" + protocol;
     KIT.createTopic(name, 1);
@@ -191,7 +191,7 @@ class ConsumerGroupTest {
 
   @ParameterizedTest
   @EnumSource(names = {"EAGER", "COOPERATIVE", "KIP_848"})
-  void a_native_consumer_and_one_of_kafka_share_a_group(Protocol protocol) throws Exception {
+  void a_native_consumer_and_a_kafka_consumer_share_a_group_and_read_each_record_once(Protocol protocol) throws Exception {
     String name = "mixed-" + protocol;
     KIT.createTopic(name, PARTITIONS);
     List<String> natively = Collections.synchronizedList(new ArrayList<>());
@@ -246,7 +246,7 @@ class ConsumerGroupTest {
 
   @Test
   @Timeout(60)
-  void the_broker_resolves_a_regular_expression() {
+  void the_broker_assigns_the_topics_that_match_a_regex_subscription() {
     KIT.createTopic("pattern-1", 1);
     try (var consumer =
         Clients.consumer(PORT, "group.id", "pattern", "group.protocol", "consumer")) {

@@ -25,7 +25,7 @@ class FirstBatchTest {
   @ParameterizedTest
   @ValueSource(strings = {"true", "false"})
   @Timeout(180)
-  void a_producer_that_begins_before_its_leaders_keeps_the_order_of_its_records(String idempotence)
+  void records_sent_before_a_new_topic_has_leaders_are_written_in_order(String idempotence)
       throws Exception {
     BROKERS.kit();
     for (int round = 0; round < 3; round++) {

@@ -19,7 +19,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Whatever one connection sends, it ends that connection only. */
+/** Invalid input closes only the connection that sent it. */
 class HostileClientTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final int MAX_CONNECTIONS = 20;
@@ -181,7 +181,7 @@ class HostileClientTest {
   }
 
   @Test
-  void too_many_connections_are_closed_and_there_is_room_again_when_others_end()
+  void a_connection_beyond_max_connections_is_closed_and_new_connections_succeed_after_others_close()
       throws IOException {
     awaitRoom("before");
     List<Socket> sockets = new ArrayList<>();

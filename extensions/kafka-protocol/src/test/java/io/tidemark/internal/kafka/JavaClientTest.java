@@ -132,7 +132,7 @@ class JavaClientTest {
   record Rename(String name) implements Command<String, String> {}
 
   @Test
-  void a_consumer_reads_the_event_of_a_machine_as_json() {
+  void a_kafka_consumer_reads_a_state_machines_event_as_json() {
     MachineType<Rename, String> ships =
         MachineType.<Rename, String>of("ship", "")
             .onCommand(Rename.class, (name, it, effect) -> effect.persist(it).thenReply(now -> now))
@@ -173,7 +173,7 @@ class JavaClientTest {
 
   @Test
   @SuppressWarnings("try")
-  void one_consumer_reads_many_partitions_and_waits_for_more() throws Exception {
+  void a_consumer_reads_20_partitions_and_a_new_record_ends_its_long_poll_early() throws Exception {
     KIT.createTopic("many", 20);
     List<TopicPartition> partitions =
         IntStream.range(0, 20).mapToObj(i -> new TopicPartition("many", i)).toList();
@@ -202,7 +202,7 @@ class JavaClientTest {
   @ParameterizedTest
   @ValueSource(strings = {"0", "1"})
   @Tag("long")
-  void producers_may_ask_for_less_than_all_acks(String acks) throws Exception {
+  void records_produced_with_acks_0_or_1_are_written_in_order(String acks) throws Exception {
     String topic = "acks-" + acks;
     try (KafkaProducer<String, String> producer =
         producer("acks", acks, "enable.idempotence", "false")) {
@@ -247,7 +247,7 @@ class JavaClientTest {
   }
 
   @Test
-  void offsets_are_found_by_time() throws Exception {
+  void a_consumer_looks_up_beginning_end_and_timestamp_offsets() throws Exception {
     TopicPartition partition = new TopicPartition("times", 0);
     try (KafkaProducer<String, String> producer = producer();
         KafkaConsumer<String, String> consumer = consumer()) {

@@ -7,9 +7,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Test;
 
 class KafkaArchitectureTest {
-  /** The way in is {@code BrokerApi}; the rest is what its requests and answers are made of. */
+  /** The module must reach the broker only through {@code BrokerApi}. */
   @Test
-  void the_module_uses_the_core_only_through_its_entry_point() {
+  void the_kafka_module_does_not_depend_on_actor_replica_quorum_storage_or_client_packages() {
     JavaClasses classes =
         new ClassFileImporter()
             .withImportOption(location -> !location.contains("/test-classes/"))

@@ -51,7 +51,7 @@ class KafkaRequestMemoryLimiterTest {
 
   @Test
   @Tag("long")
-  void requests_that_wait_for_memory_are_answered_in_their_order_and_free_it() throws IOException {
+  void requests_that_wait_for_memory_get_responses_in_order_and_release_the_memory() throws IOException {
     for (Socket socket : List.of(describeGroups(3_500, 2), describeGroups(3_500, 2))) {
       try (DataInputStream in = new DataInputStream(socket.getInputStream())) {
         for (int number = 0; number < 2; number++) {
@@ -65,7 +65,7 @@ class KafkaRequestMemoryLimiterTest {
   }
 
   @Test
-  void a_request_that_can_never_fit_closes_its_connection() throws IOException {
+  void a_request_that_exceeds_the_whole_memory_limit_closes_its_connection() throws IOException {
     try (Socket socket = describeGroups(40_000, 1)) {
       assertEquals(-1, socket.getInputStream().read());
     }

@@ -60,7 +60,7 @@ class ManyFetchesTest {
   }
 
   @Test
-  void fetches_do_not_wait_with_more_records_than_the_memory_holds() throws Exception {
+  void fetches_waiting_for_min_bytes_return_early_when_their_records_exceed_the_memory_limit() throws Exception {
     var threads = Executors.newCachedThreadPool();
     var answers = new ExecutorCompletionService<Integer>(threads);
     for (int i = 0; i < 40; i++) {
@@ -84,7 +84,7 @@ class ManyFetchesTest {
   }
 
   @Test
-  void a_fetch_of_no_bytes_gets_the_first_batch() throws IOException {
+  void a_fetch_with_max_bytes_0_returns_the_first_batch() throws IOException {
     assertThat(fetch(new FetchRequestData().setMaxBytes(0))).isGreaterThan(RECORD_BYTES);
   }
 }

@@ -72,7 +72,7 @@ class ManyProducersTest {
   }
 
   @Test
-  void producers_without_acks_wait_for_a_full_leader_and_keep_their_order() throws Exception {
+  void acks_0_producers_that_exceed_the_leaders_memory_lose_no_records_and_keep_their_order() throws Exception {
     KIT.createTopic("orders", 1);
     var reader = await(KIT.client().reader("orders", 0));
     var threads = Executors.newCachedThreadPool();

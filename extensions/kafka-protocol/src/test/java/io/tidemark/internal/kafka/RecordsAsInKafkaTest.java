@@ -111,7 +111,7 @@ class RecordsAsInKafkaTest {
     return offsets;
   }
 
-  /** Sarama before 1.45.1 leaves it at −1. */
+  /** Sarama before 1.45.1 leaves the batch's maximum timestamp at −1. */
   @Test
   void the_broker_computes_the_largest_timestamp_of_a_batch() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
@@ -123,7 +123,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_compacted_topic_names_the_records_without_a_key() throws Exception {
+  void a_compacted_topic_rejects_a_batch_with_the_indexes_of_its_keyless_records() throws Exception {
     String topic = BROKERS.topic(1, "cleanup.policy", "compact");
     var keyed = new SimpleRecord(1, new byte[1], new byte[1]);
     var keyless = new SimpleRecord(1, null, new byte[1]);
@@ -137,7 +137,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void each_record_must_be_within_the_topics_limits_of_time() throws Exception {
+  void a_batch_is_rejected_if_any_record_timestamp_is_outside_the_topics_limits() throws Exception {
     String topic = BROKERS.topic(1, "message.timestamp.before.max.ms", "" + HOUR_MS);
     long now = System.currentTimeMillis();
 
@@ -150,7 +150,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_search_finds_the_first_record_since_a_time_that_is_not_deleted() throws Exception {
+  void list_offsets_finds_the_first_undeleted_record_at_or_after_a_timestamp() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
     produce(topic, batch(1, 2, 9, 4));
     produce(topic, batch(5, 12, 7));
@@ -201,7 +201,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_producer_cannot_claim_log_append_time() throws Exception {
+  void a_log_append_time_flag_set_by_the_producer_is_reset_to_create_time() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
 
     assertEquals(Errors.NONE, produce(topic, batch(1, 2).putShort(ATTRIBUTES, (short) 8)));
@@ -211,15 +211,15 @@ class RecordsAsInKafkaTest {
     assertEquals(1, record.timestamp());
   }
 
-  /** Clients retry CORRUPT_MESSAGE. */
+  /** The error must not be CORRUPT_MESSAGE, because clients would retry the batch. */
   @Test
-  void a_wrong_record_count_behind_a_right_checksum_is_an_invalid_record() throws Exception {
+  void a_batch_with_a_valid_checksum_but_a_wrong_record_count_is_rejected_as_invalid_record() throws Exception {
     assertEquals(
         Errors.INVALID_RECORD, produce(BROKERS.topic(1), batch(1, 2).putInt(RECORD_COUNT, 3)));
   }
 
   @Test
-  void an_offset_comes_with_the_epoch_in_which_it_was_written() throws Exception {
+  void list_offsets_returns_the_leader_epoch_in_which_the_offset_was_written() throws Exception {
     String topic = BROKERS.topic(1, "retention.ms", "-1");
     produce(topic, batch(10));
     BROKERS.moveLeader(new TopicPartition(topic, 0), leader(topic).id() % 3 + 1);
@@ -230,7 +230,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_future_epoch_has_no_end() throws Exception {
+  void offset_for_leader_epoch_returns_an_undefined_end_offset_for_a_future_epoch() throws Exception {
     String topic = BROKERS.topicWithRecords(1, 1);
     var request = new OffsetForLeaderEpochRequestData().setReplicaId(-1);
     request
@@ -248,7 +248,7 @@ class RecordsAsInKafkaTest {
 
   /** KIP-951. */
   @Test
-  void a_follower_names_the_leader_and_its_address() throws Exception {
+  void a_follower_rejects_a_produce_request_with_the_leaders_id_and_address() throws Exception {
     String topic = BROKERS.topic(1);
     Node leader = leader(topic);
 
@@ -304,7 +304,7 @@ class RecordsAsInKafkaTest {
 
   /** KIP-74. */
   @Test
-  void only_the_first_batch_of_a_response_may_exceed_the_limits() throws Exception {
+  void only_the_first_batch_of_a_fetch_response_may_exceed_the_size_limits() throws Exception {
     String topic = topicWithBatches(0, 1, 1, 1);
 
     assertEquals(
@@ -315,7 +315,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_fetch_does_not_wait_while_a_partition_has_more_than_fits() throws Exception {
+  void a_fetch_does_not_wait_for_min_bytes_if_a_partition_has_more_than_partition_max_bytes() throws Exception {
     String topic = topicWithBatches(3, 0);
     Duration wait = Duration.ofSeconds(30);
     var request = new FetchRequestData().setMinBytes(120_000).setMaxWaitMs((int) wait.toMillis());
@@ -329,7 +329,7 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_fetch_waits_while_the_partitions_have_too_little() throws Exception {
+  void a_fetch_waits_for_max_wait_if_the_partitions_have_less_than_min_bytes() throws Exception {
     String topic = topicWithBatches(1, 0);
     var request = new FetchRequestData().setMinBytes(120_000).setMaxWaitMs(200);
 

@@ -11,7 +11,7 @@ class RequestArrivalGracePeriodTest {
   private final RequestArrivalGracePeriod arriving = new RequestArrivalGracePeriod();
 
   @Test
-  void each_ordinary_request_gets_time_to_arrive() {
+  void a_partly_received_request_gets_a_grace_period_unless_it_is_very_large() {
     assertEquals(0, arriving.hoardedBytes("a", BYTES, true, 0));
     arriving.arrived("a");
 
@@ -20,7 +20,7 @@ class RequestArrivalGracePeriodTest {
   }
 
   @Test
-  void after_a_late_request_the_next_ones_count_at_once() {
+  void after_one_request_exceeds_its_grace_period_other_connections_temporarily_get_no_grace_period() {
     arriving.hoardedBytes("a", BYTES, true, 0);
 
     assertEquals(BYTES, arriving.hoardedBytes("a", BYTES, true, GRACE_NANOS + 1));
@@ -29,7 +29,7 @@ class RequestArrivalGracePeriodTest {
   }
 
   @Test
-  void a_hoarder_gains_no_time_with_a_new_connection() {
+  void closing_a_connection_mid_request_denies_the_next_connection_a_grace_period() {
     arriving.hoardedBytes("a", BYTES, true, 0);
     arriving.closed("a", 1);
 

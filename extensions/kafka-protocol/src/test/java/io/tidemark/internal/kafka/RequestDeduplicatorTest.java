@@ -32,7 +32,7 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  void each_group_and_each_of_its_partitions_is_fetched_once() {
+  void duplicate_groups_and_partitions_are_removed_from_an_offset_fetch_request() {
     var request = new OffsetFetchRequestData();
     request.groups().add(group("a", List.of(topic("t", 0, 0, 1), topic("u", 0), topic("t", 1, 2))));
     request.groups().add(group("b", List.of(topic("t", 0))));
@@ -48,7 +48,7 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  void a_write_is_never_dropped_silently() {
+  void a_produce_request_with_a_duplicate_partition_is_rejected_instead_of_deduplicated() {
     var request = new ProduceRequestData();
     for (int i = 0; i < 2; i++) {
       request.topicData().add(new TopicProduceData().setName("t"));
@@ -60,7 +60,7 @@ class RequestDeduplicatorTest {
 
   /** Kafka's own collection would take days. */
   @Test
-  void a_keyed_list_takes_many_equal_keys_and_finds_the_first() {
+  void a_requests_topic_collection_accepts_60_000_equal_keys_quickly_and_finds_the_first() {
     var topics = new ProduceRequestData().topicData();
     TopicProduceData first = new TopicProduceData().setName("a");
     first.partitionData().add(new PartitionProduceData());
@@ -82,7 +82,7 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  void the_offset_of_a_repeated_partition_is_deleted_once() {
+  void duplicate_partitions_are_removed_from_an_offset_delete_request() {
     var request = new OffsetDeleteRequestData().setGroupId("group");
     for (int i = 0; i < 3; i++) {
       var topic = new OffsetDeleteRequestTopic().setName("orders");

@@ -35,7 +35,7 @@ class RequestsAwaitingLeadershipTest {
   }
 
   @Test
-  void the_requests_of_a_closed_connection_are_neither_dropped_nor_kept() {
+  void waiting_requests_are_handled_at_once_when_their_connection_closes() {
     arrive("a", "first", waited -> true);
     held.closed("a");
 
@@ -44,7 +44,7 @@ class RequestsAwaitingLeadershipTest {
   }
 
   @Test
-  void the_end_of_a_connection_can_wait_for_its_requests() {
+  void a_connections_close_action_is_deferred_until_its_waiting_requests_are_handled() {
     arrive("a", "first", waited -> waited < 5);
     assertTrue(held.runAfter("a", () -> handled.add("end")));
     assertFalse(held.runAfter("b", () -> handled.add("other")));

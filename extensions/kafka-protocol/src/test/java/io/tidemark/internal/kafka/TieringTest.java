@@ -103,7 +103,7 @@ class TieringTest {
   }
 
   @Test
-  void tiering_is_switched_on_for_an_existing_topic_and_survives_a_restart() throws Exception {
+  void tiering_enabled_on_an_existing_topic_serves_old_records_after_a_restart() throws Exception {
     String topic = BROKERS.topic(1);
     TopicPartition partition = new TopicPartition(topic, 0);
     List<String> values =

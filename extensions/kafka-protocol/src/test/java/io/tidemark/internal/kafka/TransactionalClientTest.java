@@ -92,7 +92,7 @@ class TransactionalClientTest {
   }
 
   @Test
-  void t27_committed_records_and_offsets_count_and_aborted_ones_do_not() throws Exception {
+  void t27_records_and_offsets_become_visible_only_if_their_transaction_commits() throws Exception {
     TopicPartition partition = new TopicPartition("copied", 0);
     try (var producer = producer("copier");
         var consumer = consumer("copiers")) {
@@ -131,7 +131,7 @@ class TransactionalClientTest {
   }
 
   @Test
-  void a_new_instance_fences_the_old_one() throws Exception {
+  void a_new_producer_with_the_same_transactional_id_fences_the_old_producer() throws Exception {
     try (var old = producer("twice");
         var consumer = consumer("fenced")) {
       begin(old, "fenced", "old");
@@ -190,7 +190,7 @@ class TransactionalClientTest {
   }
 
   @Test
-  void bad_input_is_refused() {
+  void listing_transactions_with_an_expensive_regex_and_describing_an_unknown_id_are_rejected() {
     var bomb = new ListTransactionsOptions().filterOnTransactionalIdPattern("((a{999}){999}){999}");
     assertInstanceOf(
         InvalidRegularExpression.class,

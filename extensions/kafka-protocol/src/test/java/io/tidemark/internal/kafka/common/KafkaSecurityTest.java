@@ -143,7 +143,7 @@ class KafkaSecurityTest {
     "SCRAM-SHA-256, scram.ScramLoginModule",
     "SCRAM-SHA-512, scram.ScramLoginModule"
   })
-  void a_user_may_write(String mechanism, String module)
+  void a_user_authenticates_with_plain_or_scram_over_tls_and_can_produce(String mechanism, String module)
       throws ExecutionException, InterruptedException {
     try (KafkaProducer<String, String> producer = producer(mechanism, module, PASSWORD)) {
       assertEquals(0, producer.send(new ProducerRecord<>(mechanism, "value")).get().offset());
@@ -151,7 +151,7 @@ class KafkaSecurityTest {
   }
 
   @Test
-  void a_wrong_password_is_refused_with_a_clear_error() {
+  void a_wrong_password_is_rejected_with_a_sasl_authentication_exception() {
     try (KafkaProducer<String, String> producer =
         producer("PLAIN", "plain.PlainLoginModule", "wrong")) {
       var refused =
@@ -186,7 +186,7 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void a_token_needs_the_right_signature_issuer_and_audience() throws Exception {
+  void an_oauth_token_is_accepted_only_with_the_right_signature_issuer_and_audience() throws Exception {
     writeWith(token(TOKENS.issue("login", "tidemark")));
     assertRefused(token(TOKENS.issue("other", "tidemark")));
     assertRefused(token(TOKENS.issue("login", "other")));
@@ -252,7 +252,7 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void a_connection_ends_with_its_token_unless_the_client_logs_in_again() throws Exception {
+  void a_connection_is_closed_when_its_oauth_token_expires_unless_the_client_reauthenticates() throws Exception {
     try (TlsWire renewed = loggedIn(2);
         TlsWire expiring = loggedIn(2)) {
       handshake(renewed);
@@ -265,7 +265,7 @@ class KafkaSecurityTest {
 
   /** Kafka's check of tokens allows for clocks that differ by 30 s. */
   @Test
-  void a_token_that_has_just_expired_opens_no_session() throws Exception {
+  void a_connection_authenticated_with_a_just_expired_oauth_token_is_not_served() throws Exception {
     try (TlsWire wire = loggedIn(-2)) {
       assertFalse(isServed(wire));
     }
@@ -273,7 +273,7 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void a_second_login_is_answered_after_the_requests_before_it() throws Exception {
+  void the_response_to_a_reauthentication_follows_the_responses_to_earlier_requests() throws Exception {
     KIT.createTopic("quiet", 1);
     var partition = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1_000);
     var topic = new FetchRequestData.FetchTopic().setTopic("quiet");
@@ -294,7 +294,7 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void new_connections_get_a_rotated_certificate_and_open_ones_stay() throws Exception {
+  void new_connections_get_a_rotated_certificate_and_existing_connections_stay_open() throws Exception {
     Path next = createKeys("another-name");
     try (TlsWire open = loggedIn(3_600)) {
       install(next);
@@ -310,7 +310,7 @@ class KafkaSecurityTest {
   @Test
   @Timeout(120)
   @Tag("long")
-  void a_backlog_is_read_from_its_files() {
+  void a_consumer_reads_an_8_mb_backlog_over_tls() {
     String[] login = login("PLAIN", "plain.PlainLoginModule", PASSWORD);
     KIT.createTopic("backlog", 1);
     List<String> keys = IntStream.range(0, 80).mapToObj(String::valueOf).toList();

@@ -26,7 +26,7 @@ class KafkaSettingsTest {
   }
 
   @Test
-  void the_largest_group_can_connect_from_one_address_and_leaves_room_for_others() {
+  void the_default_connection_limits_admit_the_largest_group_from_one_address_plus_other_clients() {
     var maximum = KafkaSettings.from(config("tidemark.kafka.port = 9092")).maxConnections();
 
     assertThat(maximum.perAddress()).isGreaterThan(3 * GroupSettings.DEFAULT.maxMembers());
@@ -34,7 +34,7 @@ class KafkaSettingsTest {
   }
 
   @Test
-  void clients_may_reach_a_node_by_another_name() {
+  void advertised_host_overrides_the_bind_host_in_the_advertised_address() {
     KafkaSettings settings =
         KafkaSettings.from(
             config(
@@ -59,7 +59,7 @@ class KafkaSettingsTest {
         "num-partitions = 1001 | tidemark.kafka.num-partitions is 1001",
         "max-connections = 0 | tidemark.kafka.max-connections is 0"
       })
-  void a_wrong_setting_is_named(String setting, String message) {
+  void an_invalid_setting_is_rejected_with_its_name_and_value(String setting, String message) {
     String all = "tidemark.kafka { port = 9092, " + quoted(setting) + " }";
 
     var refused =
@@ -69,7 +69,7 @@ class KafkaSettingsTest {
   }
 
   @Test
-  void users_are_refused_in_a_locale_whose_digits_break_the_scram_login() {
+  void the_users_setting_is_rejected_in_a_locale_whose_digits_break_the_scram_login() {
     Config withUser = config("tidemark.kafka { port = 9092, users = [\"anna:secret\"] }");
     Locale before = Locale.getDefault(Locale.Category.FORMAT);
     try {
@@ -91,7 +91,7 @@ class KafkaSettingsTest {
   }
 
   @Test
-  void a_node_with_tls_opens_no_weaker_port() {
+  void a_kafka_port_without_tls_is_rejected_when_remoting_uses_tls() {
     String node = "akka.remote.artery.transport = tls-tcp, tidemark.kafka { port = 9092, %s }";
     for (String weak : List.of("", "host = \"10.0.0.1\", users = [\"a:b\"]")) {
       var refused =

@@ -25,7 +25,7 @@ class UntrustedRegexTest {
         "(?i)[\\x{42}-\\x{10400}]",
         "(?i)\u1c80"
       })
-  void an_expensive_pattern_is_refused(String pattern) {
+  void a_pattern_that_is_expensive_to_compile_is_rejected(String pattern) {
     assertThrows(InvalidRegularExpression.class, () -> UntrustedRegex.compile(pattern));
   }
 }

@@ -66,7 +66,7 @@ class GroupCommitsAsInKafkaTest {
     }
   }
 
-  /** At no time do two consumers run. */
+  /** The two consumers never run at the same time, so neither may be fenced. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
   void a_restarted_static_member_is_not_fenced_when_the_coordinator_returns(String protocol)
@@ -123,7 +123,7 @@ class GroupCommitsAsInKafkaTest {
   /** A worker finishes late, with the group metadata of the poll that returned its records. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void a_transaction_from_before_the_loss_of_a_partition_is_fenced_when_it_has_returned(
+  void a_transactional_commit_from_an_old_generation_is_fenced_even_if_the_member_owns_the_partition_again(
       String protocol) throws Exception {
     List<String> topics = List.of(BROKERS.topicWithRecords(1, 3), BROKERS.topic(1));
     try (var slow = BROKERS.consumer(group, protocol, "max.poll.interval.ms", "1500");
@@ -160,7 +160,7 @@ class GroupCommitsAsInKafkaTest {
     return part;
   }
 
-  /** Its process stands still for longer than its session, while its partition is paused. */
+  /** The consumer freezes for longer than its session timeout, while its partition is paused. */
   @Test
   void a_cooperative_member_whose_session_has_ended_does_not_continue_at_its_old_position()
       throws Exception {
@@ -199,7 +199,7 @@ class GroupCommitsAsInKafkaTest {
   /** The loop keeps the offsets of all that it has handled in one map, and commits that map. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void a_commit_counts_although_it_also_names_a_partition_that_has_moved(String protocol)
+  void a_commit_that_includes_a_partition_now_owned_by_another_member_is_accepted(String protocol)
       throws Exception {
     String topic = BROKERS.topicWithRecords(2, 3);
     try (var first = BROKERS.consumer(group, protocol);
@@ -241,7 +241,7 @@ class GroupCommitsAsInKafkaTest {
   }
 
   @Test
-  void a_member_commits_its_own_partition_while_others_come_and_go() throws Exception {
+  void a_members_offset_commits_succeed_while_other_members_join_and_leave() throws Exception {
     var own = new TopicPartition(BROKERS.topicWithRecords(1, 1), 0);
     String other = BROKERS.topic(1);
     try (var consumer = BROKERS.consumer(group, "consumer")) {

@@ -104,7 +104,7 @@ class GroupsAsInKafkaTest {
   }
 
   @Test
-  void a_consumer_gets_the_partitions_and_the_data_of_its_own_assignor() throws Exception {
+  void a_consumer_gets_the_partitions_and_user_data_from_its_custom_assignor() throws Exception {
     try (var consumer =
         BROKERS.consumer(
             group, "classic", "partition.assignment.strategy", OwnAssignor.class.getName())) {
@@ -118,7 +118,7 @@ class GroupsAsInKafkaTest {
   /** With a member of KIP-848, the coordinator assigns. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void one_member_has_the_same_partitions_of_two_topics(String protocol) throws Exception {
+  void the_range_assignor_gives_a_member_the_same_partition_numbers_of_two_topics(String protocol) throws Exception {
     List<String> topics = List.of(BROKERS.topic(4), BROKERS.topic(4));
     String[] range =
         protocol.equals("classic")
@@ -217,7 +217,7 @@ class GroupsAsInKafkaTest {
   }
 
   @Test
-  void an_unknown_assignor_of_the_brokers_is_rejected() throws Exception {
+  void an_unknown_server_side_assignor_is_rejected() throws Exception {
     String topic = BROKERS.topic(1);
     try (var consumer = BROKERS.consumer(group, "consumer", "group.remote.assignor", "nonsense")) {
       assertThrows(UnsupportedAssignorException.class, () -> join(consumer, topic));
@@ -225,7 +225,7 @@ class GroupsAsInKafkaTest {
   }
 
   @Test
-  void the_newer_of_two_members_of_kip_848_with_one_instance_id_is_rejected() throws Exception {
+  void the_newer_of_two_kip_848_members_with_the_same_instance_id_is_rejected() throws Exception {
     String topic = BROKERS.topic(1);
     try (var older = BROKERS.consumer(group, "consumer", "group.instance.id", "a");
         var newer = BROKERS.consumer(group, "consumer", "group.instance.id", "a")) {
@@ -256,7 +256,7 @@ class GroupsAsInKafkaTest {
 
   @ParameterizedTest
   @CsvSource({"classic, CLASSIC, range", "consumer, CONSUMER, uniform"})
-  void a_description_shows_the_group_as_its_member_sees_it(
+  void describing_a_group_returns_its_state_type_assignor_and_member_details(
       String protocol, GroupType type, String assignor) throws Exception {
     try (var consumer =
         BROKERS.consumer(group, protocol, "group.instance.id", "a", "client.id", "app")) {

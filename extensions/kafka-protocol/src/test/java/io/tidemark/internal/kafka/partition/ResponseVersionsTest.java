@@ -188,9 +188,10 @@ class ResponseVersionsTest {
     assertCanBeWritten(ApiKeys.PRODUCE, version);
   }
 
+  /** The request thus stays in flight until the batch is written, which slows the producer down. */
   @ParameterizedTest
   @MethodSource("produces")
-  void a_large_batch_without_acks_stays_in_flight_until_it_is_written(short version) {
+  void a_large_acks_0_batch_is_passed_to_the_replica_with_acks_1(short version) {
     produce(version, 0, 256 << 10);
 
     assertEquals(
