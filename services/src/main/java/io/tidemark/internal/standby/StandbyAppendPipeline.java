@@ -36,6 +36,9 @@ import java.util.function.BiConsumer;
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;
 
+/** A probe takes as many messages as an append, so only one in this many appends may cause one. */
+private static final int APPENDS_PER_PROBE = 32;
+
   private static final class Append {
     private final List<Group> groups;
     private final int bytes;
@@ -79,6 +82,7 @@ final class StandbyAppendPipeline {
   private boolean hasOverlapped;
 
   private boolean isProbing;
+private int appendsUntilProbe;
 
   /**
    * @param ended gets the results in order, except for refusals that this class retries
@@ -124,7 +128,8 @@ final class StandbyAppendPipeline {
     Append append = new Append(groups, sender.now);
     commands = 0;
     hasOverlapped |= !inFlight.isEmpty();
-    inFlight.add(append);
+    appendsUntilProbe = Math.max(0, appendsUntilProbe - 1);
+inFlight.add(append);
     inFlightBytes += append.bytes;
     send(append);
   }
@@ -176,7 +181,8 @@ final class StandbyAppendPipeline {
    * tick.
    */
   void probe() {
-    if (hasOverlapped && !isProbing && pacer.isFar()) {
+    if (hasOverlapped && !isProbing && appendsUntilProbe == 0 && pacer.isFar()) {
+appendsUntilProbe = APPENDS_PER_PROBE;
       hasOverlapped = false;
       isProbing = true;
       long sentAt = sender.now;
