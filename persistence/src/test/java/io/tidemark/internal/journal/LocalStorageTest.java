@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import java.util.concurrent.CompletableFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -256,4 +257,29 @@ class LocalStorageTest {
       assertTrue(refused.getMessage().contains(wrong[1]), refused.getMessage());
     }
   }
+
+@Test
+void a_log_uses_the_shared_writer_only_if_it_was_marked_before_its_first_use() {
+  ActorTestKit kit = ActorTestKit.create(config());
+  LocalStorage storage = LocalStorage.get(kit.system());
+  add(kit, 1, "a", "each-commit", "one");
+  storage.shareGroupCommits("a");
+  storage.shareGroupCommits("c");
+  JournalWriterPool writers = storage.writers("tidemark.journal.each-commit", 2, FlushPolicy.EACH_COMMIT);
+  assertEquals(writers.of("a"), writers.of("c"));
+
+  whileBlocked(writers.shared(), () -> add(kit, 2, "a", "each-commit", "two"));
+  whileBlocked(writers.of("c"), () -> add(kit, 1, "c", "each-commit", "one"));
+  kit.shutdownTestKit();
+}
+
+private static void whileBlocked(JournalWriter writer, Runnable action) {
+  CompletableFuture<Void> release = new CompletableFuture<>();
+  writer.run(release::join);
+  try {
+    action.run();
+  } finally {
+    release.complete(null);
+  }
+}
 }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.commit;
 
+import java.io.UncheckedIOException;
+import io.tidemark.internal.dispatch.Trampoline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -259,4 +261,23 @@ class JournalWriterTest {
 
     assertEquals(List.of(0L, 1L, 2L, 3L), forcedBefore);
   }
+
+@Test
+void deferred_messages_are_sent_before_a_write_on_the_callers_thread_can_block() throws Exception {
+  JournalWriter writer = writer(FlushPolicy.OS, TWO_ENTRIES);
+  writer.commit().recover("a");
+  fixture.logs().log("a").append(fixture.entries("a", 1, "creates the file"), /* zeroAhead= */ false);
+  List<String> steps = new ArrayList<>();
+
+  Trampoline.run(() -> {
+    Trampoline.defer(() -> steps.add("sent"));
+    try {
+      writer.commitNow(List.of(fixture.entries("a", 2, "entry")), () -> steps.add("written"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  });
+
+  assertEquals(List.of("sent", "written"), steps);
+}
 }

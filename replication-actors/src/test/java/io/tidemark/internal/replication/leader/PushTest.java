@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import io.tidemark.internal.protocol.replica.FetchRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -209,4 +210,60 @@ class PushTest {
     cluster.pump();
     assertEquals(3, cluster.replica(2).highWatermark());
   }
+
+
+/** Fetches from the follower's high watermark, as the standby on its node does. */
+private long fetchAsStandby(int minBytes) {
+  var request = FetchRequest.reader(ReplicaScenario.PARTITION, -1, committed(2), /* maxWaitMs= */ 250, /* maxBytes= */ 1 << 20);
+  return cluster.ask(2, request.withMinBytes(minBytes), /* internal= */ true);
+}
+
+private void appendAndWait(String value) {
+  append(value);
+  cluster.pump();
+  cluster.pass(20);
+  cluster.pump();
+}
+
+@Test
+void an_append_takes_one_push_and_one_fetch_while_the_standby_waits_for_a_batch() {
+  appendAndWait("second");
+  long batch = fetchAsStandby(/* minBytes= */ 1_000);
+  List<Packet> sent = new ArrayList<>();
+  cluster.onSend = sent::add;
+
+  List.of("a", "b", "c").forEach(this::appendAndWait);
+
+  assertEquals(3, sent.stream().filter(packet -> packet.asks(FetchRequest.class)).count());
+  assertNull(cluster.fetchedBy(batch));
+
+  appendAndWait("d".repeat(1_000));
+  assertEquals(5, cluster.fetchedBy(batch).highWatermark());
+}
+
+@Test
+void a_standby_that_starts_to_wait_for_the_next_record_gets_the_postponed_high_watermark_at_once() {
+  appendAndWait("second");
+  appendAndWait("third");
+  assertEquals(2, committed(2));
+
+  long next = fetchAsStandby(/* minBytes= */ 1);
+  cluster.pump();
+
+  assertEquals(3, cluster.fetchedBy(next).highWatermark());
+}
+
+@Test
+void a_standby_that_has_long_waited_for_the_next_record_gets_its_commit_promptly() {
+  appendAndWait("second");
+  cluster.settle();
+  fetchAsStandby(/* minBytes= */ 1);
+  cluster.pass(200);
+  appendAndWait("third");
+  long next = fetchAsStandby(/* minBytes= */ 1);
+
+  appendAndWait("fourth");
+
+  assertEquals(4, cluster.fetchedBy(next).highWatermark());
+}
 }

@@ -1,0 +1,37 @@
+package io.tidemark.internal.channel.socket;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.internal.dispatch.Trampoline;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import org.junit.jupiter.api.Test;
+
+class FramedConnectionTest {
+  @Test
+  void frames_wait_for_the_end_of_the_trampoline_but_are_written_before_the_connection_closes() throws IOException {
+    try (var loop = new SelectorLoop(Thread::new, "test-loop", /* runsActors= */ false);
+        var server = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
+        var peer = SocketChannel.open(server.getLocalAddress())) {
+      // An unframed connection sends no pings, which would also write the waiting frames.
+      FramedConnection.Unframed ignore = bytes -> {};
+      var connection = new FramedConnection(server.accept(), /* tls= */ null, fault -> {});
+      connection.join(loop);
+      connection.greet(ignore, /* target= */ null);
+      connection.open(loop, ignore, /* maxFrameBytes= */ 1);
+      long idleBytes = connection.bufferedBytes();
+
+      Trampoline.run(() -> {
+        connection.send(FrameFormat.ref("first"));
+        connection.send(FrameFormat.ref("last"));
+        assertThat(connection.bufferedBytes()).isGreaterThan(idleBytes);
+        connection.close("the test has ended");
+      });
+
+      assertThat(peer.socket().getInputStream().readAllBytes()).asString(UTF_8).contains("first").endsWith("last");
+    }
+  }
+}
