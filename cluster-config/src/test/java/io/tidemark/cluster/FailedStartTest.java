@@ -33,7 +33,8 @@ class FailedStartTest {
   @TempDir private Path dir;
 
   @Test
-  void an_unusable_storage_directory_makes_the_process_exit_with_code_1_and_name_the_setting() throws Exception {
+  void an_unusable_storage_directory_makes_the_process_exit_with_code_1_and_name_the_setting()
+      throws Exception {
     Path settings = dir.resolve("application.conf");
     Files.writeString(
         settings,

@@ -62,7 +62,8 @@ class MistakenIdentityTest {
   }
 
   @Test
-  void a_node_with_a_duplicate_broker_id_shuts_down_and_cannot_restart_even_while_the_original_is_down() {
+  void
+      a_node_with_a_duplicate_broker_id_shuts_down_and_cannot_restart_even_while_the_original_is_down() {
     await(start(0).whenReady());
 
     Tidemark duplicate = start(1);
@@ -76,7 +77,8 @@ class MistakenIdentityTest {
   }
 
   @Test
-  void the_only_voter_reports_a_background_failure_after_losing_its_meta_properties_file() throws IOException {
+  void the_only_voter_reports_a_background_failure_after_losing_its_meta_properties_file()
+      throws IOException {
     Tidemark first = start(0);
     await(first.whenReady());
     await(first.client().createTopic("orders", 1, 1, Map.of()));

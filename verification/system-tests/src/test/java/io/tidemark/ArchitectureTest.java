@@ -204,7 +204,8 @@ class ArchitectureTest {
   }
 
   @Test
-  void core_packages_outside_the_server_use_no_actors_clocks_threads_or_io_except_in_allowlisted_classes() {
+  void
+      core_packages_outside_the_server_use_no_actors_clocks_threads_or_io_except_in_allowlisted_classes() {
     Set<String> impure =
         classes.stream()
             .filter(it -> OTHER_CORES.stream().anyMatch(core -> isBelow(it, core)))

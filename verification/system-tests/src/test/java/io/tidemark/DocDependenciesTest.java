@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Test;
 /** The documentation shows only dependencies that CI builds, in projects without our parent POM. */
 class DocDependenciesTest {
   @Test
-  void each_maven_dependency_snippet_in_the_docs_appears_in_the_pom_of_an_example_or_test_application() throws IOException {
+  void
+      each_maven_dependency_snippet_in_the_docs_appears_in_the_pom_of_an_example_or_test_application()
+          throws IOException {
     List<List<String>> projects = new ArrayList<>();
     for (Path pom : projects()) {
       projects.add(dependencies(Files.readString(pom)));

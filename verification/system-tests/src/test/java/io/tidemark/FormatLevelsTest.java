@@ -197,7 +197,8 @@ class FormatLevelsTest {
       @SinceFeatureLevel(3) int early) {}
 
   @Test
-  void the_check_reports_added_retyped_and_removed_fields_but_accepts_a_field_with_a_new_feature_level() {
+  void
+      the_check_reports_added_retyped_and_removed_fields_but_accepts_a_field_with_a_new_feature_level() {
     String name = "FormatLevelsTest$Grown";
     List<Part> frozen =
         Stream.of(" record", ".retyped int", ".removed int")

@@ -24,7 +24,8 @@ class FreePortsTest {
   }
 
   @Test
-  void the_first_port_of_the_reserved_block_stays_bound_so_that_no_other_process_claims_the_block() {
+  void
+      the_first_port_of_the_reserved_block_stays_bound_so_that_no_other_process_claims_the_block() {
     int first = FreePorts.find(1).get(0) / 500 * 500;
 
     assertThrows(

@@ -26,7 +26,8 @@ class HostSettingsCheckTest {
     "akka.remote.artery.advanced.outbound-max-restarts, 5",
     "akka.version, 0.9.1"
   })
-  void a_risky_application_setting_causes_one_warning_that_names_the_setting(String path, String value) {
+  void a_risky_application_setting_causes_one_warning_that_names_the_setting(
+      String path, String value) {
     assertThat(HostSettingsCheck.warnings(included(path + " = " + value)))
         .singleElement()
         .asString()
@@ -40,7 +41,8 @@ class HostSettingsCheckTest {
     "'akka.cluster.roles = [tidemark, tidemark-internal, tidemark-failover]', akka.library-extensions +=",
     "akka.actor.serialization-bindings.\"java.lang.Record\" = mine, Bind an interface"
   })
-  void an_application_setting_that_breaks_the_node_is_rejected_with_advice_on_how_to_fix_it(String setting, String remedy) {
+  void an_application_setting_that_breaks_the_node_is_rejected_with_advice_on_how_to_fix_it(
+      String setting, String remedy) {
     assertThatThrownBy(() -> HostSettingsCheck.check(included(setting)))
         .hasMessageContaining(remedy);
   }

@@ -115,8 +115,9 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void the_host_name_is_resolved_again_if_another_process_accepts_connections_at_the_former_address()
-      throws Exception {
+  void
+      the_host_name_is_resolved_again_if_another_process_accepts_connections_at_the_former_address()
+          throws Exception {
     try (ServerSocket stranger = listen(0);
         ServerSocket peer = listen(0)) {
       outdatedAnswer = new InetSocketAddress(HOST, stranger.getLocalPort());
@@ -132,7 +133,8 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void a_lost_connection_to_a_running_peer_is_reopened_and_not_reported_as_a_crash() throws Exception {
+  void a_lost_connection_to_a_running_peer_is_reopened_and_not_reported_as_a_crash()
+      throws Exception {
     try (ServerSocket peer = listen(0)) {
       watcher.watch(Map.of(2, peerAt(UUID.randomUUID(), peer.getLocalPort())));
 
@@ -145,7 +147,8 @@ class PeerCrashDetectorTest {
   }
 
   @Test
-  void a_peer_that_starts_late_is_reported_as_crashed_only_after_it_has_connected_and_exited() throws Exception {
+  void a_peer_that_starts_late_is_reported_as_crashed_only_after_it_has_connected_and_exited()
+      throws Exception {
     int port = FreePorts.find(1).get(0);
     UUID incarnation = UUID.randomUUID();
     watcher.watch(Map.of(2, peerAt(incarnation, port)));

@@ -62,7 +62,8 @@ class FailingEventsTest {
 
   @Test
   @Tag("long")
-  void an_unpublishable_event_blocks_only_its_partition_of_the_outbox_until_it_is_skipped_or_purged() {
+  void
+      an_unpublishable_event_blocks_only_its_partition_of_the_outbox_until_it_is_skipped_or_purged() {
     kit.createTopic("poisoned", 1);
     List<String> bad = List.of("throws", "no topic", "no partition", "too large", "future");
     for (int i = 0; i < bad.size(); i++) {

@@ -84,7 +84,8 @@ class HostChangesTest {
         "tidemark-tls.conf",
         "tidemark-logging.conf"
       })
-  void the_reference_page_lists_exactly_the_foreign_settings_that_each_included_file_changes(String include) throws IOException {
+  void the_reference_page_lists_exactly_the_foreign_settings_that_each_included_file_changes(
+      String include) throws IOException {
     String section = Files.readString(PAGE).split("\n## " + include, -1)[1].split("\n## ", -1)[0];
     List<String> listed =
         matches("(?m)^\\| ([^|]*)", section).flatMap(cell -> matches("`([^`]+)`", cell)).toList();
@@ -95,7 +96,8 @@ class HostChangesTest {
   }
 
   @Test
-  void the_reference_conf_files_change_no_foreign_settings_except_to_register_tidemark_serializers() throws IOException {
+  void the_reference_conf_files_change_no_foreign_settings_except_to_register_tidemark_serializers()
+      throws IOException {
     assertThat(ProjectTree.publishedFiles("reference.conf"))
         .flatMap(HostChangesTest::foreignSettings)
         .isNotEmpty()
@@ -107,7 +109,8 @@ class HostChangesTest {
 
   @Test
   @Tag("long")
-  void published_code_uses_exactly_the_listed_internal_types_of_the_actor_toolkit() throws IOException, ReflectiveOperationException {
+  void published_code_uses_exactly_the_listed_internal_types_of_the_actor_toolkit()
+      throws IOException, ReflectiveOperationException {
     assumeTrue(!PREFIX.contains("apache"), "The generated edition has other access modifiers");
     Set<String> used = new TreeSet<>();
     for (Path file : ProjectTree.publishedFiles(".java")) {

@@ -73,7 +73,8 @@ class IncludedSettingsTest {
 
   @Test
   @Tag("long")
-  void a_slow_write_restarts_no_remembered_entity_because_only_shard_coordinators_get_the_short_timeout() {
+  void
+      a_slow_write_restarts_no_remembered_entity_because_only_shard_coordinators_get_the_short_timeout() {
     String settings =
         INCLUDES
             + """
@@ -115,7 +116,8 @@ class IncludedSettingsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("long")
-  void entities_and_singletons_can_persist_events_while_the_only_node_shuts_down(boolean isSingleton) {
+  void entities_and_singletons_can_persist_events_while_the_only_node_shuts_down(
+      boolean isSingleton) {
     String settings =
         INCLUDES
             + """

@@ -180,7 +180,8 @@ class JournalPluginTest {
   }
 
   @Test
-  void a_single_partition_journal_orders_tagged_events_across_entities_and_rejects_another_partition_count() {
+  void
+      a_single_partition_journal_orders_tagged_events_across_entities_and_rejects_another_partition_count() {
     List<Integer> written = IntStream.range(0, 20).boxed().toList();
     written.forEach(it -> tenant("ordered" + it * 7919).write(new Tagged(it, Set.of("shop"))));
 
@@ -259,7 +260,8 @@ class JournalPluginTest {
 
   @Test
   @Tag("long")
-  void compaction_removes_old_durable_state_revisions_at_once_but_retains_recently_deleted_events() {
+  void
+      compaction_removes_old_durable_state_revisions_at_once_but_retains_recently_deleted_events() {
     tenant("stays").write((Object) new byte[500_000]).delete(1);
     for (int revision = 1; revision <= 40; revision++) {
       result(states("tenant").upsertObject("cart", revision, new byte[100_000], ""));
@@ -308,7 +310,8 @@ class JournalPluginTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"tidemark.entities.snapshot-store", "tidemark.snapshot-store"})
-  void a_failed_snapshot_save_keeps_the_earlier_snapshot_with_the_same_sequence_number(String store) {
+  void a_failed_snapshot_save_keeps_the_earlier_snapshot_with_the_same_sequence_number(
+      String store) {
     Notebook notebook = Notebook.of(system, store, "", store).write(1, 2).save("both").delete(2);
 
     failureOf(notebook.saveAsync(new Object()));

@@ -126,7 +126,8 @@ class JournalQueriesTest {
   }
 
   @Test
-  void slice_ranges_emit_each_event_once_and_queries_reject_an_offset_of_a_narrower_range_or_another_type() {
+  void
+      slice_ranges_emit_each_event_once_and_queries_reject_an_offset_of_a_narrower_range_or_another_type() {
     List<String> ids =
         IntStream.range(0, 12).mapToObj(it -> "Sliced|" + it * 7919).sorted().toList();
     ids.forEach(it -> Notebook.of(it).write("a"));
@@ -220,7 +221,8 @@ class JournalQueriesTest {
 
   @Test
   @Tag("long")
-  void a_failed_jdbc_projection_resumes_at_its_stored_offset_and_await_projection_waits_until_it_catches_up() {
+  void
+      a_failed_jdbc_projection_resumes_at_its_stored_offset_and_await_projection_waits_until_it_catches_up() {
     result(JdbcProjection.createTablesIfNotExists(Session::open, system));
     SourceProvider<Offset, akka.persistence.query.typed.EventEnvelope<String>> provider =
         EventSourcedProvider.eventsBySlices(system, JournalQueries.IDENTIFIER, "Jdbc", 0, 1023);
@@ -250,7 +252,8 @@ class JournalQueriesTest {
   }
 
   @Test
-  void an_offset_with_huge_positions_and_epochs_fits_the_255_character_column_of_a_projection_offset_store() {
+  void
+      an_offset_with_huge_positions_and_epochs_fits_the_255_character_column_of_a_projection_offset_store() {
     JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 0, 1023);
     for (int i = 0; i < 16; i++) {
       offset =
@@ -308,7 +311,8 @@ class JournalQueriesTest {
   }
 
   @Test
-  void a_purge_in_the_middle_of_an_atomic_write_hides_the_remaining_events_from_an_outbox_and_a_query_by_id() {
+  void
+      a_purge_in_the_middle_of_an_atomic_write_hides_the_remaining_events_from_an_outbox_and_a_query_by_id() {
     Notebook.of("Cut|Aa").write("a", "b");
     Notebook.of("Cut|BB").write("kept");
     Notebook.of("CutById|1").write("a", "b");
@@ -405,7 +409,8 @@ class JournalQueriesTest {
 
   @Test
   @Tag("long")
-  void a_query_from_snapshots_replaces_earlier_events_with_the_snapshot_after_compaction_and_from_any_offset() {
+  void
+      a_query_from_snapshots_replaces_earlier_events_with_the_snapshot_after_compaction_and_from_any_offset() {
     Notebook.of("Snap|1").write("a").write("b", "c").save("abc").write("d", "e");
     Notebook.of("Snap|2").write("f").save("f!").delete(1);
     Notebook.of("Snap|3").write("g");

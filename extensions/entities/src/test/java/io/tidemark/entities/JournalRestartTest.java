@@ -48,7 +48,8 @@ class JournalRestartTest {
   }
 
   @Test
-  void the_journal_index_is_complete_and_within_its_size_budget_after_a_restart_from_a_checkpoint() {
+  void
+      the_journal_index_is_complete_and_within_its_size_budget_after_a_restart_from_a_checkpoint() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SharedNode.SETTINGS).start()) {
       Node before = Node.of(kit.node(1));

@@ -136,7 +136,8 @@ class MachineOutboxTest {
 
   @Test
   @Tag("long")
-  void a_machine_type_cannot_be_removed_until_its_outbox_has_published_the_events_of_deleted_machines() {
+  void
+      a_machine_type_cannot_be_removed_until_its_outbox_has_published_the_events_of_deleted_machines() {
     var type = type("retired");
     try (TidemarkTestKit node = TidemarkTestKit.singleNode().start()) {
       node.createTopic("retired", 1);

@@ -126,7 +126,8 @@ class MixedRecoveryTest {
   }
 
   @Test
-  void a_recovery_loses_no_events_when_another_instance_saves_a_snapshot_and_deletes_events_concurrently() {
+  void
+      a_recovery_loses_no_events_when_another_instance_saves_a_snapshot_and_deletes_events_concurrently() {
     Notebook other = Notebook.of("overtaken").write("a").save("a").write("b");
 
     assertEquals(

@@ -76,7 +76,8 @@ class ReplicatedJournalTest {
 
   /** Checks scenario j06. */
   @Test
-  void unserializable_and_oversized_events_are_rejected_with_the_entity_id_and_the_next_write_succeeds() {
+  void
+      unserializable_and_oversized_events_are_rejected_with_the_entity_id_and_the_next_write_succeeds() {
     Notebook notebook = Notebook.of("j06");
 
     Throwable unknown = failureOf(notebook.writeAsync(new Object()));

@@ -96,8 +96,9 @@ class RestoredApplicationTest {
   private volatile CompletionStage<Integer> firstAnswer;
 
   @Test
-  void the_first_request_sees_restored_data_and_timers_jobs_and_outboxes_pause_until_the_restore_is_finished()
-      throws Exception {
+  void
+      the_first_request_sees_restored_data_and_timers_jobs_and_outboxes_pause_until_the_restore_is_finished()
+          throws Exception {
     TidemarkTestKit site =
         TidemarkTestKit.singleNode()
             .withSettings("include required(classpath(\"tidemark-journal.conf\"))")

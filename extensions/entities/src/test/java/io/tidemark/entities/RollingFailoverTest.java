@@ -37,8 +37,9 @@ class RollingFailoverTest {
 
   @Test
   @Timeout(900)
-  void no_entity_runs_twice_during_rolling_deployments_that_add_tidemark_and_enable_and_disable_fast_failover()
-      throws Exception {
+  void
+      no_entity_runs_twice_during_rolling_deployments_that_add_tidemark_and_enable_and_disable_fast_failover()
+          throws Exception {
     System.out.println("The members' logs are in " + dir);
     Files.writeString(
         dir.resolve("logback.xml"),

@@ -190,7 +190,8 @@ class ShutdownOrderTest {
   }
 
   @Test
-  void a_stopping_single_node_serves_requests_until_its_entities_have_stopped_and_then_releases_its_locks() {
+  void
+      a_stopping_single_node_serves_requests_until_its_entities_have_stopped_and_then_releases_its_locks() {
     start(TidemarkTestKit.singleNode(), 1);
     // The shard region buffers the messages that arrive while it stops, and no node will take them.
     ActorSystem<Void> node = kit.node(1);

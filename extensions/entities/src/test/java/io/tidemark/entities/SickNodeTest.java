@@ -91,7 +91,8 @@ class SickNodeTest {
   }
 
   @Test
-  void the_workers_of_an_isolated_node_move_without_overlap_while_its_unrelated_streams_keep_running() {
+  void
+      the_workers_of_an_isolated_node_move_without_overlap_while_its_unrelated_streams_keep_running() {
     try (TidemarkTestKit kit = threeNodes(PATIENT)) {
       int oldest = startWorkers(kit);
       AtomicInteger others = new AtomicInteger();
@@ -131,7 +132,8 @@ class SickNodeTest {
   }
 
   @Test
-  void blocked_dispatchers_and_a_full_network_outage_down_no_node_but_a_broken_link_downs_exactly_one() {
+  void
+      blocked_dispatchers_and_a_full_network_outage_down_no_node_but_a_broken_link_downs_exactly_one() {
     try (TidemarkTestKit kit = threeNodes(PATIENT)) {
       nodesOf(kit).forEach(Counters::host);
       awaitRegions(kit.node(1));

@@ -147,7 +147,8 @@ class ForeignValuesTest {
   }
 
   @Test
-  void a_private_singleton_is_deserialized_as_the_same_instance_and_a_second_instance_is_rejected() {
+  void
+      a_private_singleton_is_deserialized_as_the_same_instance_and_a_second_instance_is_rejected() {
     assertThat(restored(new Card(Blocked.ONLY)).status()).isSameAs(Blocked.ONLY);
     assertRefused(() -> restored(new Card(new Blocked())), "second instance");
   }

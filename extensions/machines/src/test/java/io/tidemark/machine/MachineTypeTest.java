@@ -87,7 +87,8 @@ class MachineTypeTest {
   }
 
   @Test
-  void an_event_is_stored_as_json_under_its_simple_name_and_reaches_the_handler_of_its_sealed_interface() {
+  void
+      an_event_is_stored_as_json_under_its_simple_name_and_reaches_the_handler_of_its_sealed_interface() {
     MachineTypeLogic<Integer> logic = logicOf(SEATS);
 
     Payload event = logic.decide(0, logic.encodeCall(new Hold(SEAT)), CONTEXT).events().get(0);

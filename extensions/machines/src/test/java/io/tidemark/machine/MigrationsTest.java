@@ -49,8 +49,9 @@ class MigrationsTest {
       Basket | []                                    | 1.0 | 'Basket'         | renameClass
       Cart@2 | []                                    | 1.0 | [lines, weight]  | run the release
       """)
-  void an_undeclared_schema_change_fails_deserialization_with_a_message_that_names_the_location_and_the_fix(
-      String type, String lines, String weight, String place, String remedy) {
+  void
+      an_undeclared_schema_change_fails_deserialization_with_a_message_that_names_the_location_and_the_fix(
+          String type, String lines, String weight, String place, String remedy) {
     Payload stored = payload(type, "{\"lines\":%s,\"weight\":%s}".formatted(lines, weight));
 
     assertUnreadable(
@@ -135,7 +136,8 @@ class MigrationsTest {
               it -> new Sum(it.cents() / 100));
 
   @Test
-  void chained_conversions_apply_in_both_directions_and_a_value_that_would_be_rounded_keeps_the_new_version() {
+  void
+      chained_conversions_apply_in_both_directions_and_a_value_that_would_be_rounded_keeps_the_new_version() {
     Release<Object> euros = Release.withState(0L);
     Release<Object> cents =
         Release.withState(
@@ -211,7 +213,8 @@ class MigrationsTest {
 
   @ParameterizedTest
   @MethodSource("silent")
-  void schema_changes_whose_later_removal_would_silently_alter_stored_values_are_rejected(List<SchemaChange> all) {
+  void schema_changes_whose_later_removal_would_silently_alter_stored_values_are_rejected(
+      List<SchemaChange> all) {
     assertRefused(
         () -> Release.withState(new Yes(), all.toArray(SchemaChange[]::new)), "a new name");
   }
@@ -271,7 +274,8 @@ class MigrationsTest {
   }
 
   @Test
-  void a_schema_change_that_does_not_match_the_classes_or_the_version_order_is_rejected_at_startup() {
+  void
+      a_schema_change_that_does_not_match_the_classes_or_the_version_order_is_rejected_at_startup() {
     SchemaChange two = SchemaChange.toVersion(2);
     SchemaChange three = SchemaChange.toVersion(3).renameField(Sum.class, "a", "value");
 
@@ -338,7 +342,8 @@ class MigrationsTest {
     "1-2-3-4-5, java.util.UUID",
     "Ada, byte[]"
   })
-  void reading_a_stored_string_as_a_type_that_would_lose_information_is_rejected(String text, Class<?> type) {
+  void reading_a_stored_string_as_a_type_that_would_lose_information_is_rejected(
+      String text, Class<?> type) {
     assertUnreadable(
         () ->
             StrictJsonSerializer.of(type)

@@ -73,7 +73,8 @@ class LockLimitsTest {
   }
 
   @Test
-  void with_full_memory_a_new_idempotency_key_is_accepted_only_for_a_command_that_deletes_the_state_machine() {
+  void
+      with_full_memory_a_new_idempotency_key_is_accepted_only_for_a_command_that_deletes_the_state_machine() {
     run("a", "", new LockMachine.Acquire("c", 1_000, true));
     memory.open(MemoryCategory.KEYS, "others").set(memory.total());
     long before = end;

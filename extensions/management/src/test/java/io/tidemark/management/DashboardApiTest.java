@@ -229,7 +229,8 @@ class DashboardApiTest {
   }
 
   @Test
-  void the_topic_list_shows_size_and_retention_respects_acls_and_can_hide_internal_topics() throws Exception {
+  void the_topic_list_shows_size_and_retention_respects_acls_and_can_hide_internal_topics()
+      throws Exception {
     Map<String, String> settings = Map.of("retention-time", "7 d");
     node.client().createTopic("weekly", 2, 1, settings).toCompletableFuture().join();
     ada.await("topic?id=weekly", it -> it.path("bytes").asInt(-1) == 0);
@@ -252,7 +253,8 @@ class DashboardApiTest {
   }
 
   @Test
-  void resetting_group_offsets_needs_read_permission_on_the_group_and_its_topics() throws Exception {
+  void resetting_group_offsets_needs_read_permission_on_the_group_and_its_topics()
+      throws Exception {
     TopicPartition orders = new TopicPartition("orders", 0);
     var admin = node.client().admin();
     admin
@@ -371,7 +373,8 @@ class DashboardApiTest {
   }
 
   @Test
-  void the_management_port_is_read_only_by_default_and_rejects_a_foreign_host_header() throws Exception {
+  void the_management_port_is_read_only_by_default_and_rejects_a_foreign_host_header()
+      throws Exception {
     AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
 
     assertEquals(200, new DashboardClient(PORT).send("GET", "status").statusCode());
@@ -402,7 +405,8 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_group_is_stalled_by_an_unread_record_but_not_by_an_unread_transaction_marker() throws Exception {
+  void a_group_is_stalled_by_an_unread_record_but_not_by_an_unread_transaction_marker()
+      throws Exception {
     var settings = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());
     Producer.create(settings.withTransactionalId("payroll"))
         .transact(it -> it.send(new ProducerRecord<>("salaries", "100")))

@@ -72,7 +72,8 @@ class DashboardLoginTest {
   }
 
   @Test
-  void a_principal_without_a_password_can_list_topics_but_cannot_read_data_or_make_changes() throws IOException {
+  void a_principal_without_a_password_can_list_topics_but_cannot_read_data_or_make_changes()
+      throws IOException {
     for (String host : new String[] {"127.0.0.1", "0.0.0.0"}) {
       int port = serve(host, "principal = ada");
 

@@ -136,7 +136,8 @@ class ManagementTest {
 
   @Test
   @Tag("long")
-  void metrics_summed_over_all_nodes_reflect_the_cluster_before_during_and_after_a_node_crash() throws Exception {
+  void metrics_summed_over_all_nodes_reflect_the_cluster_before_during_and_after_a_node_crash()
+      throws Exception {
     for (int id = 1; id <= 3; id++) {
       bind(id);
     }
@@ -299,7 +300,8 @@ class ManagementTest {
   }
 
   @Test
-  void a_failing_readiness_probe_returns_the_reason_without_logging_it_for_every_request() throws Exception {
+  void a_failing_readiness_probe_returns_the_reason_without_logging_it_for_every_request()
+      throws Exception {
     awaitStatus("ready", 200);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.list = new CopyOnWriteArrayList<>();

@@ -39,7 +39,8 @@ class ReleaseWithoutTypeTest {
               });
 
   @Test
-  void a_node_that_lacks_a_former_machine_type_is_not_ready_until_the_type_is_started_retired_or_removed() {
+  void
+      a_node_that_lacks_a_former_machine_type_is_not_ready_until_the_type_is_started_retired_or_removed() {
     try (TidemarkTestKit running = kit.start()) {
       Machines.get(running.node(1))
           .init(SWITCHES)

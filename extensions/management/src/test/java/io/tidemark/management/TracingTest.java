@@ -95,7 +95,8 @@ class TracingTest {
   }
 
   @Test
-  void a_malformed_trace_header_starts_a_new_trace_and_a_processing_failure_sets_the_error_status() {
+  void
+      a_malformed_trace_header_starts_a_new_trace_and_a_processing_failure_sets_the_error_status() {
     var record =
         new ConsumerRecord<>(
             "orders",

@@ -144,7 +144,8 @@ class MigrationTest {
   }
 
   @Test
-  void an_entity_whose_events_are_all_deleted_is_migrated_without_a_placeholder_event_and_can_continue() {
+  void
+      an_entity_whose_events_are_all_deleted_is_migrated_without_a_placeholder_event_and_can_continue() {
     old("Emptied|a").write(1, 2, 3).save("all").delete(3);
 
     result(migrate("Emptied|a", it -> {}));
@@ -237,7 +238,8 @@ class MigrationTest {
 
   @Test
   @Tag("long")
-  void repeating_an_old_migration_does_not_reopen_a_target_that_has_since_been_migrated_elsewhere() {
+  void
+      repeating_an_old_migration_does_not_reopen_a_target_that_has_since_been_migrated_elsewhere() {
     AnyJournal first = AnyJournal.tidemark(() -> TIDEMARK.node(1), "first");
     AnyJournal second = AnyJournal.tidemark(first.node(), "second");
     AnyJournal third = AnyJournal.tidemark(first.node(), "third");

@@ -114,7 +114,8 @@ class R2dbcApplicationTest {
   }
 
   @Test
-  void balances_and_the_read_model_stay_correct_in_a_migration_from_r2dbc_to_tidemark_and_back() throws IOException {
+  void balances_and_the_read_model_stay_correct_in_a_migration_from_r2dbc_to_tidemark_and_back()
+      throws IOException {
     Path signal = directory.resolve("stopped");
     assertEquals(2, MigrationCommand.run(List.of("r2dbc", "tidemark"), config(""), System.out));
     startOnR2dbc().project("total", Plugins.R2DBC.query()).work(7);

@@ -108,8 +108,9 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void tidemark_matches_the_reference_plugin_after_random_changes_and_interrupted_migrations_in_both_directions(
-      String name) {
+  void
+      tidemark_matches_the_reference_plugin_after_random_changes_and_interrupted_migrations_in_both_directions(
+          String name) {
     boolean isJdbc = name.equals("jdbc");
     AnyJournal reference = emptied(name);
     AnyJournal own = newJournal(isJdbc);
@@ -169,7 +170,8 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void catch_up_rounds_run_beside_a_live_application_and_the_final_round_copies_only_the_remainder(String name) {
+  void catch_up_rounds_run_beside_a_live_application_and_the_final_round_copies_only_the_remainder(
+      String name) {
     boolean isJdbc = name.equals("jdbc");
     AnyJournal source = emptied(name);
     AnyJournal target = newJournal(isJdbc);
@@ -206,7 +208,8 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void a_reverse_migration_appends_to_the_old_database_and_a_repeated_migration_overwrites_nothing(String name) {
+  void a_reverse_migration_appends_to_the_old_database_and_a_repeated_migration_overwrites_nothing(
+      String name) {
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
     old.notebook("long").write(IntStream.range(0, 2_250).boxed().toArray()).delete(2_000);
@@ -228,7 +231,9 @@ class ReferenceJournalsTest {
 
   @ParameterizedTest
   @MethodSource("references")
-  void after_a_catch_up_sql_edits_of_snapshots_and_states_are_copied_and_edits_of_events_fail_the_migration(String name) {
+  void
+      after_a_catch_up_sql_edits_of_snapshots_and_states_are_copied_and_edits_of_events_fail_the_migration(
+          String name) {
     boolean isJdbc = name.equals("jdbc");
     AnyJournal old = emptied(name);
     AnyJournal own = newJournal(true);
@@ -330,7 +335,8 @@ class ReferenceJournalsTest {
 
   // <!-- r2dbc -->
   @Test
-  void a_missing_r2dbc_projection_offset_counts_as_processed_only_if_it_is_old_enough_to_have_been_evicted() {
+  void
+      a_missing_r2dbc_projection_offset_counts_as_processed_only_if_it_is_old_enough_to_have_been_evicted() {
     AnyJournal old = emptied("r2dbc");
     AnyJournal own = newJournal(true);
     JournalMigration migration = old.migrationTo(own);
@@ -382,7 +388,8 @@ class ReferenceJournalsTest {
 
   // <!-- akka -->
   @Test
-  void migration_supports_r2dbc_with_a_connection_url_a_custom_schema_json_columns_and_a_custom_state_table() {
+  void
+      migration_supports_r2dbc_with_a_connection_url_a_custom_schema_json_columns_and_a_custom_state_table() {
     postgres.sql("r2dbc", "create schema own");
     Map.of(
             "event_journal",
@@ -432,7 +439,8 @@ class ReferenceJournalsTest {
   }
 
   @Test
-  void migration_requires_accepting_a_lost_tag_order_and_caught_up_projections_and_then_copies_their_offsets() {
+  void
+      migration_requires_accepting_a_lost_tag_order_and_caught_up_projections_and_then_copies_their_offsets() {
     AnyJournal old = emptied("jdbc");
     AnyJournal own = newJournal(false);
     List.of("a", "b").forEach(it -> old.notebook(it).write(new Tagged(it, Set.of("carts-1"))));

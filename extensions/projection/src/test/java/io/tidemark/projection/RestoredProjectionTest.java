@@ -41,7 +41,8 @@ class RestoredProjectionTest {
   }
 
   @Test
-  void a_restored_projection_pauses_until_the_restore_is_finished_and_resumes_at_the_backed_up_offset() {
+  void
+      a_restored_projection_pauses_until_the_restore_is_finished_and_resumes_at_the_backed_up_offset() {
     TidemarkTestKit site =
         TidemarkTestKit.singleNode()
             .withSettings("include required(classpath(\"tidemark-journal.conf\"))")

@@ -312,7 +312,8 @@ class TidemarkProjectionTest {
 
   @ParameterizedTest
   @CsvSource({"old, new", "same, same"})
-  void a_projection_instance_cannot_save_its_offset_after_another_instance_has_taken_over(String oldKey, String newKey) {
+  void a_projection_instance_cannot_save_its_offset_after_another_instance_has_taken_over(
+      String oldKey, String newKey) {
     String type = "Deposed" + oldKey;
     entity(type + "|1").write("a");
     List<CompletableFuture<Done>> calls = new CopyOnWriteArrayList<>();
@@ -363,7 +364,9 @@ class TidemarkProjectionTest {
 
   @ParameterizedTest
   @CsvSource({"BySlices", "ByTag"})
-  void a_projection_reprocesses_events_after_a_rewind_to_an_offset_or_a_timestamp_or_a_cleared_offset(String name) {
+  void
+      a_projection_reprocesses_events_after_a_rewind_to_an_offset_or_a_timestamp_or_a_cleared_offset(
+          String name) {
     ProjectionId id = ProjectionId.of(name, "0");
     if (name.equals("BySlices")) {
       startInstances(name, 1, recording());
@@ -460,7 +463,8 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_provider_that_starts_from_now_keeps_its_start_time_across_a_restart_before_the_first_event() {
+  void
+      a_provider_that_starts_from_now_keeps_its_start_time_across_a_restart_before_the_first_event() {
     entity("Now|1").write("old");
     nextMillisecond();
     SourceProvider<Offset, EventEnvelope<String>> fromNow =
@@ -536,7 +540,8 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_projection_that_began_with_a_finite_query_is_still_tracked_as_lagging_behind_later_events() {
+  void
+      a_projection_that_began_with_a_finite_query_is_still_tracked_as_lagging_behind_later_events() {
     ProjectionId id = ProjectionId.of("Backfilled", "0");
     SourceProvider<Offset, EventEnvelope<String>> current =
         new QueryProvider<>(

@@ -232,7 +232,9 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void a_grouped_handler_that_fails_after_its_database_writes_still_applies_each_record_exactly_once() throws Exception {
+  void
+      a_grouped_handler_that_fails_after_its_database_writes_still_applies_each_record_exactly_once()
+          throws Exception {
     TIDEMARK.createTopic("grouped", 1);
     write("grouped", 0, 50);
     AtomicInteger failures = new AtomicInteger(3);
@@ -271,7 +273,8 @@ class TidemarkSourceProviderTest {
 
   @Test
   @Tag("long")
-  void a_stored_offset_beyond_the_end_of_its_leader_epoch_fails_with_a_log_truncation_exception() throws Exception {
+  void a_stored_offset_beyond_the_end_of_its_leader_epoch_fails_with_a_log_truncation_exception()
+      throws Exception {
     TIDEMARK.createTopic("replaced", 1);
     write("replaced", 0, 3);
     int epoch = read("replaced", Optional.empty()).leaderEpoch();
@@ -299,7 +302,8 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void an_offset_from_a_deleted_topic_fails_instead_of_skipping_records_of_the_recreated_topic() throws Exception {
+  void an_offset_from_a_deleted_topic_fails_instead_of_skipping_records_of_the_recreated_topic()
+      throws Exception {
     TIDEMARK.createTopic("again", 1);
     write("again", 0, 1);
     var stored = provider("again").extractOffset(read("again", Optional.empty()));
@@ -325,7 +329,8 @@ class TidemarkSourceProviderTest {
 
   @Test
   @Tag("long")
-  void a_projection_resumes_if_only_a_transaction_marker_after_its_offset_was_deleted() throws Exception {
+  void a_projection_resumes_if_only_a_transaction_marker_after_its_offset_was_deleted()
+      throws Exception {
     TIDEMARK.createTopic("marked", 1);
     Producer<String, String> producer =
         Producer.create(

@@ -81,7 +81,8 @@ class ClaimsTest {
   }
 
   @Test
-  void handing_a_lock_through_100_waiters_needs_fewer_than_ten_requests_per_waiter() throws Exception {
+  void handing_a_lock_through_100_waiters_needs_fewer_than_ten_requests_per_waiter()
+      throws Exception {
     int waiters = 100;
     FencedLock holder = hold("herd");
     long before = sessionRequests();
@@ -135,7 +136,8 @@ class ClaimsTest {
   }
 
   @Test
-  void after_a_timed_out_get_a_granted_lock_is_kept_only_if_the_caller_waits_for_it_again() throws Exception {
+  void after_a_timed_out_get_a_granted_lock_is_kept_only_if_the_caller_waits_for_it_again()
+      throws Exception {
     List<FencedLock> holders = List.of(hold("returns"), hold("leaves"));
     FencedLock returns = locks.acquire("returns", DAY);
     FencedLock leaves = locks.acquire("leaves", DAY);
@@ -181,7 +183,8 @@ class ClaimsTest {
   }
 
   @Test
-  void a_holder_is_notified_of_a_lost_lock_even_while_the_default_dispatcher_is_blocked() throws Exception {
+  void a_holder_is_notified_of_a_lost_lock_even_while_the_default_dispatcher_is_blocked()
+      throws Exception {
     FencedLock lock = locks.acquire("busy", Duration.ofSeconds(2));
     await(lock.granted());
     Runnable unblock = blockDefaultDispatcher();
@@ -196,7 +199,8 @@ class ClaimsTest {
   }
 
   @Test
-  void force_release_frees_the_lock_of_a_live_or_dead_holder_without_overlapping_holders() throws Exception {
+  void force_release_frees_the_lock_of_a_live_or_dead_holder_without_overlapping_holders()
+      throws Exception {
     FencedLock live = hold("live");
     var dead = Machines.get(NODES.node(1)).init(LockMachine.TYPE).refFor("dead");
     long token = await(dead.ask(new LockMachine.Acquire("gone 1", DAY.toMillis(), true)));
@@ -215,7 +219,8 @@ class ClaimsTest {
   }
 
   @Test
-  void an_elected_leader_whose_behavior_factory_throws_is_reported_and_elected_again() throws Exception {
+  void an_elected_leader_whose_behavior_factory_throws_is_reported_and_elected_again()
+      throws Exception {
     Semaphore terms = new Semaphore(0);
     LeaderElection election =
         LeaderElection.start(

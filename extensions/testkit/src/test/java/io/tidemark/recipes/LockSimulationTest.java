@@ -59,7 +59,8 @@ class LockSimulationTest {
   }
 
   @Test
-  void the_simulation_finds_two_holders_if_a_lease_counts_from_the_response_instead_of_the_request() {
+  void
+      the_simulation_finds_two_holders_if_a_lease_counts_from_the_response_instead_of_the_request() {
     AssertionError caught =
         assertThrows(
             AssertionError.class, () -> simulate(LockSimulationTest::leaseFromAnswer, 5_000));

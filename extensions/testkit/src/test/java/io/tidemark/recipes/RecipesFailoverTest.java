@@ -136,8 +136,9 @@ class RecipesFailoverTest {
   }
 
   @Test
-  void an_elected_leader_hands_over_on_shutdown_and_a_job_run_repeats_only_after_a_failure_or_a_node_crash()
-      throws Exception {
+  void
+      an_elected_leader_hands_over_on_shutdown_and_a_job_run_repeats_only_after_a_failure_or_a_node_crash()
+          throws Exception {
     Map<Integer, Long> tokens = new ConcurrentHashMap<>();
     for (int id : NODES) {
       // With this time to live, only a release can pass the lock on.

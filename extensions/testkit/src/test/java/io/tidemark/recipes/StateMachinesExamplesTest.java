@@ -153,7 +153,8 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void the_counter_example_applies_a_command_with_a_repeated_idempotency_key_only_once() throws Exception {
+  void the_counter_example_applies_a_command_with_a_repeated_idempotency_key_only_once()
+      throws Exception {
     MachineRef<Long> visits = Machines.get(system).init(Counter.TYPE).refFor("visits");
 
     CompletionStage<Long> afterMyVisit = visits.ask(new Add(1));
@@ -211,7 +212,9 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void conditional_map_writes_need_the_current_revision_and_revisions_are_not_reused_after_a_removal() throws Exception {
+  void
+      conditional_map_writes_need_the_current_revision_and_revisions_are_not_reused_after_a_removal()
+          throws Exception {
     ReplicatedMap<String> owners = ReplicatedMap.of(Machines.get(system), "owners", String.class);
     String key = "tidemark.example";
 
@@ -292,7 +295,8 @@ class StateMachinesExamplesTest {
   }
 
   @Test
-  void the_leader_election_and_scheduled_job_examples_start_and_stop_and_release_the_election_lock() throws Exception {
+  void the_leader_election_and_scheduled_job_examples_start_and_stop_and_release_the_election_lock()
+      throws Exception {
     Locks locks = Locks.get(system);
     LeaderElection election =
         LeaderElection.start(locks, "importer", Duration.ofSeconds(10), this::createImporter);

@@ -98,7 +98,8 @@ class AdministrationTest {
   }
 
   @Test
-  void a_running_producer_and_consumer_continue_from_the_start_of_a_recreated_topic() throws Exception {
+  void a_running_producer_and_consumer_continue_from_the_start_of_a_recreated_topic()
+      throws Exception {
     create(NewTopic.assigned("again", List.of(List.of(1, 2), List.of(2, 3), List.of(3, 1))));
     get(admin.reassignPartition("again", 0, List.of(2, 1)));
     get(admin.electPreferredLeader("again", 0));
@@ -120,7 +121,8 @@ class AdministrationTest {
   }
 
   @Test
-  void changed_topic_settings_and_added_partitions_take_effect_for_a_running_producer() throws Exception {
+  void changed_topic_settings_and_added_partitions_take_effect_for_a_running_producer()
+      throws Exception {
     get(admin.validateTopic(NewTopic.of("changed", 1, 3)));
     create(NewTopic.of("changed", 1, 3).withConfigs(Map.of("retention-time", "1 d")));
     write("changed", "x".repeat(2_000));

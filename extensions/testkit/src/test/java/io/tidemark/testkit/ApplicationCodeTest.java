@@ -155,7 +155,8 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void a_blocking_callback_on_a_state_machine_or_lock_request_does_not_block_later_requests() throws Exception {
+  void a_blocking_callback_on_a_state_machine_or_lock_request_does_not_block_later_requests()
+      throws Exception {
     Locks locks = Locks.get(NODE.node(1));
     Duration day = Duration.ofDays(1);
 
@@ -168,7 +169,8 @@ class ApplicationCodeTest {
   }
 
   @Test
-  void more_blocking_callbacks_than_threads_can_wait_for_nested_requests_without_a_deadlock() throws Exception {
+  void more_blocking_callbacks_than_threads_can_wait_for_nested_requests_without_a_deadlock()
+      throws Exception {
     List<CompletionStage<Integer>> all = new ArrayList<>();
     for (int i = 0; i < 1_100; i++) {
       all.add(

@@ -289,7 +289,8 @@ class BackupTest {
 
   @Test
   @Tag("long")
-  void a_full_restore_is_rejected_if_the_cluster_has_state_machines_group_offsets_or_used_entities() {
+  void
+      a_full_restore_is_rejected_if_the_cluster_has_state_machines_group_offsets_or_used_entities() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
       TidemarkAdmin admin = target.client().admin();
       RestoreOptions restore = RestoreOptions.from(store.toString()).at(first.time());
@@ -315,7 +316,8 @@ class BackupTest {
 
   @Test
   @Tag("long")
-  void a_full_restore_into_a_started_but_empty_cluster_recovers_topics_acls_offsets_machines_and_entities() {
+  void
+      a_full_restore_into_a_started_but_empty_cluster_recovers_topics_acls_offsets_machines_and_entities() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
       TidemarkAdmin admin = target.client().admin();
       target.createTopic("orders", 1);

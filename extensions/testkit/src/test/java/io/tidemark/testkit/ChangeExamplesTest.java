@@ -99,8 +99,8 @@ class ChangeExamplesTest {
   }
 
   @Test
-  void check_samples_detects_undeclared_schema_changes_and_extends_the_file_only_for_a_new_release(@TempDir Path directory)
-      throws IOException {
+  void check_samples_detects_undeclared_schema_changes_and_extends_the_file_only_for_a_new_release(
+      @TempDir Path directory) throws IOException {
     Path file = directory.resolve("new/wallet.txt");
     checkSamples(FIRST, file, new Pay(5));
     String first = Files.readString(file);
@@ -133,7 +133,8 @@ class ChangeExamplesTest {
 
   @Test
   @Tag("long")
-  void balances_survive_deploying_undeclared_schema_changes_then_the_declared_change_and_then_a_rollback() {
+  void
+      balances_survive_deploying_undeclared_schema_changes_then_the_declared_change_and_then_a_rollback() {
     try (TidemarkTestKit node = TidemarkTestKit.singleNode().start()) {
       MachineSet<?, ?> all = Machines.get(node.node(1)).init(FIRST);
       pay(all, "busy", 100, 60);

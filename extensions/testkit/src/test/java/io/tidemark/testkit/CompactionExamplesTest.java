@@ -237,7 +237,8 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void a_slow_table_deletes_a_key_even_if_compaction_removed_the_tombstone_before_it_was_read() throws Exception {
+  void a_slow_table_deletes_a_key_even_if_compaction_removed_the_tombstone_before_it_was_read()
+      throws Exception {
     TIDEMARK.createTopic("sessions", 1, COMPACT);
     put("sessions", "ended", "1");
     CountDownLatch hangs = new CountDownLatch(1);

@@ -82,7 +82,8 @@ class ConsumerFailuresTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_group_with_reset_to_latest_reads_records_written_between_its_first_and_second_run(boolean transactional) {
+  void a_group_with_reset_to_latest_reads_records_written_between_its_first_and_second_run(
+      boolean transactional) {
     write("1");
     var latest = latest();
     var values =
@@ -126,7 +127,8 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void dead_letters_get_a_new_timestamp_and_origin_headers_unless_the_headers_exceed_the_size_limit() {
+  void
+      dead_letters_get_a_new_timestamp_and_origin_headers_unless_the_headers_exceed_the_size_limit() {
     KIT.createTopic("dead", 1, Map.of("max-message-bytes", "10000"));
     write("x".repeat(6_000), "x".repeat(9_800), "1");
 
@@ -179,7 +181,8 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void a_rematerialized_source_from_latest_starts_at_the_same_offset_as_the_first_materialization() {
+  void
+      a_rematerialized_source_from_latest_starts_at_the_same_offset_as_the_first_materialization() {
     var running =
         Consumer.committablePartitionedSource(
                 numbers().withDrainTimeout(Duration.ofMillis(100)),
@@ -203,7 +206,8 @@ class ConsumerFailuresTest {
 
   @ParameterizedTest
   @ValueSource(ints = {-1, 0})
-  void a_group_whose_offset_was_reset_from_beyond_the_log_end_skips_nothing_after_a_restart(int epoch) {
+  void a_group_whose_offset_was_reset_from_beyond_the_log_end_skips_nothing_after_a_restart(
+      int epoch) {
     write("1");
     var owner =
         Transactional.partitions(numbers(), name)

@@ -50,7 +50,8 @@ class DeletedTopicsTest {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void deleted_topics_leak_no_heap_or_files_and_their_logs_are_not_opened_at_the_next_start() throws Exception {
+  void deleted_topics_leak_no_heap_or_files_and_their_logs_are_not_opened_at_the_next_start()
+      throws Exception {
     TIDEMARK.createTopic("stays", 1);
     write("stays");
     Path directory = FlippedBit.directoryOf(TIDEMARK, 1);

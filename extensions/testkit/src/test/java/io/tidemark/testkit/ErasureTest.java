@@ -69,7 +69,9 @@ class ErasureTest {
   }
 
   @Test
-  void a_replica_that_was_down_during_a_deletion_erases_the_value_from_its_compacted_log_after_a_restart() throws IOException {
+  void
+      a_replica_that_was_down_during_a_deletion_erases_the_value_from_its_compacted_log_after_a_restart()
+          throws IOException {
     create("idle");
     write("idle", "person", "old address");
     write("idle", "person", SECRET);

@@ -98,7 +98,8 @@ class ExternalCallSamplesTest {
   }
 
   @Test
-  void check_samples_detects_a_renamed_field_in_a_call_its_result_and_the_event_of_its_result_handler() {
+  void
+      check_samples_detects_a_renamed_field_in_a_call_its_result_and_the_event_of_its_result_handler() {
     Charge charge = new Charge(1);
     Receipt receipt = new Receipt("r");
     Paid paid = new Paid("r");

@@ -47,7 +47,9 @@ class ForeignDirectoryTest {
   }
 
   @Test
-  void a_node_with_the_directory_of_another_cluster_is_rejected_and_its_higher_epoch_causes_no_election() throws IOException {
+  void
+      a_node_with_the_directory_of_another_cluster_is_rejected_and_its_higher_epoch_causes_no_election()
+          throws IOException {
     int id = runOldCluster();
     try (LocalCluster cluster = new LocalCluster(live)) {
       cluster.createTopic("orders", 1);
@@ -66,7 +68,9 @@ class ForeignDirectoryTest {
    * begin with the same epoch, so the leader cannot tell them apart.
    */
   @Test
-  void a_follower_with_the_directory_of_an_earlier_cluster_is_rejected_without_replicating_metadata() throws IOException {
+  void
+      a_follower_with_the_directory_of_an_earlier_cluster_is_rejected_without_replicating_metadata()
+          throws IOException {
     try (LocalCluster cluster = new LocalCluster(live)) {
       cluster.createTopic("orders", 1);
       int formerLeader = quorumOf(cluster).leaderId();

@@ -35,7 +35,9 @@ class ForeignOffsetTest {
   private static final int FOREIGN_EPOCH = 99;
 
   @Test
-  void an_offset_with_the_leader_epoch_of_another_cluster_triggers_the_reset_policy_and_later_commits_work(@TempDir Path dir) {
+  void
+      an_offset_with_the_leader_epoch_of_another_cluster_triggers_the_reset_policy_and_later_commits_work(
+          @TempDir Path dir) {
     try (LocalCluster cluster = new LocalCluster(dir, Map.of())) {
       await(cluster.client().createTopic(TOPIC, 1, 3, Map.of()));
       NumberedRecords records = cluster.records(TOPIC, 1);

@@ -112,7 +112,8 @@ class FullDiskClusterTest {
    * Each topic needs a write of the quorum, and the ballast takes each byte that a node releases.
    */
   @Test
-  void the_metadata_offset_never_decreases_while_full_disks_make_the_quorum_logs_fail() throws Exception {
+  void the_metadata_offset_never_decreases_while_full_disks_make_the_quorum_logs_fail()
+      throws Exception {
     List<String> stepsBack = new CopyOnWriteArrayList<>();
     LocalCluster.IDS.forEach(id -> Node.of(cluster.node(id)).observe(watchFor(stepsBack)));
     AtomicInteger topics = new AtomicInteger();

@@ -75,7 +75,8 @@ class LocalJournalTest {
   }
 
   @Test
-  void remember_entities_does_not_store_partition_replicas_in_the_journal_of_the_application() throws Exception {
+  void remember_entities_does_not_store_partition_replicas_in_the_journal_of_the_application()
+      throws Exception {
     TIDEMARK.createTopic("orders", 1);
     await(await(TIDEMARK.client().reader("orders", 0)).latest());
 

@@ -60,7 +60,8 @@ class LogRepairTest {
   }
 
   @Test
-  void the_scrubber_detects_corruption_in_unread_data_and_the_replica_is_repaired() throws IOException {
+  void the_scrubber_detects_corruption_in_unread_data_and_the_replica_is_repaired()
+      throws IOException {
     TIDEMARK.createTopic("events", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "events")) {
       InProcessNodes.await(numbers.write(50));
@@ -77,7 +78,8 @@ class LogRepairTest {
   }
 
   @Test
-  void a_leader_with_a_corrupt_record_gives_up_leadership_and_rejoins_the_isr_without_data_loss() throws IOException {
+  void a_leader_with_a_corrupt_record_gives_up_leadership_and_rejoins_the_isr_without_data_loss()
+      throws IOException {
     InProcessNodes.await(TIDEMARK.client().createTopic("sales", 1, 2, Map.of()));
     TIDEMARK.awaitInSync("sales");
     try (Numbers numbers = new Numbers(TIDEMARK, "sales")) {
@@ -104,7 +106,8 @@ class LogRepairTest {
   }
 
   @Test
-  void a_leader_that_loses_the_segments_of_a_compacted_topic_copies_them_from_another_replica() throws IOException {
+  void a_leader_that_loses_the_segments_of_a_compacted_topic_copies_them_from_another_replica()
+      throws IOException {
     TIDEMARK.createTopic(
         "prices", 1, Map.of("cleanup-policy", "compact", "max.compaction.lag.ms", "2000"));
     Producer<String, String> producer =

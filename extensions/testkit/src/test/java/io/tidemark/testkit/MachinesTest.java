@@ -164,7 +164,8 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void a_list_added_in_a_rolling_upgrade_is_backfilled_and_paged_correctly_despite_passivation_and_failover() {
+  void
+      a_list_added_in_a_rolling_upgrade_is_backfilled_and_paged_correctly_despite_passivation_and_failover() {
     var old = counter("listed").withPartitions(2).withMaxInMemory(5);
     var type = old.withVersion(2).withList("odd", it -> it % 2 == 1);
     var deployed = new AtomicReference<>(old);
@@ -291,7 +292,8 @@ class MachinesTest {
   }
 
   @Test
-  void a_throwing_handler_fails_only_its_command_with_an_error_that_names_the_command_and_state_machine() {
+  void
+      a_throwing_handler_fails_only_its_command_with_an_error_that_names_the_command_and_state_machine() {
     MachineRef<Long> counter = everywhere(COUNTER).refFor("faulty");
 
     for (boolean withError : List.of(false, true)) {
@@ -310,7 +312,9 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void a_blocking_handler_times_out_later_commands_with_an_unknown_outcome_but_does_not_affect_other_types() throws Exception {
+  void
+      a_blocking_handler_times_out_later_commands_with_an_unknown_outcome_but_does_not_affect_other_types()
+          throws Exception {
     MachineRef<Long> blocking = everywhere(counter("blocking")).refFor("a");
     await(blocking.ask(new Add(1)));
 
@@ -410,7 +414,8 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void a_state_larger_than_a_record_is_snapshotted_so_that_the_log_compacts_and_survives_a_follower_restart() {
+  void
+      a_state_larger_than_a_record_is_snapshotted_so_that_the_log_compacts_and_survives_a_follower_restart() {
     MachineType<Put, Notes> type =
         MachineType.<Put, Notes>of("notes", new Notes(HashTreePMap.empty()))
             .withPartitions(1)

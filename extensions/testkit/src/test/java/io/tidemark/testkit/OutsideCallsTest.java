@@ -81,7 +81,8 @@ class OutsideCallsTest {
   }
 
   @Test
-  void blocking_external_calls_respect_the_per_node_limit_and_each_result_is_applied_once_after_a_crash() {
+  void
+      blocking_external_calls_respect_the_per_node_limit_and_each_result_is_applied_once_after_a_crash() {
     List<MachineSet<?, Long>> nodes = List.of(start(1), start(2), start(3));
     IDS.forEach(id -> await(nodes.get(0).refFor(id).ask(new Place())));
     awaitAll(nodes.get(0), 1);

@@ -26,7 +26,9 @@ class ProcessLifeTest {
   @TempDir private Path dir;
 
   @Test
-  void killing_the_test_jvm_terminates_all_node_processes_including_paused_nodes_and_child_processes() throws Exception {
+  void
+      killing_the_test_jvm_terminates_all_node_processes_including_paused_nodes_and_child_processes()
+          throws Exception {
     List<String> command = new ArrayList<>(ApplicationLaunchSpec.java());
     command.addAll(List.of("-cp", ApplicationLaunchSpec.of(Doomed.class).classPath()));
     command.addAll(List.of(Doomed.class.getName(), dir.toString()));
@@ -64,7 +66,8 @@ class ProcessLifeTest {
   }
 
   @Test
-  void a_node_process_that_dies_after_a_pause_is_restarted_but_a_stopped_process_is_not() throws Exception {
+  void a_node_process_that_dies_after_a_pause_is_restarted_but_a_stopped_process_is_not()
+      throws Exception {
     ApplicationNodes nodes = startIdle(dir, 1);
     try {
       Process first = nodes.process(1);

@@ -163,7 +163,8 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void the_serializer_example_encodes_a_uuid_and_the_header_example_adds_a_header() throws Exception {
+  void the_serializer_example_encodes_a_uuid_and_the_header_example_adds_a_header()
+      throws Exception {
     UUID id = UUID.randomUUID();
     // docs: serializer
     Serializer<UUID> uuidSerializer =

@@ -65,7 +65,8 @@ class RandomValuesTest {
 
   @Test
   @SuppressWarnings("unchecked")
-  void values_of_random_types_survive_compaction_and_a_restart_unchanged_or_are_rejected_on_write(@TempDir Path directory) throws Exception {
+  void values_of_random_types_survive_compaction_and_a_restart_unchanged_or_are_rejected_on_write(
+      @TempDir Path directory) throws Exception {
     long seed = Long.getLong("tidemark.values.seed", new Random().nextLong());
     System.out.println("-Dtidemark.values.seed=" + seed);
     List<String> sources = compile(new RandomTypes(new Random(seed)), directory);

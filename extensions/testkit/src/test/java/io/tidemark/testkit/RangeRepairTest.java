@@ -171,7 +171,8 @@ class RangeRepairTest {
   }
 
   @Test
-  void three_replicas_that_are_damaged_in_different_segments_repair_each_other() throws IOException {
+  void three_replicas_that_are_damaged_in_different_segments_repair_each_other()
+      throws IOException {
     create("running", RECORDS);
 
     List<Path> damaged =
@@ -186,7 +187,8 @@ class RangeRepairTest {
   }
 
   @Test
-  void three_replicas_that_all_lose_segments_while_stopped_repair_each_other_after_a_restart() throws IOException {
+  void three_replicas_that_all_lose_segments_while_stopped_repair_each_other_after_a_restart()
+      throws IOException {
     create("stopped", RECORDS);
     NODES.forEach(TIDEMARK::stop);
     List<Path> damaged =

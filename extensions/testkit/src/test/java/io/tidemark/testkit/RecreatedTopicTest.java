@@ -55,7 +55,8 @@ class RecreatedTopicTest {
   }
 
   @Test
-  void a_committable_source_fails_with_unknown_topic_id_when_its_topic_is_recreated() throws InterruptedException {
+  void a_committable_source_fails_with_unknown_topic_id_when_its_topic_is_recreated()
+      throws InterruptedException {
     create("committed");
     CountDownLatch read = new CountDownLatch(1);
     var done =

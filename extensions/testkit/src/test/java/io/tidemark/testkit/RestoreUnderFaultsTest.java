@@ -123,7 +123,8 @@ class RestoreUnderFaultsTest {
 
   /** Checks scenarios a01 and a02. */
   @Test
-  void backups_under_load_contain_only_whole_transactions_and_a_restored_stream_resumes_exactly_once() {
+  void
+      backups_under_load_contain_only_whole_transactions_and_a_restored_stream_resumes_exactly_once() {
     List<Backup> moments = new ArrayList<>();
     List<List<Integer>> copies = new ArrayList<>();
     try (TidemarkTestKit source =
@@ -184,7 +185,8 @@ class RestoreUnderFaultsTest {
 
   /** Checks scenario a08. */
   @Test
-  void a_restore_resumes_after_a_crash_pauses_retention_and_fences_clients_of_the_old_cluster() throws IOException {
+  void a_restore_resumes_after_a_crash_pauses_retention_and_fences_clients_of_the_old_cluster()
+      throws IOException {
     PartitionId orders;
     try (TidemarkTestKit source =
         TidemarkTestKit.threeNodes().withSettings(settings(store)).start()) {
@@ -248,7 +250,8 @@ class RestoreUnderFaultsTest {
   }
 
   @Test
-  void expired_backups_are_deleted_together_with_the_objects_that_no_other_backup_needs() throws IOException {
+  void expired_backups_are_deleted_together_with_the_objects_that_no_other_backup_needs()
+      throws IOException {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode()
             .withSettings(settings(store))

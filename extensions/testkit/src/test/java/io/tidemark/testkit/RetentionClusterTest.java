@@ -84,7 +84,8 @@ class RetentionClusterTest {
   }
 
   @Test
-  void retention_frees_disk_space_on_all_replicas_and_the_log_stays_usable_after_a_rolling_restart() {
+  void
+      retention_frees_disk_space_on_all_replicas_and_the_log_stays_usable_after_a_rolling_restart() {
     // More than a producer has in flight: a replica that restarts at the log's start can tell
     // each of its retries from a gap.
     cluster.createTopic(TOPIC, 1, Map.of("retention-bytes", String.valueOf(4 << 20)));

@@ -45,7 +45,8 @@ class RollingReleasesTest {
   }
 
   @Test
-  void rolling_upgrades_and_a_rollback_keep_balances_and_timers_correct_and_fail_no_compatible_payment() {
+  void
+      rolling_upgrades_and_a_rollback_keep_balances_and_timers_correct_and_fail_no_compatible_payment() {
     CompletableFuture<Void> load = CompletableFuture.runAsync(this::pay);
     try {
       deploy(2, load);

@@ -233,7 +233,8 @@ class SeveralMachinesTest {
 
   @Test
   @Tag("long")
-  void the_simulation_finds_an_interleaving_in_which_an_indirect_message_overtakes_a_direct_message() {
+  void
+      the_simulation_finds_an_interleaving_in_which_an_indirect_message_overtakes_a_direct_message() {
     record Fork() implements Command<Integer, Integer> {}
     var type =
         ACCOUNT

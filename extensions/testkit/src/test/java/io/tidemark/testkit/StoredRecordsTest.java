@@ -61,7 +61,8 @@ class StoredRecordsTest {
   }
 
   @Test
-  void deleted_records_and_state_machines_replaced_values_and_purged_entities_are_erased_from_backups() {
+  void
+      deleted_records_and_state_machines_replaced_values_and_purged_entities_are_erased_from_backups() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode()
             .withSettings(
@@ -106,8 +107,9 @@ class StoredRecordsTest {
   }
 
   @Test
-  void a_node_reports_tiered_records_that_are_missing_from_the_object_store_until_they_are_put_back()
-      throws IOException {
+  void
+      a_node_reports_tiered_records_that_are_missing_from_the_object_store_until_they_are_put_back()
+          throws IOException {
     Path store = Files.createDirectory(dir.resolve("store"));
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(BackupTest.settings(store)).start()) {

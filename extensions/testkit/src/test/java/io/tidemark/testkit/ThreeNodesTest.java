@@ -51,7 +51,8 @@ class ThreeNodesTest {
 
   @Test
   @Tag("long")
-  void writes_continue_after_the_leader_stops_gracefully_and_the_node_rejoins_the_isr_after_a_restart() {
+  void
+      writes_continue_after_the_leader_stops_gracefully_and_the_node_rejoins_the_isr_after_a_restart() {
     TIDEMARK.createTopic("stopped", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "stopped")) {
       int leader = TIDEMARK.leader("stopped", 0);

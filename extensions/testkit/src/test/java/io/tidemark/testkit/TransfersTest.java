@@ -78,7 +78,8 @@ class TransfersTest {
   }
 
   @Test
-  void large_messages_reach_a_type_that_starts_later_and_a_node_crash_duplicates_or_reorders_no_message() {
+  void
+      large_messages_reach_a_type_that_starts_later_and_a_node_crash_duplicates_or_reorders_no_message() {
     MachineSet<?, Long> payers = everywhere(PAYER);
     pay(payers, 1, "x".repeat(300_000)).forEach(InProcessNodes::await);
     MachineSet<?, Long> payees = everywhere(PAYEE);

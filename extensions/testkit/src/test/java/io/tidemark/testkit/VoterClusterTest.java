@@ -49,7 +49,8 @@ class VoterClusterTest {
   }
 
   @Test
-  void a_voter_removal_that_would_lose_the_majority_is_rejected_and_an_unreplicated_removal_blocks_no_election() {
+  void
+      a_voter_removal_that_would_lose_the_majority_is_rejected_and_an_unreplicated_removal_blocks_no_election() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       int controller = await(cluster.client().describeCluster()).controllerId();
       int dead = controller % 3 + 1;

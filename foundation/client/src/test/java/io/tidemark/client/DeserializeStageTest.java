@@ -77,7 +77,9 @@ class DeserializeStageTest {
   }
 
   @Test
-  void stopping_a_partition_ends_its_stream_mid_batch_and_reports_the_offset_after_the_last_emitted_record() throws Exception {
+  void
+      stopping_a_partition_ends_its_stream_mid_batch_and_reports_the_offset_after_the_last_emitted_record()
+          throws Exception {
     ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var settings = settings(kit);

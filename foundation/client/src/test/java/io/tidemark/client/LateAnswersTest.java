@@ -42,7 +42,8 @@ class LateAnswersTest implements BrokerTransport {
   private final ClusterNodes nodes = new ClusterNodes(this, List.of("a:1", "b:1"));
 
   @Test
-  void a_topic_description_that_arrives_after_the_request_was_retried_is_accepted() throws Exception {
+  void a_topic_description_that_arrives_after_the_request_was_retried_is_accepted()
+      throws Exception {
     TestInbox<TopicDescribed> reader = TestInbox.create();
     nodes.describe("orders", reader.getRef());
     var first = next();
@@ -55,7 +56,8 @@ class LateAnswersTest implements BrokerTransport {
 
   @Test
   @Tag("long")
-  void a_late_response_completes_an_offset_commit_and_the_retry_sends_no_second_commit() throws Exception {
+  void a_late_response_completes_an_offset_commit_and_the_retry_sends_no_second_commit()
+      throws Exception {
     var retrier = new RequestRetrier(nodes, Duration.ofMinutes(1));
     var commit = new GroupCoordinatorClient(nodes, retrier).commit("billing", List.of());
     next().complete(TOPIC);
@@ -70,7 +72,8 @@ class LateAnswersTest implements BrokerTransport {
   }
 
   @Test
-  void a_request_is_retried_beyond_its_timeout_while_the_cluster_is_restoring_a_backup() throws Exception {
+  void a_request_is_retried_beyond_its_timeout_while_the_cluster_is_restoring_a_backup()
+      throws Exception {
     var restoring = TopicDescribed.failed(ErrorCode.RESTORING, "orders");
     var attempts = new AtomicInteger();
     var call =

@@ -130,7 +130,8 @@ class ProducerTest {
   }
 
   @Test
-  void changing_the_callers_arrays_and_buffers_after_a_send_does_not_change_the_written_record() throws Exception {
+  void changing_the_callers_arrays_and_buffers_after_a_send_does_not_change_the_written_record()
+      throws Exception {
     var producer =
         Producer.create(
             ProducerSettings.create(
@@ -304,7 +305,8 @@ class ProducerTest {
   }
 
   @Test
-  void a_send_fails_at_once_while_the_buffer_memory_is_full_and_succeeds_after_it_drains() throws Exception {
+  void a_send_fails_at_once_while_the_buffer_memory_is_full_and_succeeds_after_it_drains()
+      throws Exception {
     Producer<String, String> producer = Producer.create(small());
     broker.hold();
     List<CompletionStage<RecordMetadata>> fitting =
@@ -421,7 +423,8 @@ class ProducerTest {
   }
 
   @Test
-  void closing_during_concurrent_sends_completes_every_send_and_writes_only_acknowledged_records() throws Exception {
+  void closing_during_concurrent_sends_completes_every_send_and_writes_only_acknowledged_records()
+      throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     List<CompletionStage<RecordMetadata>> results = new ArrayList<>();
     CompletableFuture<Void> half = new CompletableFuture<>();
@@ -463,7 +466,8 @@ class ProducerTest {
   }
 
   @Test
-  void a_record_sent_in_the_cluster_exiting_phase_of_coordinated_shutdown_is_written() throws Exception {
+  void a_record_sent_in_the_cluster_exiting_phase_of_coordinated_shutdown_is_written()
+      throws Exception {
     Producer<String, String> producer =
         Producer.create(settings.withLinger(Duration.ofSeconds(120)));
     CompletableFuture<CompletionStage<RecordMetadata>> last = new CompletableFuture<>();

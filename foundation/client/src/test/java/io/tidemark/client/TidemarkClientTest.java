@@ -238,7 +238,8 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_new_reader_rejects_a_leader_epoch_older_than_another_reader_of_the_client_has_seen() throws Exception {
+  void a_new_reader_rejects_a_leader_epoch_older_than_another_reader_of_the_client_has_seen()
+      throws Exception {
     TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     impatientBroker.leaderEpoch = 5;
     assertEquals(8, get(repeatUntilAnswered(get(fresh.reader(TOPIC, 0))::latest)));
@@ -256,7 +257,8 @@ class TidemarkClientTest {
   }
 
   @Test
-  void an_existing_reader_rejects_its_leader_after_another_reader_has_seen_a_newer_leader_epoch() throws Exception {
+  void an_existing_reader_rejects_its_leader_after_another_reader_has_seen_a_newer_leader_epoch()
+      throws Exception {
     TidemarkClient fresh = impatientClientOf(impatientBroker.address());
     PartitionReader first = get(fresh.reader(TOPIC, 0));
     assertEquals(8, get(repeatUntilAnswered(first::latest)));
@@ -520,7 +522,8 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_consumer_starting_at_a_timestamp_does_not_skip_a_record_appended_during_the_offset_lookup() throws Exception {
+  void a_consumer_starting_at_a_timestamp_does_not_skip_a_record_appended_during_the_offset_lookup()
+      throws Exception {
     ActorTestKit own = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       var growing = new ScriptedBroker(own.system());

@@ -35,7 +35,8 @@ class UnfinishedMessagesTest {
   }
 
   @Test
-  void parked_messages_block_the_removal_of_a_state_machine_type_until_all_their_queues_are_deleted() {
+  void
+      parked_messages_block_the_removal_of_a_state_machine_type_until_all_their_queues_are_deleted() {
     append("\0qapples\0sender", VALUE);
     append("\0qpears\0sender", VALUE);
 

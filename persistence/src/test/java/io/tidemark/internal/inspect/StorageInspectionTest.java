@@ -90,7 +90,8 @@ class StorageInspectionTest {
   }
 
   @Test
-  void inspecting_an_intact_partition_log_reports_its_events_offsets_and_leader_epochs() throws IOException {
+  void inspecting_an_intact_partition_log_reports_its_events_offsets_and_leader_epochs()
+      throws IOException {
     EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, life());
     List<InspectedEntry> entries = new ArrayList<>();
 
@@ -110,7 +111,8 @@ class StorageInspectionTest {
   }
 
   @Test
-  void offsets_and_epochs_are_rebuilt_from_the_snapshot_when_the_first_events_are_deleted() throws IOException {
+  void offsets_and_epochs_are_rebuilt_from_the_snapshot_when_the_first_events_are_deleted()
+      throws IOException {
     RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
     EventWriter.write(directory, ID, LogState::apply, deleting, life());
 
@@ -147,7 +149,8 @@ class StorageInspectionTest {
   }
 
   @Test
-  void inspecting_a_compacted_log_lists_its_compacted_batches_and_finds_no_damage() throws IOException {
+  void inspecting_a_compacted_log_lists_its_compacted_batches_and_finds_no_damage()
+      throws IOException {
     writePass(batch(0, 0, 3), batch(0, 3, 5));
     List<InspectedEntry> entries = new ArrayList<>();
 
@@ -165,15 +168,16 @@ class StorageInspectionTest {
     "0, 3, 4, do not cover the offsets 0 to 7",
     "1, 4, 4, do not cover the offsets 0 to 7"
   })
-  void an_offset_gap_in_the_compacted_batches_is_reported_as_damage(int first, int second, int count, String text)
-      throws IOException {
+  void an_offset_gap_in_the_compacted_batches_is_reported_as_damage(
+      int first, int second, int count, String text) throws IOException {
     writePass(batch(0, first, 3), batch(0, second, count));
 
     assertTrue(onlyDamage().what().contains(text), onlyDamage()::what);
   }
 
   @Test
-  void a_batch_with_a_wrong_checksum_inside_a_valid_journal_entry_is_reported_as_damage() throws IOException {
+  void a_batch_with_a_wrong_checksum_inside_a_valid_journal_entry_is_reported_as_damage()
+      throws IOException {
     ByteBuffer rotten = batch(0, 0, 2);
     rotten.put(rotten.limit() - 1, (byte) 1);
     List<LogEvent> events = List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(rotten, 0));

@@ -145,7 +145,8 @@ class CompactedMendingTest {
   }
 
   @Test
-  void damage_in_any_event_of_a_compacted_log_is_repaired_without_stopping_the_replica() throws IOException {
+  void damage_in_any_event_of_a_compacted_log_is_repaired_without_stopping_the_replica()
+      throws IOException {
     MendedReplica whole = cleanedAfter(60);
     MendedReplica sibling = cleanedAfter(60);
     MendedReplica original = uncleaned();
@@ -163,7 +164,9 @@ class CompactedMendingTest {
   }
 
   @RepeatedTest(8)
-  void repair_from_a_further_compacted_replica_requires_a_stop_and_adopts_that_replicas_compaction_state() throws IOException {
+  void
+      repair_from_a_further_compacted_replica_requires_a_stop_and_adopts_that_replicas_compaction_state()
+          throws IOException {
     MendedReplica replica = cleanedAfter(60);
     MendedReplica later = cleanedAfter(40, 100);
     deleteAllSegments(replica);
@@ -181,7 +184,8 @@ class CompactedMendingTest {
   }
 
   @Test
-  void repair_rejects_a_less_compacted_source_that_would_resurrect_deleted_keys() throws IOException {
+  void repair_rejects_a_less_compacted_source_that_would_resurrect_deleted_keys()
+      throws IOException {
     MendedReplica replica = cleanedAfter(90, 100);
     deleteAllSegments(replica);
     replica.isStopped = true;
@@ -208,7 +212,8 @@ class CompactedMendingTest {
   }
 
   @Test
-  void a_quarantined_log_supplies_its_compacted_batches_for_the_repair_of_another_replica(@TempDir Path directory) throws IOException {
+  void a_quarantined_log_supplies_its_compacted_batches_for_the_repair_of_another_replica(
+      @TempDir Path directory) throws IOException {
     MendedReplica source = fill(new MendedReplica(directory), 60);
     source.quarantine.take(source.logs.log(ID));
     source.state = LogState.EMPTY;

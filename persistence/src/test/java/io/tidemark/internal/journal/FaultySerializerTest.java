@@ -78,7 +78,8 @@ class FaultySerializerTest {
   }
 
   @Test
-  void a_blocking_serializer_does_not_delay_the_events_and_snapshots_of_other_actors() throws Exception {
+  void a_blocking_serializer_does_not_delay_the_events_and_snapshots_of_other_actors()
+      throws Exception {
     write(new Faulty(true));
     ENTERED.acquire(2);
 

@@ -41,7 +41,8 @@ public class FileVersionTest {
   }
 
   @Test
-  void a_segment_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged() throws IOException {
+  void a_segment_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged()
+      throws IOException {
     LogFixture fixture = new LogFixture(directory);
     fixture.commit("a", 1, "one");
     makeNewer(fixture.segments("a").get(0), 60, 60);
@@ -52,7 +53,8 @@ public class FileVersionTest {
   }
 
   @Test
-  void a_log_checkpoint_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged() throws IOException {
+  void a_log_checkpoint_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged()
+      throws IOException {
     new LogCheckpoint(1, 2, 3, 4).write(directory);
     makeNewer(directory.resolve(LogCheckpoint.FILE), 36, 36);
 
@@ -60,7 +62,8 @@ public class FileVersionTest {
   }
 
   @Test
-  void a_snapshot_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged() throws IOException {
+  void a_snapshot_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged()
+      throws IOException {
     SnapshotFiles snapshots = new SnapshotFiles(directory);
     Key key = new Key(3, 4);
     snapshots.save("a", key, new Content(1, "m", new byte[] {5}), () -> {});

@@ -1,6 +1,5 @@
 package io.tidemark.internal.journal;
 
-import java.util.concurrent.CompletableFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -258,28 +258,29 @@ class LocalStorageTest {
     }
   }
 
-@Test
-void a_log_uses_the_shared_writer_only_if_it_was_marked_before_its_first_use() {
-  ActorTestKit kit = ActorTestKit.create(config());
-  LocalStorage storage = LocalStorage.get(kit.system());
-  add(kit, 1, "a", "each-commit", "one");
-  storage.shareGroupCommits("a");
-  storage.shareGroupCommits("c");
-  JournalWriterPool writers = storage.writers("tidemark.journal.each-commit", 2, FlushPolicy.EACH_COMMIT);
-  assertEquals(writers.of("a"), writers.of("c"));
+  @Test
+  void a_log_uses_the_shared_writer_only_if_it_was_marked_before_its_first_use() {
+    ActorTestKit kit = ActorTestKit.create(config());
+    LocalStorage storage = LocalStorage.get(kit.system());
+    add(kit, 1, "a", "each-commit", "one");
+    storage.shareGroupCommits("a");
+    storage.shareGroupCommits("c");
+    JournalWriterPool writers =
+        storage.writers("tidemark.journal.each-commit", 2, FlushPolicy.EACH_COMMIT);
+    assertEquals(writers.of("a"), writers.of("c"));
 
-  whileBlocked(writers.shared(), () -> add(kit, 2, "a", "each-commit", "two"));
-  whileBlocked(writers.of("c"), () -> add(kit, 1, "c", "each-commit", "one"));
-  kit.shutdownTestKit();
-}
-
-private static void whileBlocked(JournalWriter writer, Runnable action) {
-  CompletableFuture<Void> release = new CompletableFuture<>();
-  writer.run(release::join);
-  try {
-    action.run();
-  } finally {
-    release.complete(null);
+    whileBlocked(writers.shared(), () -> add(kit, 2, "a", "each-commit", "two"));
+    whileBlocked(writers.of("c"), () -> add(kit, 1, "c", "each-commit", "one"));
+    kit.shutdownTestKit();
   }
-}
+
+  private static void whileBlocked(JournalWriter writer, Runnable action) {
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    writer.run(release::join);
+    try {
+      action.run();
+    } finally {
+      release.complete(null);
+    }
+  }
 }

@@ -97,7 +97,8 @@ class PersistenceIdsTest {
   }
 
   @Test
-  void a_persistence_id_with_an_unpaired_surrogate_is_rejected_instead_of_sharing_a_folder() throws Exception {
+  void a_persistence_id_with_an_unpaired_surrogate_is_rejected_instead_of_sharing_a_folder()
+      throws Exception {
     ActorTestKit kit = ActorTestKit.create(TestConfig.withJournal("each-commit", directory()));
     add(kit, "a?", 1);
 

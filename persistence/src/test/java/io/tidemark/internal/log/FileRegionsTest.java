@@ -130,7 +130,8 @@ class FileRegionsTest {
   }
 
   @Test
-  void file_regions_of_deleted_records_fail_the_transfer_instead_of_sending_later_records() throws IOException {
+  void file_regions_of_deleted_records_fail_the_transfer_instead_of_sending_later_records()
+      throws IOException {
     append(4, 50_000);
     append(4, 50_000);
     List<FileRegion> regions = locateAll();

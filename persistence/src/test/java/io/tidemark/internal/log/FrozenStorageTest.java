@@ -149,7 +149,8 @@ class FrozenStorageTest {
   }
 
   @Test
-  void a_version_1_directory_recovers_the_same_state_with_and_without_its_snapshots() throws IOException {
+  void a_version_1_directory_recovers_the_same_state_with_and_without_its_snapshots()
+      throws IOException {
     try (FileSystem zip = FileSystems.newFileSystem(FILE)) {
       copy(zip.getPath("/"), directory);
     }

@@ -170,7 +170,8 @@ class FullDiskLogTest {
 
   @Test
   @Tag("long")
-  void segments_below_the_log_start_are_deleted_only_once_snapshots_can_be_written_again() throws IOException {
+  void segments_below_the_log_start_are_deleted_only_once_snapshots_can_be_written_again()
+      throws IOException {
     start(parent.resolve("data"));
     append(40);
     takeNoSnapshots();

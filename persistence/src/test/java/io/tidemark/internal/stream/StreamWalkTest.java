@@ -67,7 +67,8 @@ class StreamWalkTest {
   }
 
   @Test
-  void reading_backwards_stops_at_the_keep_from_offset_found_on_an_earlier_page() throws IOException {
+  void reading_backwards_stops_at_the_keep_from_offset_found_on_an_earlier_page()
+      throws IOException {
     appendHistory(4);
     append("a", 7, 4, 5);
     log.headMap(4L).clear();

@@ -33,7 +33,8 @@ class ArchiveListingTest {
   }
 
   @Test
-  void after_a_replaced_object_is_deleted_a_later_leader_finds_a_complete_archive_from_the_new_start_offset() {
+  void
+      after_a_replaced_object_is_deleted_a_later_leader_finds_a_complete_archive_from_the_new_start_offset() {
     ArchiveListing.list(folder).deleteUnneeded(folder, FROM_THE_BASE, FROM_THE_BASE);
 
     assertLaterLeaderFindsAllFrom(4);

@@ -135,7 +135,8 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_hanging_disk_is_reported_only_at_the_second_check_so_that_a_process_pause_is_not_blamed_on_it() {
+  void
+      a_hanging_disk_is_reported_only_at_the_second_check_so_that_a_process_pause_is_not_blamed_on_it() {
     give(new BrokerInput.DiskChecked(6_000 * MS, false, 1 << 30));
     assertEquals(
         List.of(), effects.stream().filter(BrokerEffect.Report.class::isInstance).toList());

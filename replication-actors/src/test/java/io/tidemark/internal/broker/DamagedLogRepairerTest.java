@@ -189,7 +189,8 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_usable_log_stays_in_service_and_retries_the_repair_if_no_replica_has_the_missing_records() {
+  void
+      a_usable_log_stays_in_service_and_retries_the_repair_if_no_replica_has_the_missing_records() {
     repairs.found(ID);
 
     nobodyHasTheRange();
@@ -307,7 +308,8 @@ class DamagedLogRepairerTest {
   }
 
   @Test
-  void a_damaged_log_is_quarantined_only_when_another_replica_leads_and_it_is_outside_the_isr_and_elr() {
+  void
+      a_damaged_log_is_quarantined_only_when_another_replica_leads_and_it_is_outside_the_isr_and_elr() {
     cannotBeRepaired();
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());

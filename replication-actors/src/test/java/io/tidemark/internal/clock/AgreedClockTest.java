@@ -86,7 +86,8 @@ class AgreedClockTest {
 
   @ParameterizedTest
   @ValueSource(longs = {DAY, -DAY})
-  void with_two_nodes_a_clock_that_jumps_is_ignored_even_after_its_node_restarts_as_controller(long error) {
+  void with_two_nodes_a_clock_that_jumps_is_ignored_even_after_its_node_restarts_as_controller(
+      long error) {
     start(2, 3);
     errors[0] = error;
     assertRightFor(100);
@@ -120,7 +121,8 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_single_node_accepts_a_forward_clock_jump_only_after_a_minute_and_a_correction_within_seconds() {
+  void
+      a_single_node_accepts_a_forward_clock_jump_only_after_a_minute_and_a_correction_within_seconds() {
     start(1, 1);
     errors[0] = DAY;
     assertRightFor(59);
@@ -133,7 +135,8 @@ class AgreedClockTest {
   }
 
   @Test
-  void a_single_node_ignores_a_brief_backward_clock_jump_and_recovers_from_a_lasting_jump_within_seconds() {
+  void
+      a_single_node_ignores_a_brief_backward_clock_jump_and_recovers_from_a_lasting_jump_within_seconds() {
     start(1, 1);
     errors[0] = -DAY;
     assertRightFor(4);

@@ -259,7 +259,8 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_duplicate_broker_id_is_rejected_permanently_once_the_original_stays_alive_for_a_full_session() {
+  void
+      a_duplicate_broker_id_is_rejected_permanently_once_the_original_stays_alive_for_a_full_session() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     var copy =
         BrokerFixtures.registration(

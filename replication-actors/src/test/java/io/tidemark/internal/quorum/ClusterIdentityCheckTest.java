@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Node 2 checks its peers. Its cluster runs at a1, a2 and a3, and has seen node 1's log at offset 100. */
+/**
+ * Node 2 checks its peers. Its cluster runs at a1, a2 and a3, and has seen node 1's log at offset
+ * 100.
+ */
 class ClusterIdentityCheckTest {
   private static final UUID OWN = new UUID(1, 1);
   private static final UUID OTHER = new UUID(2, 2);
@@ -76,27 +79,30 @@ class ClusterIdentityCheckTest {
     "a recovered copy with the original's settings, 7, 1, b1, a1 a2 a3, 999, false",
     "a recovered copy at a reused address, 7, 1, a3, a1 a2 a3, 999, false"
   })
-  void members_are_accepted_and_nodes_with_copied_directories_are_rejected_even_without_a_controller(
-      String who,
-      long generation,
-      int id,
-      String address,
-      String voters,
-      long end,
-      boolean accepted) {
+  void
+      members_are_accepted_and_nodes_with_copied_directories_are_rejected_even_without_a_controller(
+          String who,
+          long generation,
+          int id,
+          String address,
+          String voters,
+          long end,
+          boolean accepted) {
     assertEquals(accepted, accepts(node(OWN, generation, id, address, voters, end)));
     assertFalse(accepts(node(OTHER, generation, id, address, voters, end)));
   }
 
   @Test
-  void a_force_recovered_node_at_a_new_address_is_accepted_if_the_local_settings_list_that_address() {
+  void
+      a_force_recovered_node_at_a_new_address_is_accepted_if_the_local_settings_list_that_address() {
     self = node(OWN, 0, 2, "a2", "b1 a2 a3", 100);
 
     assertTrue(accepts(node(OWN, 7, 1, "b1", "b1", 999)));
   }
 
   @Test
-  void a_node_without_metadata_rejects_a_moved_force_recovered_peer_that_the_local_settings_do_not_list() {
+  void
+      a_node_without_metadata_rejects_a_moved_force_recovered_peer_that_the_local_settings_do_not_list() {
     image = MetadataImage.EMPTY;
     NodeIdentity moved = node(OWN, 7, 1, "b1", "b1 a2 a3", 999);
 
@@ -115,7 +121,8 @@ class ClusterIdentityCheckTest {
   }
 
   @Test
-  void a_voter_at_a_new_address_is_rejected_while_its_original_runs_unless_it_is_known_to_have_moved() {
+  void
+      a_voter_at_a_new_address_is_rejected_while_its_original_runs_unless_it_is_known_to_have_moved() {
     apply(new MetadataRecord.BrokerUnfenced(1, 0));
     works = true;
     NodeIdentity elsewhere = node(OWN, 0, 1, "b1", HOME, 100);
@@ -126,7 +133,8 @@ class ClusterIdentityCheckTest {
   }
 
   @Test
-  void a_new_node_accepts_a_cluster_with_different_voter_settings_only_if_most_voters_vouch_for_it() {
+  void
+      a_new_node_accepts_a_cluster_with_different_voter_settings_only_if_most_voters_vouch_for_it() {
     self = node(null, 0, 2, "a2", HOME, 0);
     NodeIdentity atOneVoter = node(OTHER, 0, 1, "a3", "a3", 100);
 

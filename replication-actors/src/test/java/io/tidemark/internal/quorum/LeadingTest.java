@@ -72,7 +72,8 @@ class LeadingTest {
   }
 
   @Test
-  void fetches_from_observers_or_from_a_voter_id_with_another_directory_do_not_advance_the_high_watermark() {
+  void
+      fetches_from_observers_or_from_a_voter_id_with_another_directory_do_not_advance_the_high_watermark() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(2, new UUID(8, 8), 1));
     assertEquals(0, leader.core.highWatermark());
@@ -128,7 +129,8 @@ class LeadingTest {
   }
 
   @Test
-  void a_resigning_leader_names_the_voter_with_the_longest_log_as_first_successor_and_does_not_run_again() {
+  void
+      a_resigning_leader_names_the_voter_with_the_longest_log_as_first_successor_and_does_not_run_again() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(3, directory(3), 1)).give(fetched(2, directory(2), 0));
     leader.give(new QuorumInput.ResignRequested());

@@ -250,7 +250,8 @@ class SnapshotTest {
   }
 
   @Test
-  void a_snapshot_with_a_newer_epoch_than_the_leader_or_without_voters_is_rejected_and_fetched_again() {
+  void
+      a_snapshot_with_a_newer_epoch_than_the_leader_or_without_voters_is_rejected_and_fetched_again() {
     for (FetchSnapshotResponse wrong :
         List.of(
             new FetchSnapshotResponse(

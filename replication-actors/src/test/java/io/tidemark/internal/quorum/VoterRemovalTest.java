@@ -47,7 +47,8 @@ class VoterRemovalTest {
   }
 
   @Test
-  void a_leader_is_elected_after_one_of_two_voters_removes_itself_and_crashes_before_replicating_that() {
+  void
+      a_leader_is_elected_after_one_of_two_voters_removes_itself_and_crashes_before_replicating_that() {
     QuorumSimulation simulation = withLeader(2);
 
     Node leader = leaderRemovesItselfAlone(simulation);

@@ -134,7 +134,8 @@ class VotingTest {
   }
 
   @Test
-  void a_follower_rejects_pre_votes_after_a_fetch_response_until_it_suspects_that_the_leader_crashed() {
+  void
+      a_follower_rejects_pre_votes_after_a_fetch_response_until_it_suspects_that_the_leader_crashed() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
     member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));

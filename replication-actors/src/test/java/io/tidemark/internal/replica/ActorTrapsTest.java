@@ -50,7 +50,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the real replica actor against hazards such as late or failed writes and stale responses. */
+/**
+ * Tests the real replica actor against hazards such as late or failed writes and stale responses.
+ */
 class ActorTrapsTest {
   private static final int SELF = 1;
   private static final int PEER = 2;
@@ -329,7 +331,8 @@ class ActorTrapsTest {
 
   /** Checks rule (c) of "Rules for actors" in docs/internals/protocol.md. */
   @Test
-  void after_an_isr_expansion_times_out_the_leader_retries_and_commits_wait_for_the_proposed_member() {
+  void
+      after_an_isr_expansion_times_out_the_leader_retries_and_commits_wait_for_the_proposed_member() {
     // The leader repeats its proposal only after the request timeout.
     kit.stop(replica);
     spawnWithRequestTimeout(200);

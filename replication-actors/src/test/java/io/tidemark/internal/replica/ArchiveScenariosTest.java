@@ -265,7 +265,8 @@ class ArchiveScenariosTest {
 
   /** Checks scenario a09 of docs/internals/archive.md. */
   @Test
-  void a_new_replica_copies_only_local_records_but_leads_with_the_full_transaction_and_producer_state() {
+  void
+      a_new_replica_copies_only_local_records_but_leads_with_the_full_transaction_and_producer_state() {
     given(tiered(), 1, 2);
     ByteBuffer last = builder("c").producer(9, (short) 0, 0).build(0, -1);
     store(1, inTransaction(7, 0, "a"), marker(7, 0, false), inTransaction(8, 0, "b"));
@@ -346,7 +347,8 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_leader_whose_tiered_objects_are_missing_reports_it_and_keeps_local_records_until_the_gap_is_deleted() {
+  void
+      a_leader_whose_tiered_objects_are_missing_reports_it_and_keeps_local_records_until_the_gap_is_deleted() {
     given(tiered(), 1);
     lead(1, 1, 1);
     writeAndUpload("a");

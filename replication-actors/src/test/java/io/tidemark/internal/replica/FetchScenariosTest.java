@@ -236,7 +236,8 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s16_a_fetch_with_an_older_broker_epoch_is_rejected_and_does_not_advance_the_high_watermark() {
+  void
+      s16_a_fetch_with_an_older_broker_epoch_is_rejected_and_does_not_advance_the_high_watermark() {
     scenario.holdController();
     a.inEpoch(0).withBatchUpTo(12);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);

@@ -67,7 +67,8 @@ class LateProposalTest {
   }
 
   @Test
-  void a_retried_isr_proposal_keeps_its_id_and_a_timeout_of_the_first_attempt_causes_no_extra_retry() {
+  void
+      a_retried_isr_proposal_keeps_its_id_and_a_timeout_of_the_first_attempt_causes_no_extra_retry() {
     scenario.pass(100);
     Proposal first = scenario.proposals.poll();
     while (scenario.proposals.isEmpty()) {

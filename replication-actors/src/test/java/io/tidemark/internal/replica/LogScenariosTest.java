@@ -188,7 +188,8 @@ class LogScenariosTest {
   }
 
   @Test
-  void s35_a_follower_whose_log_starts_beyond_the_end_of_an_unclean_leader_refetches_the_whole_log() {
+  void
+      s35_a_follower_whose_log_starts_beyond_the_end_of_an_unclean_leader_refetches_the_whole_log() {
     a.inEpoch(0).withBatchUpTo(8).withHighWatermark(8);
     b.startingAt(20);
     b.inEpoch(1).withBatchUpTo(25).withHighWatermark(25);
@@ -241,7 +242,8 @@ class LogScenariosTest {
   }
 
   @Test
-  void s48_a_consumer_fetch_at_a_follower_waits_between_the_high_watermark_and_the_log_end_offset() {
+  void
+      s48_a_consumer_fetch_at_a_follower_waits_between_the_high_watermark_and_the_log_end_offset() {
     a.inEpoch(0).withBatchUpTo(12).withHighWatermark(10);
     b.inEpoch(0).withBatchUpTo(10).withBatchUpTo(12).withHighWatermark(10);
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);

@@ -283,7 +283,8 @@ class MergeScenariosTest {
   }
 
   @Test
-  void a_backup_from_before_a_record_deletion_is_not_restored_from_a_base_object_that_lacks_the_record() {
+  void
+      a_backup_from_before_a_record_deletion_is_not_restored_from_a_base_object_that_lacks_the_record() {
     given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
     lead(1, 1, 1);
     upload(builder("a=deleted", "b=kept").producer(9, (short) 0, 0).build(0, -1));

@@ -61,7 +61,8 @@ class OldCopyTest {
   }
 
   @Test
-  void without_an_unclean_election_a_follower_keeps_a_committed_record_that_the_leader_lacks_and_warns() {
+  void
+      without_an_unclean_election_a_follower_keeps_a_committed_record_that_the_leader_lacks_and_warns() {
     FollowerCore follower = afterDivergence(1, 4);
 
     assertFalse(writes());
@@ -89,7 +90,8 @@ class OldCopyTest {
   }
 
   @Test
-  void a_complete_replica_keeps_its_committed_records_when_the_leader_runs_on_an_outdated_directory() {
+  void
+      a_complete_replica_keeps_its_committed_records_when_the_leader_runs_on_an_outdated_directory() {
     keepsItsRecords(0, 0);
     keepsItsRecords(20, 0);
   }

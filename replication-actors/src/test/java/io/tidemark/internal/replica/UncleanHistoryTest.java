@@ -68,7 +68,8 @@ class UncleanHistoryTest {
   }
 
   @Test
-  void a_consumer_gets_the_records_of_the_unclean_leader_even_if_the_old_log_started_inside_a_batch() {
+  void
+      a_consumer_gets_the_records_of_the_unclean_leader_even_if_the_old_log_started_inside_a_batch() {
     a.inEpoch(0)
         .withBatchUpTo(6)
         .withBatchUpTo(10)
@@ -84,11 +85,10 @@ class UncleanHistoryTest {
     assertEquals("8@1 new3", ScenarioBatches.records(scenario.fetchedBy(read).records()).get(0));
   }
 
-  /**
-   * A has reset its log to an earlier leader's log start offset, and has fetched nothing since.
-   */
+  /** A has reset its log to an earlier leader's log start offset, and has fetched nothing since. */
   @Test
-  void an_empty_log_with_a_higher_start_offset_than_an_unclean_leader_refetches_from_the_leader_log_start() {
+  void
+      an_empty_log_with_a_higher_start_offset_than_an_unclean_leader_refetches_from_the_leader_log_start() {
     a.startingAt(8);
     b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
     writeAsUncleanLeader(8);

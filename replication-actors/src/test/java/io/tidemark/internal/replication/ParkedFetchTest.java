@@ -76,7 +76,8 @@ class ParkedFetchTest {
   }
 
   @Test
-  void the_lag_of_a_parked_follower_counts_from_the_first_missing_record_and_not_from_its_last_fetch() {
+  void
+      the_lag_of_a_parked_follower_counts_from_the_first_missing_record_and_not_from_its_last_fetch() {
     scenario.isolate(FOLLOWER);
     scenario.produce(LEADER, Acks.LEADER, "second");
 

@@ -124,7 +124,8 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_process_pause_of_the_leader_during_a_latest_offset_request_does_not_remove_a_follower_from_the_isr() {
+  void
+      a_process_pause_of_the_leader_during_a_latest_offset_request_does_not_remove_a_follower_from_the_isr() {
     lead(2);
     scenario.isolate(C);
     scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
@@ -169,7 +170,8 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_latest_offset_request_removes_a_follower_from_the_isr_that_never_learns_of_the_new_epoch() {
+  void
+      a_latest_offset_request_removes_a_follower_from_the_isr_that_never_learns_of_the_new_epoch() {
     lead(2);
     scenario.isolate(C);
     scenario.elect(A, /* leaderEpoch= */ 2, A, B, C);

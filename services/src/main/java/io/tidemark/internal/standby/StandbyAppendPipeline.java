@@ -36,8 +36,10 @@ import java.util.function.BiConsumer;
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;
 
-/** A probe takes as many messages as an append, so only one in this many appends may cause one. */
-private static final int APPENDS_PER_PROBE = 32;
+  /**
+   * A probe takes as many messages as an append, so only one in this many appends may cause one.
+   */
+  private static final int APPENDS_PER_PROBE = 32;
 
   private static final class Append {
     private final List<Group> groups;
@@ -82,7 +84,7 @@ private static final int APPENDS_PER_PROBE = 32;
   private boolean hasOverlapped;
 
   private boolean isProbing;
-private int appendsUntilProbe;
+  private int appendsUntilProbe;
 
   /**
    * @param ended gets the results in order, except for refusals that this class retries
@@ -129,7 +131,7 @@ private int appendsUntilProbe;
     commands = 0;
     hasOverlapped |= !inFlight.isEmpty();
     appendsUntilProbe = Math.max(0, appendsUntilProbe - 1);
-inFlight.add(append);
+    inFlight.add(append);
     inFlightBytes += append.bytes;
     send(append);
   }
@@ -182,7 +184,7 @@ inFlight.add(append);
    */
   void probe() {
     if (hasOverlapped && !isProbing && appendsUntilProbe == 0 && pacer.isFar()) {
-appendsUntilProbe = APPENDS_PER_PROBE;
+      appendsUntilProbe = APPENDS_PER_PROBE;
       hasOverlapped = false;
       isProbing = true;
       long sentAt = sender.now;

@@ -215,7 +215,8 @@ class ManyUploadsTest extends QuietPort {
   }
 
   @Test
-  void verification_tolerates_a_concurrent_merge_and_reports_only_the_object_that_is_really_missing() {
+  void
+      verification_tolerates_a_concurrent_merge_and_reports_only_the_object_that_is_really_missing() {
     IntStream.range(0, 20).forEach(it -> upload());
     new BackupCatalog(store).write(cut());
     BackupVerification check = new BackupVerification();

@@ -233,7 +233,8 @@ class CoordinatorRuntimeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {CounterKind.THROWS, CounterKind.UNLOADABLE})
-  void a_request_that_throws_or_creates_an_unloadable_record_fails_and_leaves_nothing_in_the_log(long amount) {
+  void a_request_that_throws_or_creates_an_unloadable_record_fails_and_leaves_nothing_in_the_log(
+      long amount) {
     List<ErrorCode> ofBad = new ArrayList<>();
     lead(1);
     ask(new Add(5));

@@ -52,7 +52,8 @@ class RevisionMappingTest {
 
   @ParameterizedTest
   @ValueSource(longs = {TIME - 8 * DAY, 0})
-  void revisions_after_a_restore_skip_past_lost_revisions_even_if_the_clock_is_far_behind(long timeMs) {
+  void revisions_after_a_restore_skip_past_lost_revisions_even_if_the_clock_is_far_behind(
+      long timeMs) {
     assertLeapsOver(after(backup, 1, TIME + DAY), restored(backup, timeMs));
   }
 }

@@ -1,7 +1,5 @@
 package io.tidemark.internal.standby;
 
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
-import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,6 +18,8 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
 import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
@@ -121,7 +121,7 @@ class StandbyTest {
   private StateCheckpoint checkpoint;
   private MetadataImage image = MetadataImage.EMPTY;
   private Standby standby;
-private CoordinatorRuntimeEffect.Send offsetLookup;
+  private CoordinatorRuntimeEffect.Send offsetLookup;
 
   /** The newest fetch; null when it was answered. */
   private CoordinatorRuntimeEffect.Send fetch;
@@ -155,11 +155,12 @@ private CoordinatorRuntimeEffect.Send offsetLookup;
 
   private void take(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
-      if (effect instanceof CoordinatorRuntimeEffect.Send send && send.request() instanceof ListOffsetsRequest) {
-offsetLookup = send;
-} else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
-fetch = send;
-} else if (effect instanceof CoordinatorRuntimeEffect.Report report && report.warning()) {
+      if (effect instanceof CoordinatorRuntimeEffect.Send send
+          && send.request() instanceof ListOffsetsRequest) {
+        offsetLookup = send;
+      } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
+        fetch = send;
+      } else if (effect instanceof CoordinatorRuntimeEffect.Report report && report.warning()) {
         warnings.add(report.message());
       } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
         compactionLimits.add(limit.offset());
@@ -215,7 +216,8 @@ fetch = send;
   }
 
   @Test
-  void after_an_unclean_election_the_standby_reloads_from_offset_0_once_its_replica_is_in_the_isr() {
+  void
+      after_an_unclean_election_the_standby_reloads_from_offset_0_once_its_replica_is_in_the_isr() {
     elected(1, List.of(2));
     assertNull(fetch);
 
@@ -272,7 +274,7 @@ fetch = send;
   @Test
   void a_slow_query_succeeds_after_20_seconds_but_times_out_after_30_seconds() {
     becomeIdle();
-List<ErrorCode> results = new ArrayList<>();
+    List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       ByteBuffer query = LengthPrefixedList.join(List.of(ByteBuffer.allocate(1)));
       standby.asked(new RunQueries(PARTITION, false, 0, query), it -> results.add(it.error()));
@@ -288,7 +290,7 @@ List<ErrorCode> results = new ArrayList<>();
   @Test
   void a_watch_beyond_the_limit_is_rejected_but_a_query_is_still_served() {
     becomeIdle();
-List<ErrorCode> results = new ArrayList<>();
+    List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i <= SessionRequest.MAX_WATCHES + 1; i++) {
       SessionRequest request =
           i <= SessionRequest.MAX_WATCHES
@@ -301,96 +303,96 @@ List<ErrorCode> results = new ArrayList<>();
   }
 
   /** Ends the waiting fetch without records. */
-private void becomeIdle() {
-  answer(FetchResponse.of(host().applied(), 0, 2, 0));
-}
+  private void becomeIdle() {
+    answer(FetchResponse.of(host().applied(), 0, 2, 0));
+  }
 
-private boolean fetchesBatch() {
-  return ((FetchRequest) fetch.request()).minBytes() == ApplyBatching.MIN_BYTES;
-}
+  private boolean fetchesBatch() {
+    return ((FetchRequest) fetch.request()).minBytes() == ApplyBatching.MIN_BYTES;
+  }
 
-/** Sends a local read, and returns a list that receives the offset that its response reflects. */
-private List<Long> readLocally() {
-  List<Long> position = new ArrayList<>();
-  var read = new RunQueries(PARTITION, /* linearizable= */ false, 0, LengthPrefixedList.NONE);
-  take(standby.asked(read, response -> position.add(host().applied())));
-  return position;
-}
+  /** Sends a local read, and returns a list that receives the offset that its response reflects. */
+  private List<Long> readLocally() {
+    List<Long> position = new ArrayList<>();
+    var read = new RunQueries(PARTITION, /* linearizable= */ false, 0, LengthPrefixedList.NONE);
+    take(standby.asked(read, response -> position.add(host().applied())));
+    return position;
+  }
 
-private void leaderReportsLatestOffset(long offset) {
-  var response = ListOffsetsResponse.of(offset, new FetchResponse.CurrentLeader(2, 0));
-  take(standby.answered(offsetLookup.requestId(), response));
-}
+  private void leaderReportsLatestOffset(long offset) {
+    var response = ListOffsetsResponse.of(offset, new FetchResponse.CurrentLeader(2, 0));
+    take(standby.answered(offsetLookup.requestId(), response));
+  }
 
-@Test
-void a_follower_without_readers_fetches_in_batches_only_while_records_keep_arriving() {
-  assertTrue(fetchesBatch());
+  @Test
+  void a_follower_without_readers_fetches_in_batches_only_while_records_keep_arriving() {
+    assertTrue(fetchesBatch());
 
-  becomeIdle();
-  assertFalse(fetchesBatch());
-  assertEquals(List.of(2L), readLocally());
-  assertNull(offsetLookup);
-}
+    becomeIdle();
+    assertFalse(fetchesBatch());
+    assertEquals(List.of(2L), readLocally());
+    assertNull(offsetLookup);
+  }
 
-@Test
-void a_watch_supersedes_the_batch_fetch_whose_late_response_is_then_ignored() {
-  CoordinatorRuntimeEffect.Send batchFetch = fetch;
+  @Test
+  void a_watch_supersedes_the_batch_fetch_whose_late_response_is_then_ignored() {
+    CoordinatorRuntimeEffect.Send batchFetch = fetch;
 
-  take(standby.asked(new WatchQuery(PARTITION, 2, LengthPrefixedList.NONE), response -> {}));
-  assertFalse(fetchesBatch());
+    take(standby.asked(new WatchQuery(PARTITION, 2, LengthPrefixedList.NONE), response -> {}));
+    assertFalse(fetchesBatch());
 
-  fetch = batchFetch;
-  fetched(2, 4, FetchResponse.Cleaned.NONE);
-  assertEquals(2, host().applied());
-  assertNull(fetch);
-}
+    fetch = batchFetch;
+    fetched(2, 4, FetchResponse.Cleaned.NONE);
+    assertEquals(2, host().applied());
+    assertNull(fetch);
+  }
 
-@Test
-void the_first_local_reads_after_batching_wait_for_the_latest_offset_but_later_ones_do_not() {
-  List<Long> first = readLocally();
-  List<Long> second = readLocally();
-  leaderReportsLatestOffset(4);
-  assertThat(first).isEmpty();
+  @Test
+  void the_first_local_reads_after_batching_wait_for_the_latest_offset_but_later_ones_do_not() {
+    List<Long> first = readLocally();
+    List<Long> second = readLocally();
+    leaderReportsLatestOffset(4);
+    assertThat(first).isEmpty();
 
-  fetched(2, 4, FetchResponse.Cleaned.NONE);
-  assertEquals(List.of(4L), first);
-  assertEquals(List.of(4L), second);
+    fetched(2, 4, FetchResponse.Cleaned.NONE);
+    assertEquals(List.of(4L), first);
+    assertEquals(List.of(4L), second);
 
-  tickAt(60);
-  fetched(4, 6, FetchResponse.Cleaned.NONE);
-  assertFalse(fetchesBatch());
-  assertEquals(List.of(6L), readLocally());
-}
+    tickAt(60);
+    fetched(4, 6, FetchResponse.Cleaned.NONE);
+    assertFalse(fetchesBatch());
+    assertEquals(List.of(6L), readLocally());
+  }
 
-@Test
-void a_local_read_also_waits_if_a_watch_has_only_just_ended_the_batching() {
-  take(standby.asked(new WatchQuery(PARTITION, 2, LengthPrefixedList.NONE), response -> {}));
+  @Test
+  void a_local_read_also_waits_if_a_watch_has_only_just_ended_the_batching() {
+    take(standby.asked(new WatchQuery(PARTITION, 2, LengthPrefixedList.NONE), response -> {}));
 
-  assertThat(readLocally()).isEmpty();
-}
+    assertThat(readLocally()).isEmpty();
+  }
 
-@Test
-void the_first_local_read_after_batching_succeeds_soon_although_the_leader_is_unreachable() {
-  List<Long> position = readLocally();
-  assertEquals(ApplyBatching.CATCH_UP_NANOS, standby.nextDeadline());
+  @Test
+  void the_first_local_read_after_batching_succeeds_soon_although_the_leader_is_unreachable() {
+    List<Long> position = readLocally();
+    assertEquals(ApplyBatching.CATCH_UP_NANOS, standby.nextDeadline());
 
-  take(standby.at(standby.nextDeadline(), AgreedTime.exactly(0)).deadlineReached());
+    take(standby.at(standby.nextDeadline(), AgreedTime.exactly(0)).deadlineReached());
 
-  assertEquals(List.of(2L), position);
-}
+    assertEquals(List.of(2L), position);
+  }
 
-@Test
-void batching_resumes_long_after_the_last_local_read() {
-  becomeIdle();
-  readLocally();
+  @Test
+  void batching_resumes_long_after_the_last_local_read() {
+    becomeIdle();
+    readLocally();
 
-  standby.at(ApplyBatching.AFTER_LOCAL_READ_NANOS, AgreedTime.exactly(0));
-  fetched(2, 4, FetchResponse.Cleaned.NONE);
+    standby.at(ApplyBatching.AFTER_LOCAL_READ_NANOS, AgreedTime.exactly(0));
+    fetched(2, 4, FetchResponse.Cleaned.NONE);
 
-  assertTrue(fetchesBatch());
-}
+    assertTrue(fetchesBatch());
+  }
 
-private void restartFromCheckpoint() {
+  private void restartFromCheckpoint() {
     take(standby.prepareStop(() -> {}));
     start();
   }
@@ -525,7 +527,9 @@ private void restartFromCheckpoint() {
     "wrong count of replies, 70, 2",
     "huge reply length, 74, 2147483647"
   })
-  void a_checkpoint_with_an_invalid_length_or_count_is_reported_as_damaged_and_the_whole_log_is_replayed(String damage, int position, int value) {
+  void
+      a_checkpoint_with_an_invalid_length_or_count_is_reported_as_damaged_and_the_whole_log_is_replayed(
+          String damage, int position, int value) {
     var replies = ReplicatedSession.Replies.of(1, 7, 0, 0, List.of(ByteBuffer.allocate(3)));
     ((LogApplier) host()).runtime.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
     restartFromCheckpoint();

@@ -295,7 +295,8 @@ class StateExceptionGuardTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"bug", "huge", ""})
-  void a_command_that_throws_is_rejected_without_a_record_and_the_rest_of_its_batch_is_applied(String bad) {
+  void a_command_that_throws_is_rejected_without_a_record_and_the_rest_of_its_batch_is_applied(
+      String bad) {
     assertEquals(List.of("a", "refused", "b"), replies(OperationKind.COMMAND, "a", bad, "b"));
     assertEquals(List.of("a", "b"), applied);
     assertEquals(1, faults);
@@ -361,7 +362,8 @@ class StateExceptionGuardTest {
   }
 
   @Test
-  void opening_a_session_times_out_while_session_memory_is_full_and_succeeds_after_old_sessions_expire() {
+  void
+      opening_a_session_times_out_while_session_memory_is_full_and_succeeds_after_old_sessions_expire() {
     replies(OperationKind.COMMAND, "x".repeat(10_000));
     passSeconds(2);
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, openSession().error());

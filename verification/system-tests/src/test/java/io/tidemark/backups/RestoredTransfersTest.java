@@ -53,7 +53,9 @@ class RestoredTransfersTest {
   }
 
   @Test
-  void backups_taken_under_load_and_node_kills_restore_only_complete_transactions_and_matching_balances() throws Exception {
+  void
+      backups_taken_under_load_and_node_kills_restore_only_complete_transactions_and_matching_balances()
+          throws Exception {
     String url = TestStore.url(dir);
 
     List<Backup> backups = transferUnderKills(url);

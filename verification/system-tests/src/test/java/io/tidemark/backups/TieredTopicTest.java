@@ -54,7 +54,8 @@ class TieredTopicTest {
   private final List<Path> mounted = new ArrayList<>();
 
   @Test
-  void native_and_kafka_consumers_read_every_record_of_a_tiered_topic_five_times_the_disk_size() throws Exception {
+  void native_and_kafka_consumers_read_every_record_of_a_tiered_topic_five_times_the_disk_size()
+      throws Exception {
     new Random(1).nextBytes(random);
     List<String> options =
         List.of(

@@ -185,7 +185,8 @@ class EmbeddedNodeTest {
 
   @Test
   @Tag("long")
-  void startup_fails_and_suggests_the_missing_setting_if_the_application_overrides_the_cluster_roles() {
+  void
+      startup_fails_and_suggests_the_missing_setting_if_the_application_overrides_the_cluster_roles() {
     String settings = singleNode() + "akka.cluster.roles = [backend]\n";
     String line = "akka.cluster.roles += tidemark, akka.cluster.roles += tidemark-internal";
 
@@ -233,7 +234,8 @@ class EmbeddedNodeTest {
         "akka.actor.serialize-messages = on"
       })
   @Tag("long")
-  void an_entity_recovers_its_snapshot_even_with_an_in_memory_default_journal_or_serialize_messages(String own) {
+  void an_entity_recovers_its_snapshot_even_with_an_in_memory_default_journal_or_serialize_messages(
+      String own) {
     ActorSystem<Void> system = start(singleNode() + own);
     Cluster.get(system).join(system.address());
     assertPersists(system);
@@ -245,7 +247,8 @@ class EmbeddedNodeTest {
 
   @Test
   @Tag("long")
-  void an_actor_system_that_skipped_auto_start_as_a_presumed_unit_test_warns_when_it_joins_a_cluster() {
+  void
+      an_actor_system_that_skipped_auto_start_as_a_presumed_unit_test_warns_when_it_joins_a_cluster() {
     var log = new ListAppender<ILoggingEvent>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();
@@ -290,7 +293,8 @@ class EmbeddedNodeTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
   @Tag("long")
-  void an_entity_can_persist_when_the_oldest_cluster_member_does_not_run_tidemark(String downingProvider) {
+  void an_entity_can_persist_when_the_oldest_cluster_member_does_not_run_tidemark(
+      String downingProvider) {
     List<Integer> ports = FreePorts.find(2);
     int older = ports.get(0);
     String own =

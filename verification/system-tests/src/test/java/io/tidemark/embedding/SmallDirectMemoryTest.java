@@ -79,7 +79,8 @@ class SmallDirectMemoryTest {
   }
 
   @Test
-  void three_nodes_replicate_1_mb_records_with_only_10_mb_of_direct_memory(@TempDir Path directory) throws IOException {
+  void three_nodes_replicate_1_mb_records_with_only_10_mb_of_direct_memory(@TempDir Path directory)
+      throws IOException {
     List<Integer> ports = FreePorts.find(3);
     Path log = directory.resolve("output");
     List<String> options =

@@ -61,7 +61,8 @@ class RealFileSystemsTest {
   }
 
   @Test
-  void a_timer_that_fires_on_a_frozen_file_system_does_not_block_garbage_collection() throws IOException {
+  void a_timer_that_fires_on_a_frozen_file_system_does_not_block_garbage_collection()
+      throws IOException {
     AtomicBoolean hasRung = new AtomicBoolean();
     try (var cluster = new LoopDiskCluster(FLUSHED, EXT4)) {
       LoopDisk disk = cluster.disks.get(0);

@@ -113,7 +113,8 @@ class DecodersTest {
   }
 
   @Test
-  void earlier_fuzzer_findings_are_decoded_or_rejected_without_an_unexpected_exception() throws IOException {
+  void earlier_fuzzer_findings_are_decoded_or_rejected_without_an_unexpected_exception()
+      throws IOException {
     Files.readAllLines(Path.of("src/test/resources/fuzz/findings.txt")).stream()
         .filter(line -> !line.startsWith("#"))
         .forEach(line -> assertHandled(HexFormat.of().parseHex(line)));

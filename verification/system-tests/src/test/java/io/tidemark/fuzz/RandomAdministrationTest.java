@@ -101,8 +101,8 @@ class RandomAdministrationTest {
       };
 
   @Test
-  void concurrent_random_requests_crash_no_actor_and_keep_the_heap_within_the_memory_budget(@TempDir Path store)
-      throws Exception {
+  void concurrent_random_requests_crash_no_actor_and_keep_the_heap_within_the_memory_budget(
+      @TempDir Path store) throws Exception {
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     try (TidemarkTestKit kit = cluster(store).start()) {
       List<ActorSystem<Void>> nodes = Stream.of(1, 2, 3).map(kit::node).toList();

@@ -182,7 +182,8 @@ class RandomDecisionsTest {
   }
 
   @Test
-  void the_controller_handles_random_requests_without_an_exception_and_writes_replayable_metadata() {
+  void
+      the_controller_handles_random_requests_without_an_exception_and_writes_replayable_metadata() {
     start(3);
 
     requests(ControllerRequest.class)

@@ -175,7 +175,8 @@ class RequestCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void fuzzed_requests_to_the_kafka_port_stay_within_the_cpu_and_memory_budget(boolean hasRights) throws IOException {
+  void fuzzed_requests_to_the_kafka_port_stay_within_the_cpu_and_memory_budget(boolean hasRights)
+      throws IOException {
     prepare(hasRights);
     for (var offered : offeredApis().data().apiKeys()) {
       ApiKeys api = ApiKeys.forId(offered.apiKey());
@@ -280,7 +281,8 @@ class RequestCostTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void producing_and_browsing_malicious_compressed_batches_stays_within_the_cpu_and_memory_budget(Compression codec) throws IOException {
+  void producing_and_browsing_malicious_compressed_batches_stays_within_the_cpu_and_memory_budget(
+      Compression codec) throws IOException {
     prepare(true);
     String topic = codec.name();
     KIT.createTopic(topic, PARTITIONS);

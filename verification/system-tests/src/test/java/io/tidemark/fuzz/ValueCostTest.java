@@ -130,7 +130,8 @@ class ValueCostTest {
 
   @Test
   @Tag("long")
-  void java_records_with_colliding_hash_codes_are_rejected_as_keys_but_colliding_strings_are_decoded() {
+  void
+      java_records_with_colliding_hash_codes_are_rejected_as_keys_but_colliding_strings_are_decoded() {
     String seats =
         "[" + joined(ELEMENTS, i -> "{\"row\":" + i + ",\"number\":" + -31 * i + "}") + "]";
     String names = "{" + joined(ELEMENTS, i -> '"' + collidingText(i) + "\":1") + "}";
@@ -182,7 +183,9 @@ class ValueCostTest {
   /** The first factor makes the sums of the lists collide, and the second their hash codes. */
   @ParameterizedTest
   @ValueSource(ints = {-1, -31})
-  void equal_sets_with_colliding_hash_codes_and_different_iteration_order_are_compared_in_linear_time(int factor) {
+  void
+      equal_sets_with_colliding_hash_codes_and_different_iteration_order_are_compared_in_linear_time(
+          int factor) {
     Comparator<List<Integer>> ascending = Comparator.comparing(it -> it.get(0));
     List<Integer> ranks = new ArrayList<>(IntStream.range(0, ELEMENTS).boxed().toList());
     Collections.shuffle(ranks, random);
@@ -200,7 +203,8 @@ class ValueCostTest {
 
   @Test
   @Tag("long")
-  void decoding_cost_is_linear_for_every_collection_type_with_distinct_equal_or_hash_colliding_elements() {
+  void
+      decoding_cost_is_linear_for_every_collection_type_with_distinct_equal_or_hash_colliding_elements() {
     for (String type : CONTAINERS) {
       rejectionOf(Any.class, container(type, ELEMENTS, i -> tagged("Integer", "" + (i << 16))));
       rejectionOf(Any.class, container(type, ELEMENTS, i -> "null"));

@@ -75,8 +75,9 @@ class GroupKillTest {
 
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void a_consumer_group_reads_every_record_while_leaders_and_members_are_killed_and_one_member_stalls()
-      throws Exception {
+  void
+      a_consumer_group_reads_every_record_while_leaders_and_members_are_killed_and_one_member_stalls()
+          throws Exception {
     try (ForkedCluster started = new ForkedCluster(NODE_OPTIONS).start()) {
       cluster = started;
       group = new Group(cluster, ledger);

@@ -44,7 +44,9 @@ class TransactionKillTest {
   private Process application;
 
   @Test
-  void each_record_is_transformed_exactly_once_while_leaders_coordinators_and_the_application_are_killed() throws Exception {
+  void
+      each_record_is_transformed_exactly_once_while_leaders_coordinators_and_the_application_are_killed()
+          throws Exception {
     System.out.println("-Dtidemark.transaction-kill.seed=" + SEED);
     Random random = new Random(SEED);
     try (ForkedCluster cluster = new ForkedCluster(GroupKillTest.NODE_OPTIONS).start()) {

@@ -33,7 +33,8 @@ class HostsTest {
     "play, 2.14",
     "spring-boot, 2.21"
   })
-  void a_node_reads_its_writes_after_a_restart_in_each_framework_and_jvm_configuration(String host, String jackson) throws Exception {
+  void a_node_reads_its_writes_after_a_restart_in_each_framework_and_jvm_configuration(
+      String host, String jackson) throws Exception {
     assertThat(run(host)).contains("with Jackson " + jackson);
   }
 

@@ -36,7 +36,8 @@ class InterleavingsTest {
   private static final int INTERLEAVINGS = Integer.getInteger("tidemark.interleavings", 100);
 
   @Test
-  void lincheck_finds_no_thread_interleaving_that_loses_a_result_or_a_wakeup(@TempDir Path directory) throws Exception {
+  void lincheck_finds_no_thread_interleaving_that_loses_a_result_or_a_wakeup(
+      @TempDir Path directory) throws Exception {
     Path output = directory.resolve("output");
     // With one processor, the waiting threads of Lincheck do not spin, which is slow on a busy
     // host.

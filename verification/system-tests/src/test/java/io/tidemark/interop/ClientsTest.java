@@ -138,7 +138,8 @@ class ClientsTest {
 
   /** All run at once, because they must all be at the log's end before it grows. */
   @Test
-  void every_kafka_client_reads_a_compacted_log_to_the_end_and_then_receives_a_new_record() throws Exception {
+  void every_kafka_client_reads_a_compacted_log_to_the_end_and_then_receives_a_new_record()
+      throws Exception {
     List<String> survivors = CleanedTopic.create(brokers, "cleaned");
     String where = brokers.bootstrap() + " cleaned";
     Map<String, Program> clients = new TreeMap<>();
@@ -232,7 +233,9 @@ class ClientsTest {
   }
 
   @Test
-  void native_java_and_kcat_consumers_share_a_group_and_read_every_record_once_after_kcat_is_killed() throws Exception {
+  void
+      native_java_and_kcat_consumers_share_a_group_and_read_every_record_once_after_kcat_is_killed()
+          throws Exception {
     brokers.createTopic("shared", 6);
     Queue<String> natively = new ConcurrentLinkedQueue<>();
     Consumer.committableSource(reading().withGroupId("shared"), Subscriptions.topics("shared"))

@@ -33,7 +33,9 @@ class CompactionTesterTest {
   private final List<Program> testers = new ArrayList<>();
 
   @Test
-  void compaction_keeps_each_keys_last_value_with_every_compression_codec_while_each_node_is_killed_once() throws Exception {
+  void
+      compaction_keeps_each_keys_last_value_with_every_compression_codec_while_each_node_is_killed_once()
+          throws Exception {
     try (ForkedCluster brokers = KafkaTools.startTidemark()) {
       for (Compression codec : Compression.values()) {
         testers.add(

@@ -60,8 +60,9 @@ class ConnectAndStreamsTest {
   }
 
   @Test
-  void kafka_connect_and_streams_survive_a_group_coordinator_crash_and_restart_from_compacted_topics()
-      throws Exception {
+  void
+      kafka_connect_and_streams_survive_a_group_coordinator_crash_and_restart_from_compacted_topics()
+          throws Exception {
     try (Program one = worker(restPorts.get(0));
         Program two = worker(restPorts.get(1));
         Program streams = wordCount()) {

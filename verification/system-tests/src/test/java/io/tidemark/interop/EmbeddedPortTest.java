@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class EmbeddedPortTest {
   @Test
-  void an_application_that_embeds_the_kafka_port_can_use_its_own_older_kafka_client() throws Exception {
+  void an_application_that_embeds_the_kafka_port_can_use_its_own_older_kafka_client()
+      throws Exception {
     KafkaTools.classPath();
     List<Integer> ports = FreePorts.find(2);
     List<String> printed =

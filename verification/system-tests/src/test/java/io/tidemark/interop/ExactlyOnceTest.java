@@ -77,7 +77,9 @@ class ExactlyOnceTest {
   }
 
   @Test
-  void kafka_streams_and_a_transactional_copier_process_each_record_once_while_nodes_and_clients_are_killed() throws Exception {
+  void
+      kafka_streams_and_a_transactional_copier_process_each_record_once_while_nodes_and_clients_are_killed()
+          throws Exception {
     var producer =
         Producer.create(
             ProducerSettings.create(brokers.client(), Serializer.string(), Serializer.string()));

@@ -47,7 +47,9 @@ class LeaderKillTest {
   }
 
   @Test
-  void a_kafka_producers_acknowledged_records_are_stored_once_and_in_order_while_leaders_are_killed() throws Exception {
+  void
+      a_kafka_producers_acknowledged_records_are_stored_once_and_in_order_while_leaders_are_killed()
+          throws Exception {
     try (ForkedCluster brokers = KafkaTools.startTidemark()) {
       brokers.createTopic("verified", PARTITIONS);
       List<Written> acknowledged = writeWhileLeadersDie(brokers);

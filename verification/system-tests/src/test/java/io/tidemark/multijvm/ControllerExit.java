@@ -41,7 +41,8 @@ class ControllerExit {
 
   @Test
   @Order(1)
-  void after_the_controller_exits_its_successor_elects_new_leaders_and_shrinks_the_isrs() throws Exception {
+  void after_the_controller_exits_its_successor_elects_new_leaders_and_shrinks_the_isrs()
+      throws Exception {
     cluster.conduct(
         "the controller is replaced",
         () -> {

@@ -93,7 +93,8 @@ class CutOffLeader {
 
   @Test
   @Order(2)
-  void all_replicas_rejoin_the_isr_with_all_records_after_the_network_partition_heals() throws Exception {
+  void all_replicas_rejoin_the_isr_with_all_records_after_the_network_partition_heals()
+      throws Exception {
     cluster.conduct(
         "the first cut is healed",
         () -> {

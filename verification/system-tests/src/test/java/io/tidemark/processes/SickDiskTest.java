@@ -191,7 +191,8 @@ class SickDiskTest {
 
   @ParameterizedTest
   @EnumSource
-  void a_node_with_a_hung_slow_or_full_disk_leaves_the_isr_and_writes_continue(Fault fault) throws Exception {
+  void a_node_with_a_hung_slow_or_full_disk_leaves_the_isr_and_writes_continue(Fault fault)
+      throws Exception {
     strike(fault, false);
   }
 

@@ -92,7 +92,8 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_tries_to_join_each_member_in_turn_so_that_any_member_can_down_its_previous_incarnation() {
+  void
+      a_node_tries_to_join_each_member_in_turn_so_that_any_member_can_down_its_previous_incarnation() {
     recognize(List.of(2L, 3L));
 
     assertEquals(new Effect.Join("node-2"), decide(WANTS_TO_JOIN).get(0));
@@ -153,7 +154,8 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_claims_recognition_after_the_downing_time_if_a_listed_recognized_member_never_gossips() {
+  void
+      a_node_claims_recognition_after_the_downing_time_if_a_listed_recognized_member_never_gossips() {
     recognize(List.of(3L));
     View view = new View(Status.UP, Set.of(1L, 3L), Set.of(1L));
 
@@ -163,7 +165,8 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_that_lost_contact_with_the_recognized_members_neither_asks_to_be_added_nor_claims_recognition() {
+  void
+      a_node_that_lost_contact_with_the_recognized_members_neither_asks_to_be_added_nor_claims_recognition() {
     decide(up(1L, 3L));
     now += DOWNING_NANOS;
     decide(up(1L, 3L));
@@ -181,7 +184,8 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_downed_member_reports_only_its_own_removal_and_does_not_restart_when_it_is_then_excluded() {
+  void
+      a_downed_member_reports_only_its_own_removal_and_does_not_restart_when_it_is_then_excluded() {
     recognize(List.of(1L, 2L));
     decide(up(1L, 2L));
     View down = new View(Status.DOWN, Set.of(), Set.of());

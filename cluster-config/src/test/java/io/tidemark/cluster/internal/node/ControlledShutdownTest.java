@@ -33,7 +33,8 @@ class ControlledShutdownTest {
   }
 
   @Test
-  void controlled_shutdown_completes_when_the_broker_has_handed_over_its_leaderships() throws Exception {
+  void controlled_shutdown_completes_when_the_broker_has_handed_over_its_leaderships()
+      throws Exception {
     CompletableFuture<Done> end = controlledShutdown(new AtomicBoolean());
 
     node.expectMessageClass(NodeActor.Leave.class).replyTo().tell(new BrokerActor.Left());
@@ -42,7 +43,8 @@ class ControlledShutdownTest {
   }
 
   @Test
-  void controlled_shutdown_stops_waiting_for_the_controller_when_the_node_becomes_the_last_voter() throws Exception {
+  void controlled_shutdown_stops_waiting_for_the_controller_when_the_node_becomes_the_last_voter()
+      throws Exception {
     CompletableFuture<Done> waitsForController = controlledShutdown(new AtomicBoolean());
     AtomicBoolean isLast = new AtomicBoolean();
     CompletableFuture<Done> last = controlledShutdown(isLast);

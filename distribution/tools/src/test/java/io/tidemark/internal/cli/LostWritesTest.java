@@ -82,7 +82,9 @@ class LostWritesTest {
   }
 
   @Test
-  void fencing_tokens_and_revisions_keep_increasing_and_clients_continue_after_a_forced_quorum_recovery() throws IOException {
+  void
+      fencing_tokens_and_revisions_keep_increasing_and_clients_continue_after_a_forced_quorum_recovery()
+          throws IOException {
     cluster.awaitAssert(
         () ->
             assertEquals(
@@ -100,7 +102,9 @@ class LostWritesTest {
   }
 
   @Test
-  void fencing_tokens_and_revisions_keep_increasing_and_clients_continue_when_a_backup_is_restored_twice() throws IOException {
+  void
+      fencing_tokens_and_revisions_keep_increasing_and_clients_continue_when_a_backup_is_restored_twice()
+          throws IOException {
     Backup backup = await(cluster.client().admin().backups().take(progress -> {}));
     settings.put("tidemark.restore.from", settings.remove("tidemark.backup.url"));
     settings.put("tidemark.restore.time", backup.time().toString());

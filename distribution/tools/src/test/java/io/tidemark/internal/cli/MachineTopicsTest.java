@@ -279,7 +279,8 @@ class MachineTopicsTest {
   }
 
   @Test
-  void removing_a_state_machine_type_is_rejected_while_it_runs_or_has_parked_messages_or_undelivered_results() {
+  void
+      removing_a_state_machine_type_is_rejected_while_it_runs_or_has_parked_messages_or_undelivered_results() {
     var sender = forwarderTo(receiver(false));
     machines().init(receiver(true));
     var senders = machines().init(sender);

@@ -43,7 +43,8 @@ public class OvertakenStartTest {
   }
 
   @Test
-  void node_command_starts_a_new_actor_system_if_the_first_is_downed_during_startup() throws IOException {
+  void node_command_starts_a_new_actor_system_if_the_first_is_downed_during_startup()
+      throws IOException {
     List<Integer> ports = FreePorts.find(2);
     Path config =
         Files.writeString(

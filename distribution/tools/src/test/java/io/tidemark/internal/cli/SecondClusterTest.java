@@ -158,7 +158,9 @@ class SecondClusterTest {
   }
 
   @Test
-  void a_node_force_recovered_from_a_copied_directory_is_reported_as_a_copy_and_ignored_by_production_clients() throws IOException {
+  void
+      a_node_force_recovered_from_a_copied_directory_is_reported_as_a_copy_and_ignored_by_production_clients()
+          throws IOException {
     String copy = copyOf(1);
     assertEquals(0, Main.execute("quorum", "recover", "--force", copy));
     ActorSystem<Void> drill = startAlone(copy, FreePorts.find(1).get(0));
@@ -170,8 +172,9 @@ class SecondClusterTest {
   }
 
   @Test
-  void a_forked_node_at_a_production_voters_address_cannot_join_and_is_ignored_by_production_clients()
-      throws IOException {
+  void
+      a_forked_node_at_a_production_voters_address_cannot_join_and_is_ignored_by_production_clients()
+          throws IOException {
     String copy = copyOf(1);
     assertEquals(0, fork(copy));
     ActorSystem<Void> stranger = startAlone(copy, stopped.getInt(PORT));
@@ -200,7 +203,8 @@ class SecondClusterTest {
   }
 
   @Test
-  void a_forked_cluster_has_all_copied_records_and_takes_backups_under_a_new_cluster_id() throws IOException {
+  void a_forked_cluster_has_all_copied_records_and_takes_backups_under_a_new_cluster_id()
+      throws IOException {
     String first = copyOf(1);
     assertEquals(2, Main.execute("quorum", "fork", "--force", first), "it needs the store");
     assertEquals(2, Main.execute("quorum", "fork", "--force", "--backup", own.toString(), first));

@@ -54,7 +54,8 @@ class LedgerTest {
   }
 
   @Test
-  void a_restore_may_lose_only_a_suffix_of_the_writes_after_the_backup_and_lost_writes_must_not_reappear() {
+  void
+      a_restore_may_lose_only_a_suffix_of_the_writes_after_the_backup_and_lost_writes_must_not_reappear() {
     String first = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
     long backup = ledger.now();
     String second = "noted " + acknowledged(WriteKind.NOTE, "Done");

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs a few randomly chosen steps. The script {@code run} runs all steps. */
 class LifeTest {
   @Test
-  void stored_data_matches_the_acknowledged_writes_after_each_random_operational_step(@TempDir Path directory) {
+  void stored_data_matches_the_acknowledged_writes_after_each_random_operational_step(
+      @TempDir Path directory) {
     long seed = Long.parseLong(System.getProperty("life.seed", "" + new Random().nextInt(1 << 30)));
     String wanted = System.getProperty("life.steps", "few");
     Random random = new Random(seed);

@@ -40,7 +40,9 @@ class OrderServiceTest {
   }
 
   @Test
-  void customer_totals_stay_correct_when_a_node_is_killed_and_restarted_and_a_service_instance_stops() throws Exception {
+  void
+      customer_totals_stay_correct_when_a_node_is_killed_and_restarted_and_a_service_instance_stops()
+          throws Exception {
     TIDEMARK.createTopic(OrderService.ORDERS, OrdersExample.PARTITIONS);
     TIDEMARK.createTopic(OrderService.RECEIPTS, OrdersExample.PARTITIONS);
     List.of(1, 2, 3).forEach(this::start);

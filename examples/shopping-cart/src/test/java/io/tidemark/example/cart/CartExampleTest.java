@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Test;
 
 class CartExampleTest {
   @Test
-  void killing_a_node_loses_no_cart_item_keeps_the_read_model_exact_and_duplicates_no_order() throws Exception {
+  void killing_a_node_loses_no_cart_item_keeps_the_read_model_exact_and_duplicates_no_order()
+      throws Exception {
     CartExample.Outcome outcome = CartExample.run();
 
     assertEquals(CartExample.CARTS, outcome.intactCarts());

@@ -26,7 +26,8 @@ class RestoredShopTest {
   @TempDir private Path dir;
 
   @Test
-  void requests_sent_during_a_restore_see_the_restored_carts_and_each_order_is_published_once() throws Exception {
+  void requests_sent_during_a_restore_see_the_restored_carts_and_each_order_is_published_once()
+      throws Exception {
     // The variable may name a bucket in S3.
     String store =
         System.getenv().getOrDefault("TIDEMARK_TEST_STORE", dir.toString())

@@ -124,7 +124,8 @@ class AdminAsInKafkaTest {
         "cleanup.policy=compact, delete",
         "retention.ms= 5"
       })
-  void setting_values_with_different_case_or_extra_spaces_are_accepted(String setting) throws Exception {
+  void setting_values_with_different_case_or_extra_spaces_are_accepted(String setting)
+      throws Exception {
     assertNotNull(validate(setting).get());
   }
 
@@ -145,7 +146,8 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void describe_configs_returns_37_typed_topic_settings_that_can_all_be_written_back() throws Exception {
+  void describe_configs_returns_37_typed_topic_settings_that_can_all_be_written_back()
+      throws Exception {
     String topic = BROKERS.topic(1);
     Config config = settings(ConfigResource.Type.TOPIC, topic);
 
@@ -163,7 +165,8 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void incremental_alter_configs_rejects_invalid_changes_and_appends_to_a_list_setting() throws Exception {
+  void incremental_alter_configs_rejects_invalid_changes_and_appends_to_a_list_setting()
+      throws Exception {
     String topic = BROKERS.topic(1);
 
     assertFails(
@@ -175,7 +178,9 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void a_setting_equal_to_the_default_stays_a_topic_override_until_alter_configs_replaces_all_settings() throws Exception {
+  void
+      a_setting_equal_to_the_default_stays_a_topic_override_until_alter_configs_replaces_all_settings()
+          throws Exception {
     String topic = BROKERS.topic(1, "retention.bytes", "-1");
     assertEquals(ConfigSource.DYNAMIC_TOPIC_CONFIG, setting(topic, "retention.bytes").source());
 
@@ -209,7 +214,8 @@ class AdminAsInKafkaTest {
   }
 
   @Test
-  void create_topics_with_validate_only_describes_the_new_topic_and_rejects_an_existing_topic() throws Exception {
+  void create_topics_with_validate_only_describes_the_new_topic_and_rejects_an_existing_topic()
+      throws Exception {
     String topic = name();
     var result = validate(new NewTopic(topic, Optional.of(3), Optional.of((short) 2)));
 

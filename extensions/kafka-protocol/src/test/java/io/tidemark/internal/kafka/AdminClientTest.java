@@ -75,7 +75,8 @@ class AdminClientTest {
   }
 
   @Test
-  void create_topics_with_validate_only_checks_the_replication_factor_and_creates_no_topic() throws Exception {
+  void create_topics_with_validate_only_checks_the_replication_factor_and_creates_no_topic()
+      throws Exception {
     CreateTopicsOptions only = new CreateTopicsOptions().validateOnly(true);
     admin.createTopics(List.of(new NewTopic("checked", 1, (short) 1)), only).all().get();
     assertFails(
@@ -135,7 +136,8 @@ class AdminClientTest {
   }
 
   @Test
-  void list_offsets_finds_the_max_timestamp_and_describe_log_dirs_reports_the_log_size() throws Exception {
+  void list_offsets_finds_the_max_timestamp_and_describe_log_dirs_reports_the_log_size()
+      throws Exception {
     try (var producer = Clients.producer(PORT)) {
       for (long time : new long[] {5, 1_001, 1_000, 7}) {
         producer.send(new ProducerRecord<>("timed", 0, time, null, "x".repeat(1_000)));
@@ -210,7 +212,8 @@ class AdminClientTest {
   }
 
   @Test
-  void auto_created_topics_and_topics_without_a_partition_count_use_num_partitions() throws Exception {
+  void auto_created_topics_and_topics_without_a_partition_count_use_num_partitions()
+      throws Exception {
     try (var producer = Clients.producer(PORT)) {
       assertEquals(2, producer.partitionsFor("automatic").size());
     }
@@ -219,7 +222,8 @@ class AdminClientTest {
   }
 
   @Test
-  void max_message_bytes_above_the_frame_size_is_rejected_with_the_required_frame_size() throws Exception {
+  void max_message_bytes_above_the_frame_size_is_rejected_with_the_required_frame_size()
+      throws Exception {
     var size = new ConfigEntry("max.message.bytes", "10485760");
     KIT.createTopic("small", 1);
     var creation =

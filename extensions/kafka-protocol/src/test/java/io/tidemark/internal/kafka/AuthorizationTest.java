@@ -135,7 +135,8 @@ class AuthorizationTest {
   }
 
   @Test
-  void a_user_can_write_only_where_an_acl_allows_it_and_is_throttled_by_its_quota() throws Exception {
+  void a_user_can_write_only_where_an_acl_allows_it_and_is_throttled_by_its_quota()
+      throws Exception {
     try (Admin admin = Admin.create(as("admin"))) {
       admin.createAcls(List.of(writes(ResourceType.TOPIC, "ord"))).all().get();
     }
@@ -251,7 +252,8 @@ class AuthorizationTest {
   }
 
   @Test
-  void a_brokers_replication_throttle_is_set_and_removed_with_incremental_alter_configs() throws Exception {
+  void a_brokers_replication_throttle_is_set_and_removed_with_incremental_alter_configs()
+      throws Exception {
     var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
     var rate = new ConfigEntry("follower.replication.throttled.rate", "1000");
     var ofLogDirs = new ConfigEntry("replica.alter.log.dirs.io.max.bytes.per.second", null);

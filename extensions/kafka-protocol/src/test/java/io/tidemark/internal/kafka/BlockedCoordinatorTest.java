@@ -62,7 +62,8 @@ class BlockedCoordinatorTest {
   }
 
   @Test
-  void an_offset_commit_larger_than_the_frame_size_is_rejected_and_a_smaller_commit_still_succeeds() throws Exception {
+  void an_offset_commit_larger_than_the_frame_size_is_rejected_and_a_smaller_commit_still_succeeds()
+      throws Exception {
     KIT.createTopic("wide", 25);
 
     Throwable failure = assertThrows(ExecutionException.class, commit("large", 25)::get).getCause();
@@ -74,7 +75,8 @@ class BlockedCoordinatorTest {
   }
 
   @Test
-  void a_group_consumes_again_after_an_operator_aborts_a_hanging_transaction_with_its_offsets() throws Exception {
+  void a_group_consumes_again_after_an_operator_aborts_a_hanging_transaction_with_its_offsets()
+      throws Exception {
     KIT.createTopic("in", 1);
     KIT.createTopic("out", 1);
     var copier = Clients.producer(PORT, "transactional.id", "copier");

@@ -64,7 +64,8 @@ class BlockedDispatcherTest {
   }
 
   @Test
-  void a_transaction_commits_while_the_application_blocks_the_shared_dispatchers() throws Exception {
+  void a_transaction_commits_while_the_application_blocks_the_shared_dispatchers()
+      throws Exception {
     String topic = BROKERS.topic(1);
     try (var producer = BROKERS.transactional(name())) {
       producer.beginTransaction();
@@ -77,7 +78,8 @@ class BlockedDispatcherTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void a_group_consumes_and_commits_while_the_application_blocks_the_shared_dispatchers(String protocol) throws Exception {
+  void a_group_consumes_and_commits_while_the_application_blocks_the_shared_dispatchers(
+      String protocol) throws Exception {
     String topic = BROKERS.topicWithRecords(1, 1);
     String group = name();
     try (var consumer = BROKERS.consumer(group, protocol)) {
@@ -90,7 +92,8 @@ class BlockedDispatcherTest {
   }
 
   @Test
-  void an_empty_fetch_returns_after_max_wait_while_the_application_blocks_the_shared_dispatchers() throws Exception {
+  void an_empty_fetch_returns_after_max_wait_while_the_application_blocks_the_shared_dispatchers()
+      throws Exception {
     String topic = BROKERS.topic(1);
     var first = new FetchPartition().setPartitionMaxBytes(1_000);
     var fetch =
@@ -106,7 +109,8 @@ class BlockedDispatcherTest {
   }
 
   @Test
-  void admin_requests_succeed_while_the_application_blocks_the_shared_dispatchers() throws Exception {
+  void admin_requests_succeed_while_the_application_blocks_the_shared_dispatchers()
+      throws Exception {
     String topic = BROKERS.topicWithRecords(1, 2);
     var partition = new TopicPartition(topic, 0);
     var admin = BROKERS.admin();
@@ -120,7 +124,8 @@ class BlockedDispatcherTest {
   }
 
   @Test
-  void repeated_compactions_complete_while_the_application_blocks_the_shared_dispatchers() throws Exception {
+  void repeated_compactions_complete_while_the_application_blocks_the_shared_dispatchers()
+      throws Exception {
     String topic = BROKERS.topic(1, "cleanup.policy", "compact");
     var client = TidemarkClient.connect(BROKERS.kit().system(), BROKERS.kit().addresses());
     try (var producer = BROKERS.producer()) {

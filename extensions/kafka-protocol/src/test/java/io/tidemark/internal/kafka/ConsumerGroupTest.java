@@ -124,8 +124,8 @@ class ConsumerGroupTest {
 
   @ParameterizedTest
   @EnumSource
-  void two_consumers_share_the_partitions_and_one_takes_over_all_when_the_other_leaves(Protocol protocol)
-      throws InterruptedException {
+  void two_consumers_share_the_partitions_and_one_takes_over_all_when_the_other_leaves(
+      Protocol protocol) throws InterruptedException {
     String topic = "shared-" + protocol;
     KIT.createTopic(topic, PARTITIONS);
     List<String> all = new ArrayList<>(produce(topic, 0, 60));
@@ -191,7 +191,8 @@ class ConsumerGroupTest {
 
   @ParameterizedTest
   @EnumSource(names = {"EAGER", "COOPERATIVE", "KIP_848"})
-  void a_native_consumer_and_a_kafka_consumer_share_a_group_and_read_each_record_once(Protocol protocol) throws Exception {
+  void a_native_consumer_and_a_kafka_consumer_share_a_group_and_read_each_record_once(
+      Protocol protocol) throws Exception {
     String name = "mixed-" + protocol;
     KIT.createTopic(name, PARTITIONS);
     List<String> natively = Collections.synchronizedList(new ArrayList<>());

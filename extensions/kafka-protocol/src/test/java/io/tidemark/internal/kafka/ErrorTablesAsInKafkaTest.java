@@ -76,7 +76,9 @@ class ErrorTablesAsInKafkaTest {
   }
 
   @Test
-  void offset_commit_errors_match_kafkas_table_by_group_state_member_id_instance_id_version_and_epoch() throws Exception {
+  void
+      offset_commit_errors_match_kafkas_table_by_group_state_member_id_instance_id_version_and_epoch()
+          throws Exception {
     var producer = new WireProducer(COORDINATORS, false);
     producer.init(LONG_MS);
     List<String> rows = new ArrayList<>();
@@ -241,7 +243,8 @@ class ErrorTablesAsInKafkaTest {
   }
 
   @Test
-  void transaction_errors_match_kafkas_table_by_state_protocol_producer_epoch_and_request() throws Exception {
+  void transaction_errors_match_kafkas_table_by_state_protocol_producer_epoch_and_request()
+      throws Exception {
     Member outsider = Member.ofUnknownGroup().as("", -1);
     Node leader = BROKERS.describe(new TopicPartition(topic, 0)).leader();
     List<ToIntFunction<WireProducer>> requests =

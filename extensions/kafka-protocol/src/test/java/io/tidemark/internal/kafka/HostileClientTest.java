@@ -181,8 +181,9 @@ class HostileClientTest {
   }
 
   @Test
-  void a_connection_beyond_max_connections_is_closed_and_new_connections_succeed_after_others_close()
-      throws IOException {
+  void
+      a_connection_beyond_max_connections_is_closed_and_new_connections_succeed_after_others_close()
+          throws IOException {
     awaitRoom("before");
     List<Socket> sockets = new ArrayList<>();
     // Those of other tests may not be gone yet.

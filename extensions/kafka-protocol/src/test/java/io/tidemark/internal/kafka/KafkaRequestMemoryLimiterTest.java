@@ -51,7 +51,8 @@ class KafkaRequestMemoryLimiterTest {
 
   @Test
   @Tag("long")
-  void requests_that_wait_for_memory_get_responses_in_order_and_release_the_memory() throws IOException {
+  void requests_that_wait_for_memory_get_responses_in_order_and_release_the_memory()
+      throws IOException {
     for (Socket socket : List.of(describeGroups(3_500, 2), describeGroups(3_500, 2))) {
       try (DataInputStream in = new DataInputStream(socket.getInputStream())) {
         for (int number = 0; number < 2; number++) {

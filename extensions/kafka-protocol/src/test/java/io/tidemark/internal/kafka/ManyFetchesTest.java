@@ -60,7 +60,8 @@ class ManyFetchesTest {
   }
 
   @Test
-  void fetches_waiting_for_min_bytes_return_early_when_their_records_exceed_the_memory_limit() throws Exception {
+  void fetches_waiting_for_min_bytes_return_early_when_their_records_exceed_the_memory_limit()
+      throws Exception {
     var threads = Executors.newCachedThreadPool();
     var answers = new ExecutorCompletionService<Integer>(threads);
     for (int i = 0; i < 40; i++) {

@@ -72,7 +72,8 @@ class ManyProducersTest {
   }
 
   @Test
-  void acks_0_producers_that_exceed_the_leaders_memory_lose_no_records_and_keep_their_order() throws Exception {
+  void acks_0_producers_that_exceed_the_leaders_memory_lose_no_records_and_keep_their_order()
+      throws Exception {
     KIT.createTopic("orders", 1);
     var reader = await(KIT.client().reader("orders", 0));
     var threads = Executors.newCachedThreadPool();

@@ -123,7 +123,8 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_compacted_topic_rejects_a_batch_with_the_indexes_of_its_keyless_records() throws Exception {
+  void a_compacted_topic_rejects_a_batch_with_the_indexes_of_its_keyless_records()
+      throws Exception {
     String topic = BROKERS.topic(1, "cleanup.policy", "compact");
     var keyed = new SimpleRecord(1, new byte[1], new byte[1]);
     var keyless = new SimpleRecord(1, null, new byte[1]);
@@ -213,7 +214,8 @@ class RecordsAsInKafkaTest {
 
   /** The error must not be CORRUPT_MESSAGE, because clients would retry the batch. */
   @Test
-  void a_batch_with_a_valid_checksum_but_a_wrong_record_count_is_rejected_as_invalid_record() throws Exception {
+  void a_batch_with_a_valid_checksum_but_a_wrong_record_count_is_rejected_as_invalid_record()
+      throws Exception {
     assertEquals(
         Errors.INVALID_RECORD, produce(BROKERS.topic(1), batch(1, 2).putInt(RECORD_COUNT, 3)));
   }
@@ -230,7 +232,8 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void offset_for_leader_epoch_returns_an_undefined_end_offset_for_a_future_epoch() throws Exception {
+  void offset_for_leader_epoch_returns_an_undefined_end_offset_for_a_future_epoch()
+      throws Exception {
     String topic = BROKERS.topicWithRecords(1, 1);
     var request = new OffsetForLeaderEpochRequestData().setReplicaId(-1);
     request
@@ -315,7 +318,8 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
-  void a_fetch_does_not_wait_for_min_bytes_if_a_partition_has_more_than_partition_max_bytes() throws Exception {
+  void a_fetch_does_not_wait_for_min_bytes_if_a_partition_has_more_than_partition_max_bytes()
+      throws Exception {
     String topic = topicWithBatches(3, 0);
     Duration wait = Duration.ofSeconds(30);
     var request = new FetchRequestData().setMinBytes(120_000).setMaxWaitMs((int) wait.toMillis());

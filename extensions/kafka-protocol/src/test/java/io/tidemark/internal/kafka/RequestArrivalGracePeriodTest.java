@@ -20,7 +20,8 @@ class RequestArrivalGracePeriodTest {
   }
 
   @Test
-  void after_one_request_exceeds_its_grace_period_other_connections_temporarily_get_no_grace_period() {
+  void
+      after_one_request_exceeds_its_grace_period_other_connections_temporarily_get_no_grace_period() {
     arriving.hoardedBytes("a", BYTES, true, 0);
 
     assertEquals(BYTES, arriving.hoardedBytes("a", BYTES, true, GRACE_NANOS + 1));

@@ -42,7 +42,8 @@ class TransactionsAsInKafkaTest {
 
   /** KIP-664: find-hanging and abort begin with this request. */
   @Test
-  void describe_producers_shows_an_open_transaction_on_the_groups_offsets_partition() throws Exception {
+  void describe_producers_shows_an_open_transaction_on_the_groups_offsets_partition()
+      throws Exception {
     TopicPartition input = new TopicPartition(BROKERS.topic(1), 0);
     String group = name();
     TopicPartition log = BROKERS.partitionOf(group);
@@ -69,7 +70,8 @@ class TransactionsAsInKafkaTest {
    * Each start of this producer has a new transactional id, so only the time-out ends the old one.
    */
   @Test
-  void pending_offsets_of_a_dead_producer_are_discarded_at_the_transaction_timeout() throws Exception {
+  void pending_offsets_of_a_dead_producer_are_discarded_at_the_transaction_timeout()
+      throws Exception {
     TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 3), 0);
     String group = name();
     try (var consumer = BROKERS.consumer(group, "classic")) {

@@ -31,7 +31,8 @@ class FrozenCallsTest {
   private final List<String> lines = new ArrayList<>();
 
   @Test
-  void embedded_requests_and_responses_are_encoded_and_decoded_as_in_the_first_release() throws IOException {
+  void embedded_requests_and_responses_are_encoded_and_decoded_as_in_the_first_release()
+      throws IOException {
     Stream.of(
             MachineCall.class,
             Delivery.class,

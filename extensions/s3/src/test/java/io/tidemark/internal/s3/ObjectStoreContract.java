@@ -53,7 +53,8 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void put_stores_the_remaining_bytes_of_heap_direct_and_read_only_buffers_without_consuming_them() {
+  void
+      put_stores_the_remaining_bytes_of_heap_direct_and_read_only_buffers_without_consuming_them() {
     List<ByteBuffer> parts =
         List.of(
             UTF_8.encode("..ab..").position(1).slice().position(1).limit(3),

@@ -76,7 +76,8 @@ class S3ExceptionTranslatorTest {
     "301, PermanentRedirect, add ?region=NAME",
     "403, QuotaExceeded, answers with QuotaExceeded: full"
   })
-  void s3_error_responses_are_translated_into_explanatory_messages(int status, String code, String explanation) {
+  void s3_error_responses_are_translated_into_explanatory_messages(
+      int status, String code, String explanation) {
     answer(status, "<Error><Code>" + code + "</Code><Message>full</Message></Error>", 0);
 
     assertReadFailsWith(explanation, 0);

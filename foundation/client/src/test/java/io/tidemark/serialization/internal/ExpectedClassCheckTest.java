@@ -45,7 +45,8 @@ class ExpectedClassCheckTest {
   }
 
   @Test
-  void a_record_that_names_an_unexpected_class_or_serializer_is_rejected_before_deserialization() throws Exception {
+  void a_record_that_names_an_unexpected_class_or_serializer_is_rejected_before_deserialization()
+      throws Exception {
     ActorTestKit kit =
         ActorTestKit.create(
             ConfigFactory.parseString(

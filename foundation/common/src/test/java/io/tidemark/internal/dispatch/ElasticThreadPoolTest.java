@@ -71,7 +71,9 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void a_queue_at_its_thread_limit_blocks_neither_other_queues_nor_the_results_that_its_tasks_await() throws Exception {
+  void
+      a_queue_at_its_thread_limit_blocks_neither_other_queues_nor_the_results_that_its_tasks_await()
+          throws Exception {
     CountDownLatch entered = new CountDownLatch(ElasticThreadPool.LANE_THREADS);
     for (int i = 0; i < ElasticThreadPool.LANE_THREADS + 10; i++) {
       lane.execute(
@@ -90,7 +92,8 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  void many_queues_of_blocked_external_calls_starve_neither_callbacks_nor_other_calls() throws Exception {
+  void many_queues_of_blocked_external_calls_starve_neither_callbacks_nor_other_calls()
+      throws Exception {
     for (int i = 0; i < 10; i++) {
       ElasticThreadPool.TaskQueue calls = pool.newCallLane();
       for (int task = 0; task < 64; task++) {

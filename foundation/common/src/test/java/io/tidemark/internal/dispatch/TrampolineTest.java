@@ -133,45 +133,48 @@ class TrampolineTest {
     assertEquals(List.of("next"), done);
   }
 
-@Test
-void an_action_that_several_tasks_defer_runs_once_after_the_last_task() {
-  Runnable flush = () -> done.add("flush");
+  @Test
+  void an_action_that_several_tasks_defer_runs_once_after_the_last_task() {
+    Runnable flush = () -> done.add("flush");
 
-  run(() -> {
-    Trampoline.defer(flush);
-    Trampoline.offer(() -> Trampoline.defer(flush), pool::add);
-    offer("last task");
-  });
+    run(
+        () -> {
+          Trampoline.defer(flush);
+          Trampoline.offer(() -> Trampoline.defer(flush), pool::add);
+          offer("last task");
+        });
 
-  assertEquals(List.of("last task", "flush"), done);
-}
+    assertEquals(List.of("last task", "flush"), done);
+  }
 
-@Test
-void a_deferred_action_runs_at_once_outside_a_trampoline() {
-  Trampoline.defer(() -> done.add("flush"));
-
-  assertEquals(List.of("flush"), done);
-}
-
-@Test
-void a_deferred_action_does_not_wait_for_further_tasks_once_the_time_is_used_up() {
-  run(() -> {
+  @Test
+  void a_deferred_action_runs_at_once_outside_a_trampoline() {
     Trampoline.defer(() -> done.add("flush"));
-    offer("next task");
-    useUpTheTime();
-  });
 
-  assertEquals(List.of("flush", "next task"), done);
-}
+    assertEquals(List.of("flush"), done);
+  }
 
-@Test
-void a_nested_trampoline_leaves_its_tasks_to_the_enclosing_one() {
-  run(() -> {
-    run(() -> offer("nested"));
-    assertEquals(List.of(), done);
-    assertTrue(offer("later"));
-  });
+  @Test
+  void a_deferred_action_does_not_wait_for_further_tasks_once_the_time_is_used_up() {
+    run(
+        () -> {
+          Trampoline.defer(() -> done.add("flush"));
+          offer("next task");
+          useUpTheTime();
+        });
 
-  assertEquals(List.of("nested", "later"), done);
-}
+    assertEquals(List.of("flush", "next task"), done);
+  }
+
+  @Test
+  void a_nested_trampoline_leaves_its_tasks_to_the_enclosing_one() {
+    run(
+        () -> {
+          run(() -> offer("nested"));
+          assertEquals(List.of(), done);
+          assertTrue(offer("later"));
+        });
+
+    assertEquals(List.of("nested", "later"), done);
+  }
 }

@@ -127,7 +127,8 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @CsvSource({"-1,1", "0,-1", "0,2", "-2147483648,0", "5,7"})
-  void a_record_count_that_contradicts_the_last_offset_delta_is_rejected(int lastOffsetDelta, int count) {
+  void a_record_count_that_contradicts_the_last_offset_delta_is_rejected(
+      int lastOffsetDelta, int count) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a");
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
     bytes.putInt(BatchLayout.RECORD_COUNT, count);

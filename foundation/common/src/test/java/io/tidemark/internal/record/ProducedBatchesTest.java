@@ -178,7 +178,8 @@ class ProducedBatchesTest {
 
   @ParameterizedTest
   @EnumSource
-  void validation_corrects_the_max_timestamp_and_attribute_flags_on_a_copy_of_the_batch(Compression compression) {
+  void validation_corrects_the_max_timestamp_and_attribute_flags_on_a_copy_of_the_batch(
+      Compression compression) {
     RecordBatchBuilder builder = new RecordBatchBuilder(compression, 16);
     List.of(10L, 30L, 20L).forEach(time -> builder.append(time, null, null, List.of()));
     ByteBuffer right = builder.build(0, -1);

@@ -40,7 +40,8 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 300)
-  void the_size_estimate_is_an_upper_bound_before_an_append_and_exact_before_the_build(@ForAll("records") List<Record> records) {
+  void the_size_estimate_is_an_upper_bound_before_an_append_and_exact_before_the_build(
+      @ForAll("records") List<Record> records) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 0);
     for (Record r : records) {
       int alone = RecordBatchBuilder.bytesOfOne(r.key(), r.value(), r.headers());

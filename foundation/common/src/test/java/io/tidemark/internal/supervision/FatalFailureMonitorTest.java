@@ -48,7 +48,8 @@ class FatalFailureMonitorTest {
   }
 
   @Test
-  void an_exception_in_an_actor_with_the_fail_node_policy_fails_the_node_and_is_named_as_the_reason() {
+  void
+      an_exception_in_an_actor_with_the_fail_node_policy_fails_the_node_and_is_named_as_the_reason() {
     spawn(ActorFailurePolicy.FAIL_NODE, worker).tell(FatalFailureMonitorTest::bug);
 
     assertEquals(

@@ -35,7 +35,8 @@ class RetryTest {
   }
 
   @Test
-  void in_flight_requests_are_bounded_and_a_request_removed_by_a_timeout_callback_does_not_time_out_too() {
+  void
+      in_flight_requests_are_bounded_and_a_request_removed_by_a_timeout_callback_does_not_time_out_too() {
     InFlightRequests<String> calls = new InFlightRequests<>(new RequestIdGenerator(0), 2);
     calls.add("first", 10);
     long second = calls.add("second", 10).id();

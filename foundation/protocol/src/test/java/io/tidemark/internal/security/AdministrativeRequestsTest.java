@@ -125,7 +125,8 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void a_discard_timer_command_is_audited_even_after_ordinary_and_malformed_commands_in_its_batch() {
+  void
+      a_discard_timer_command_is_audited_even_after_ordinary_and_malformed_commands_in_its_batch() {
     assertThat(
             passes(
                 GUEST,
@@ -195,7 +196,8 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void only_operators_may_change_internal_topics_and_no_client_may_use_an_outbox_transactional_id() {
+  void
+      only_operators_may_change_internal_topics_and_no_client_may_use_an_outbox_transactional_id() {
     assertThat(gate.allows(OPERATOR, RequiredPermission.transactionalId(Operation.WRITE, OUTBOX)))
         .isFalse();
     for (String topic :

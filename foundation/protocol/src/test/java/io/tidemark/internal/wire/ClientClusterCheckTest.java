@@ -31,7 +31,8 @@ class ClientClusterCheckTest {
   }
 
   @Test
-  void a_client_switches_to_a_recovered_or_restored_cluster_only_when_its_current_cluster_is_gone() {
+  void
+      a_client_switches_to_a_recovered_or_restored_cluster_only_when_its_current_cluster_is_gone() {
     assertTrue(accepts(FIRST, 0, null, false));
 
     assertFalse(accepts(FIRST, 5, null, false));

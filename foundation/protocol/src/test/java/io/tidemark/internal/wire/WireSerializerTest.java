@@ -163,7 +163,8 @@ class WireSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void serializing_into_a_little_endian_buffer_gives_the_same_bytes_and_keeps_the_byte_order(ReplicaMessage.Data message) {
+  void serializing_into_a_little_endian_buffer_gives_the_same_bytes_and_keeps_the_byte_order(
+      ReplicaMessage.Data message) {
     ByteBuffer lent = ByteBuffer.allocate(4_096).order(ByteOrder.LITTLE_ENDIAN);
 
     serializer.toBinary(message, lent);

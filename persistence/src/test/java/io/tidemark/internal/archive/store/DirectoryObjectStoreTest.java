@@ -109,8 +109,9 @@ class DirectoryObjectStoreTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void swapping_a_folder_for_a_symlink_or_named_pipe_neither_blocks_the_store_nor_exposes_outside_files(@TempDir Path outside)
-      throws Exception {
+  void
+      swapping_a_folder_for_a_symlink_or_named_pipe_neither_blocks_the_store_nor_exposes_outside_files(
+          @TempDir Path outside) throws Exception {
     Files.writeString(outside.resolve("secret"), "text");
     Files.createSymbolicLink(dir.resolve("link"), outside);
     assertEquals(0, new ProcessBuilder("mkfifo", dir.resolve("pipe").toString()).start().waitFor());

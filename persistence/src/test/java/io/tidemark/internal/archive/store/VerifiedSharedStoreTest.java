@@ -36,8 +36,7 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void uploads_and_listings_fail_while_the_shared_directory_is_unmounted()
-      throws IOException {
+  void uploads_and_listings_fail_while_the_shared_directory_is_unmounted() throws IOException {
     VerifiedSharedStore store = storeOf(1, true);
     storeOf(2, true).announce();
     store.put(FOLDER + "first", List.of());
@@ -86,7 +85,8 @@ class VerifiedSharedStoreTest {
   }
 
   @Test
-  void a_stale_listing_overtaken_by_another_upload_does_not_fail_the_check_that_the_store_is_shared() {
+  void
+      a_stale_listing_overtaken_by_another_upload_does_not_fail_the_check_that_the_store_is_shared() {
     AtomicInteger looks = new AtomicInteger();
     AtomicReference<VerifiedSharedStore> store = new AtomicReference<>();
     DirectoryObjectStore mount = new DirectoryObjectStore(disk.resolve("mount"));

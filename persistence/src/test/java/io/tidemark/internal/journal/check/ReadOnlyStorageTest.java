@@ -87,7 +87,8 @@ class ReadOnlyStorageTest {
   }
 
   @Test
-  void checking_an_intact_log_visits_all_undeleted_entries_and_finds_no_damage() throws IOException {
+  void checking_an_intact_log_visits_all_undeleted_entries_and_finds_no_damage()
+      throws IOException {
     for (int i = 1; i <= 40; i++) {
       fixture.commit("a", i, i + "-" + "x".repeat(700));
     }
@@ -242,7 +243,8 @@ class ReadOnlyStorageTest {
   }
 
   @Test
-  void missing_segments_and_an_unreadable_log_checkpoint_are_reported_as_damage() throws IOException {
+  void missing_segments_and_an_unreadable_log_checkpoint_are_reported_as_damage()
+      throws IOException {
     for (int i = 1; i <= 20; i++) {
       fixture.commit("a", i, "x".repeat(700));
     }
@@ -340,7 +342,8 @@ class ReadOnlyStorageTest {
   }
 
   @Test
-  void a_log_folder_without_its_persistence_id_file_is_reported_and_unrelated_folders_are_ignored() throws IOException {
+  void a_log_folder_without_its_persistence_id_file_is_reported_and_unrelated_folders_are_ignored()
+      throws IOException {
     String longId = "x".repeat(300);
     fixture.commit(longId, 1, "one");
     Path folder = directory.resolve("journal").resolve(LogFolderNames.encode(longId));

@@ -166,8 +166,8 @@ class StorageScrubberTest {
   }
 
   @Test
-  void a_deleted_segment_is_reported_as_damage_even_while_its_file_handle_is_open(@TempDir Path journal)
-      throws IOException {
+  void a_deleted_segment_is_reported_as_damage_even_while_its_file_handle_is_open(
+      @TempDir Path journal) throws IOException {
     LogFixture logs = new LogFixture(journal);
     logs.commit("a", 1, "entry");
     logs.read("a", 1);

@@ -1,17 +1,17 @@
 package io.tidemark.internal.journal.commit;
 
-import java.io.UncheckedIOException;
-import io.tidemark.internal.dispatch.Trampoline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,7 +98,8 @@ class JournalWriterTest {
   }
 
   @Test
-  void writes_of_many_persistence_ids_on_several_writer_threads_are_all_acknowledged_and_readable() throws Exception {
+  void writes_of_many_persistence_ids_on_several_writer_threads_are_all_acknowledged_and_readable()
+      throws Exception {
     WriteQueueLimits limits = new WriteQueueLimits(100, 1 << 20, Duration.ofDays(1));
     JournalWriterPool all =
         new JournalWriterPool(
@@ -122,7 +123,8 @@ class JournalWriterTest {
   }
 
   @Test
-  void with_flush_policy_os_a_write_is_acknowledged_and_left_for_the_periodic_flush() throws Exception {
+  void with_flush_policy_os_a_write_is_acknowledged_and_left_for_the_periodic_flush()
+      throws Exception {
     await(write(writer(FlushPolicy.OS, TWO_ENTRIES), "a", 1));
 
     assertEquals(List.of(fixture.log("a")), unforced);
@@ -130,7 +132,8 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_write_with_a_duplicate_sequence_number_is_rejected_and_the_next_write_succeeds() throws Exception {
+  void a_write_with_a_duplicate_sequence_number_is_rejected_and_the_next_write_succeeds()
+      throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     CompletableFuture<Object> first = write(writer, "a", 1);
@@ -250,7 +253,8 @@ class JournalWriterTest {
   }
 
   @Test
-  void with_flush_policy_each_commit_an_acknowledged_write_is_flushed_before_the_next_write() throws Exception {
+  void with_flush_policy_each_commit_an_acknowledged_write_is_flushed_before_the_next_write()
+      throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     for (int sequenceNr = 1; sequenceNr <= 4; sequenceNr++) {
       await(write(writer, "a", sequenceNr));
@@ -262,22 +266,27 @@ class JournalWriterTest {
     assertEquals(List.of(0L, 1L, 2L, 3L), forcedBefore);
   }
 
-@Test
-void deferred_messages_are_sent_before_a_write_on_the_callers_thread_can_block() throws Exception {
-  JournalWriter writer = writer(FlushPolicy.OS, TWO_ENTRIES);
-  writer.commit().recover("a");
-  fixture.logs().log("a").append(fixture.entries("a", 1, "creates the file"), /* zeroAhead= */ false);
-  List<String> steps = new ArrayList<>();
+  @Test
+  void deferred_messages_are_sent_before_a_write_on_the_callers_thread_can_block()
+      throws Exception {
+    JournalWriter writer = writer(FlushPolicy.OS, TWO_ENTRIES);
+    writer.commit().recover("a");
+    fixture
+        .logs()
+        .log("a")
+        .append(fixture.entries("a", 1, "creates the file"), /* zeroAhead= */ false);
+    List<String> steps = new ArrayList<>();
 
-  Trampoline.run(() -> {
-    Trampoline.defer(() -> steps.add("sent"));
-    try {
-      writer.commitNow(List.of(fixture.entries("a", 2, "entry")), () -> steps.add("written"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  });
+    Trampoline.run(
+        () -> {
+          Trampoline.defer(() -> steps.add("sent"));
+          try {
+            writer.commitNow(List.of(fixture.entries("a", 2, "entry")), () -> steps.add("written"));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
 
-  assertEquals(List.of("sent", "written"), steps);
-}
+    assertEquals(List.of("sent", "written"), steps);
+  }
 }

@@ -36,7 +36,8 @@ class ManyIdsTest {
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
-  void ten_thousand_persistence_ids_are_written_and_read_under_a_ulimit_of_1024_open_files() throws Exception {
+  void ten_thousand_persistence_ids_are_written_and_read_under_a_ulimit_of_1024_open_files()
+      throws Exception {
     writeAndRead(10_000, 512, 1024);
   }
 

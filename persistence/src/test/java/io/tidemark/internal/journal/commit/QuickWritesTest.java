@@ -50,7 +50,8 @@ class QuickWritesTest {
 
   /** An application's actor may persist hundreds of events at once. */
   @Test
-  void the_size_limit_for_writing_on_the_callers_thread_applies_to_the_sum_of_a_requests_writes() throws IOException {
+  void the_size_limit_for_writing_on_the_callers_thread_applies_to_the_sum_of_a_requests_writes()
+      throws IOException {
     SegmentLogRegistry logs =
         new SegmentLogRegistry(directory, LARGE, 8, StorageMetrics.NONE, Runnable::run);
     commit(logs).now(List.of(LogFixture.encoded("a", 1, "first")));

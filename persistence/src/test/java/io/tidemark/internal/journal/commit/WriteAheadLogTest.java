@@ -102,7 +102,8 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void group_commits_are_replayed_from_the_write_ahead_file_after_a_power_loss() throws IOException {
+  void group_commits_are_replayed_from_the_write_ahead_file_after_a_power_loss()
+      throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     loseSegmentContents();
@@ -115,7 +116,8 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_group_commit_of_a_single_log_or_of_large_writes_bypasses_the_write_ahead_file() throws IOException {
+  void a_group_commit_of_a_single_log_or_of_large_writes_bypasses_the_write_ahead_file()
+      throws IOException {
     commit(task("a", 1, "a1"));
     assertFalse(Files.exists(ahead));
 
@@ -126,7 +128,8 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_single_write_soon_after_a_multi_log_group_commit_also_uses_the_write_ahead_file() throws IOException {
+  void a_single_write_soon_after_a_multi_log_group_commit_also_uses_the_write_ahead_file()
+      throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"));
     loseSegmentContents();
@@ -167,7 +170,8 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries() throws IOException {
+  void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries()
+      throws IOException {
     int next = 1;
     for (boolean settled : List.of(true, false)) {
       for (int i = 0; i < 250; i++, next++) {
@@ -213,7 +217,8 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void logs_are_flushed_individually_when_the_write_ahead_directory_cannot_be_created() throws IOException {
+  void logs_are_flushed_individually_when_the_write_ahead_directory_cannot_be_created()
+      throws IOException {
     Files.writeString(ahead, "not a directory");
 
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
@@ -344,7 +349,9 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void failures_to_write_checkpoint_index_and_write_ahead_files_are_reported_as_background_failures() throws IOException {
+  void
+      failures_to_write_checkpoint_index_and_write_ahead_files_are_reported_as_background_failures()
+          throws IOException {
     BackgroundFailures failures = new BackgroundFailures(() -> 0);
     fixture.logs().reportTo(failures);
     files.reportTo(failures);

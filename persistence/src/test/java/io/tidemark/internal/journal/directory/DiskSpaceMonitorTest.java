@@ -56,7 +56,8 @@ class DiskSpaceMonitorTest {
   }
 
   @Test
-  void the_reserve_file_is_deleted_on_a_full_disk_and_recreated_when_space_is_free() throws IOException {
+  void the_reserve_file_is_deleted_on_a_full_disk_and_recreated_when_space_is_free()
+      throws IOException {
     assertEquals(RESERVED, Files.size(reserve));
 
     disk.free(0);

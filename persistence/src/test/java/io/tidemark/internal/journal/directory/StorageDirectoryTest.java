@@ -46,7 +46,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_new_directory_has_owner_only_permissions_and_keeps_its_id_when_reopened() throws IOException {
+  void a_new_directory_has_owner_only_permissions_and_keeps_its_id_when_reopened()
+      throws IOException {
     UUID id;
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       id = directory.directoryId();
@@ -126,7 +127,8 @@ class StorageDirectoryTest {
 
   @Test
   @Tag("long")
-  void opening_a_directory_twice_in_one_process_fails_and_does_not_release_the_lock() throws Exception {
+  void opening_a_directory_twice_in_one_process_fails_and_does_not_release_the_lock()
+      throws Exception {
     StorageDirectory directory = StorageDirectory.open(path(), NONE);
 
     String message = refusal(path(), NONE);
@@ -161,7 +163,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_directory_records_its_first_broker_id_and_rejects_a_different_broker_id() throws IOException {
+  void a_directory_records_its_first_broker_id_and_rejects_a_different_broker_id()
+      throws IOException {
     StorageDirectory.open(path(), NONE).close();
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
     StorageDirectory.open(path(), NONE).close();
@@ -173,7 +176,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_directory_records_its_first_cluster_id_and_rejects_a_different_cluster_id() throws IOException {
+  void a_directory_records_its_first_cluster_id_and_rejects_a_different_cluster_id()
+      throws IOException {
     UUID own = UUID.randomUUID();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       assertEquals(Optional.empty(), directory.identity().clusterId());
@@ -238,7 +242,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void opening_distinguishes_a_clean_shutdown_a_process_crash_and_a_host_crash() throws IOException {
+  void opening_distinguishes_a_clean_shutdown_a_process_crash_and_a_host_crash()
+      throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").markCleanAndClose();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(StartCondition.CLEAN_SHUTDOWN, directory.start());
@@ -256,7 +261,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void without_an_os_boot_id_a_start_without_the_clean_shutdown_marker_is_unclean() throws IOException {
+  void without_an_os_boot_id_a_start_without_the_clean_shutdown_marker_is_unclean()
+      throws IOException {
     StorageDirectory.open(path(), NONE, "").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "")) {
       assertEquals(StartCondition.UNCLEAN, directory.start());
@@ -325,7 +331,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_used_directory_without_its_lock_file_starts_as_unclean_and_not_as_new() throws IOException {
+  void a_used_directory_without_its_lock_file_starts_as_unclean_and_not_as_new()
+      throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Files.createDirectory(path().resolve("journal"));
     Files.delete(path().resolve("lock"));
@@ -348,8 +355,9 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_directory_with_a_newer_feature_level_is_rejected_unchanged_and_the_error_names_the_required_release()
-      throws IOException {
+  void
+      a_directory_with_a_newer_feature_level_is_rejected_unchanged_and_the_error_names_the_required_release()
+          throws IOException {
     StorageDirectory later = StorageDirectory.open(path(), NONE);
     later.recordLevel(new FeatureLevel(BuildVersion.CURRENT.maxLevel() + 1, "99.0.0"));
     later.markCleanAndClose();

@@ -41,8 +41,8 @@ class LogFolderNamesTest {
           "n".repeat(5_000));
 
   @Test
-  void every_persistence_id_gets_a_unique_portable_folder_name_that_decodes_to_the_same_id(@TempDir Path parent)
-      throws IOException {
+  void every_persistence_id_gets_a_unique_portable_folder_name_that_decodes_to_the_same_id(
+      @TempDir Path parent) throws IOException {
     Set<String> names = new HashSet<>();
     for (String id : NASTY) {
       String name = LogFolderNames.encode(id);

@@ -114,7 +114,8 @@ class IndexedBlockTest {
   }
 
   @Test
-  void lookups_return_compacted_batches_only_after_the_compaction_pass_is_complete() throws IOException {
+  void lookups_return_compacted_batches_only_after_the_compaction_pass_is_complete()
+      throws IOException {
     append(1_000);
     List<RecordBatch> copies =
         expected.stream().map(it -> batch(it.baseOffset(), it.recordCount())).toList();

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LogCheckpointTest {
   @Test
-  void an_oversized_checkpoint_file_is_reported_as_damaged_without_being_read_into_memory(@TempDir Path folder)
-      throws IOException {
+  void an_oversized_checkpoint_file_is_reported_as_damaged_without_being_read_into_memory(
+      @TempDir Path folder) throws IOException {
     try (var file = new RandomAccessFile(folder.resolve(LogCheckpoint.FILE).toFile(), "rw")) {
       file.setLength(3L << 30);
     }

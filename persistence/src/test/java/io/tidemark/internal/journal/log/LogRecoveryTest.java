@@ -245,7 +245,8 @@ class LogRecoveryTest {
   }
 
   @Test
-  void after_a_write_error_the_log_rejects_writes_and_flushes_until_it_is_recovered() throws IOException {
+  void after_a_write_error_the_log_rejects_writes_and_flushes_until_it_is_recovered()
+      throws IOException {
     fixture.commit("a", 1, "one");
     Path segment = onlySegment();
     Path movedAway = segment.resolveSibling("moved");
@@ -263,7 +264,8 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_log_truncated_to_an_empty_segment_accepts_an_entry_larger_than_that_segment() throws IOException {
+  void a_log_truncated_to_an_empty_segment_accepts_an_entry_larger_than_that_segment()
+      throws IOException {
     fixture.write("a", 1, "lost");
     Path segment = onlySegment();
     LogFixture.damage(segment, LogFixture.entryPositions(segment).get(0) + 60);
@@ -296,7 +298,8 @@ class LogRecoveryTest {
   }
 
   @Test
-  void recovery_deletes_a_segment_that_reappears_after_all_entries_were_deleted() throws IOException {
+  void recovery_deletes_a_segment_that_reappears_after_all_entries_were_deleted()
+      throws IOException {
     for (int i = 1; i <= 20; i++) {
       fixture.commit("a", i, BIG);
     }
@@ -314,7 +317,8 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_write_whose_flush_failed_is_invisible_to_readers_until_the_log_is_recovered() throws IOException {
+  void a_write_whose_flush_failed_is_invisible_to_readers_until_the_log_is_recovered()
+      throws IOException {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     Path segment = onlySegment();

@@ -94,7 +94,8 @@ class SegmentLogTest {
   }
 
   @Test
-  void an_out_of_order_sequence_number_is_rejected_and_leaves_the_log_unchanged() throws IOException {
+  void an_out_of_order_sequence_number_is_rejected_and_leaves_the_log_unchanged()
+      throws IOException {
     fixture.commit("a", 1, "one");
 
     WriteRejectedException refused =
@@ -172,7 +173,8 @@ class SegmentLogTest {
   }
 
   @Test
-  void after_a_restart_a_read_from_the_middle_of_the_log_starts_with_the_requested_entry() throws IOException {
+  void after_a_restart_a_read_from_the_middle_of_the_log_starts_with_the_requested_entry()
+      throws IOException {
     String payload = "z".repeat(8_000);
     for (int i = 1; i <= 200; i++) {
       fixture.commit("a", i, payload);

@@ -93,7 +93,8 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_spare_segment_is_preallocated_in_the_background_when_a_large_logs_segment_is_half_full() throws IOException {
+  void a_spare_segment_is_preallocated_in_the_background_when_a_large_logs_segment_is_half_full()
+      throws IOException {
     writeUntilSegments(2);
     background.runAll();
     assertFalse(DurableFiles.exists(spare), "made for a small log, or too early");
@@ -106,7 +107,8 @@ class SpareSegmentTest {
   }
 
   @Test
-  void rolling_to_a_preallocated_spare_segment_needs_only_a_header_write_and_a_rename() throws IOException {
+  void rolling_to_a_preallocated_spare_segment_needs_only_a_header_write_and_a_rename()
+      throws IOException {
     halfFill();
     background.runAll();
     List<String> touched = new ArrayList<>();
@@ -224,7 +226,8 @@ class SpareSegmentTest {
   }
 
   @Test
-  void segments_still_roll_when_the_background_executor_rejects_the_preallocation() throws IOException {
+  void segments_still_roll_when_the_background_executor_rejects_the_preallocation()
+      throws IOException {
     open(
         task -> {
           throw new RejectedExecutionException();
@@ -253,7 +256,8 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_log_that_recovers_from_a_write_error_while_a_spare_is_pending_loses_no_entries() throws IOException {
+  void a_log_that_recovers_from_a_write_error_while_a_spare_is_pending_loses_no_entries()
+      throws IOException {
     halfFill();
     SegmentLog log = logs.log(ID);
     disk.faults(

@@ -70,7 +70,8 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void a_directory_whose_flush_failed_is_flushed_again_by_the_next_snapshot_save() throws IOException {
+  void a_directory_whose_flush_failed_is_flushed_again_by_the_next_snapshot_save()
+      throws IOException {
     Key key = new Key(1, 1);
     for (String unforced : List.of("/", "/data", "/data/snapshots")) {
       disk = new SimulatedDisk();
@@ -105,7 +106,8 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void segments_are_deleted_only_after_the_checkpoint_that_records_the_deletion_is_flushed() throws IOException {
+  void segments_are_deleted_only_after_the_checkpoint_that_records_the_deletion_is_flushed()
+      throws IOException {
     for (long seed = 0; seed < 50; seed++) {
       disk = new SimulatedDisk();
       LogFixture fixture = new LogFixture(disk.path("/journal"));

@@ -107,7 +107,8 @@ class JournalEventCodecTest {
   }
 
   @Test
-  void the_serializers_checksum_is_used_so_that_a_corrupted_batch_gets_no_valid_entry_checksum() throws Exception {
+  void the_serializers_checksum_is_used_so_that_a_corrupted_batch_gets_no_valid_entry_checksum()
+      throws Exception {
     byte[] value = new byte[40_000];
     new Random(1).nextBytes(value);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, value.length);

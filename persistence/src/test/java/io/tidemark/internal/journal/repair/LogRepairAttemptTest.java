@@ -115,7 +115,8 @@ class LogRepairAttemptTest {
   }
 
   @RepeatedTest(8)
-  void a_log_damaged_while_its_node_was_stopped_is_repaired_from_another_replica() throws IOException {
+  void a_log_damaged_while_its_node_was_stopped_is_repaired_from_another_replica()
+      throws IOException {
     produce(150, 20_000, 4);
     MendedReplica stopped = replica(true);
     stopped.saveSnapshot();
@@ -192,7 +193,8 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void repair_is_reported_as_impossible_if_the_lost_events_may_include_a_truncation() throws IOException {
+  void repair_is_reported_as_impossible_if_the_lost_events_may_include_a_truncation()
+      throws IOException {
     produce(100, 1_000, 100);
     MendedReplica crashed = replica(false);
     Files.delete(crashed.segments().get(2));
@@ -226,7 +228,8 @@ class LogRepairAttemptTest {
   }
 
   @Test
-  void a_record_damaged_on_all_replicas_does_not_prevent_the_repair_of_other_segments() throws IOException {
+  void a_record_damaged_on_all_replicas_does_not_prevent_the_repair_of_other_segments()
+      throws IOException {
     produce(100, 1_000, 1);
     MendedReplica replica = replica(false);
     MendedReplica source = replica(false);

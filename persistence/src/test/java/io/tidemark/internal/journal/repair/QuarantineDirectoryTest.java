@@ -36,8 +36,7 @@ class QuarantineDirectoryTest {
   }
 
   @Test
-  void a_quarantined_log_restarts_empty_and_its_old_files_are_preserved()
-      throws IOException {
+  void a_quarantined_log_restarts_empty_and_its_old_files_are_preserved() throws IOException {
     quarantine.take(fixture.log("a"));
 
     assertEquals(0, fixture.log("a").recover());

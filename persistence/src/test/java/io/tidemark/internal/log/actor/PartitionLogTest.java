@@ -172,8 +172,9 @@ class PartitionLogTest {
   }
 
   @Test
-  void a_compacted_log_deletes_its_replaced_events_and_survives_a_restart_during_the_next_compaction()
-      throws IOException {
+  void
+      a_compacted_log_deletes_its_replaced_events_and_survives_a_restart_during_the_next_compaction()
+          throws IOException {
     ParsedBatches cleaned = new ParsedBatches(LogFixtures.batch(1, 0, 3));
     CleanedRange range = new CleanedRange(0, 3, 3, 2, 1, new CleanedRange.Tombstones(2, 77));
     LogState written =
@@ -237,7 +238,8 @@ class PartitionLogTest {
 
   @Test
   @Tag("long")
-  void a_log_takes_a_snapshot_after_the_snapshot_interval_and_recovers_the_same_state() throws IOException {
+  void a_log_takes_a_snapshot_after_the_snapshot_interval_and_recovers_the_same_state()
+      throws IOException {
     int batchBytes = 1 << 20;
     LogState written =
         inSystem(
@@ -282,7 +284,9 @@ class PartitionLogTest {
 
   /** Akka would put all events into the actor's mailbox at once, whatever memory that takes. */
   @Test
-  void without_a_snapshot_file_the_snapshot_store_replays_all_events_and_returns_the_resulting_state() throws IOException {
+  void
+      without_a_snapshot_file_the_snapshot_store_replays_all_events_and_returns_the_resulting_state()
+          throws IOException {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
     deleteSnapshots();
 
@@ -368,7 +372,8 @@ class PartitionLogTest {
 
   @Test
   @Tag("long")
-  void a_log_reset_to_a_higher_offset_frees_its_disk_space_and_accepts_new_writes() throws IOException {
+  void a_log_reset_to_a_higher_offset_frees_its_disk_space_and_accepts_new_writes()
+      throws IOException {
     LogState written =
         inSystem(
             kit -> {

@@ -148,7 +148,8 @@ class LargeLogTest {
   }
 
   @Test
-  void a_small_read_scans_at_most_five_events_even_if_its_index_interval_has_many() throws IOException {
+  void a_small_read_scans_at_most_five_events_even_if_its_index_interval_has_many()
+      throws IOException {
     LogLayout layout = LogLayout.EMPTY;
     int end = 5_000;
     for (int i = 0; i < end; i++) {
@@ -196,7 +197,8 @@ class LargeLogTest {
 
   /** Thinning an index can leave such an interval. */
   @Test
-  void a_40_gib_index_interval_is_read_without_a_long_scan_and_is_deleted_by_retention() throws IOException {
+  void a_40_gib_index_interval_is_read_without_a_long_scan_and_is_deleted_by_retention()
+      throws IOException {
     long huge = 40 * GIB / BATCH;
     LogLayout layout =
         new LogLayout(OffsetIndex.EMPTY, TruncationHistory.NONE, 0, MaxTimestamp.OF_NONE);

@@ -107,7 +107,8 @@ class LeaderEpochsTest {
   }
 
   @Property
-  void epochs_and_start_offsets_keep_increasing_after_random_assignments_and_truncations(@ForAll("changes") List<Change> changes) {
+  void epochs_and_start_offsets_keep_increasing_after_random_assignments_and_truncations(
+      @ForAll("changes") List<Change> changes) {
     LeaderEpochs epochs = LeaderEpochs.EMPTY;
     for (Change change : changes) {
       epochs = change.on(epochs);

@@ -88,7 +88,9 @@ class QuorumTransportTest {
     return Cluster.get(system).selfMember().address().hostPort().replaceFirst(".*@", "");
   }
 
-  /** Artery compresses frequently used actor refs, even the ref of an actor that does not exist yet. */
+  /**
+   * Artery compresses frequently used actor refs, even the ref of an actor that does not exist yet.
+   */
   @Test
   @Tag("long")
   void a_member_that_starts_after_messages_to_it_were_dead_lettered_receives_later_messages() {

@@ -158,7 +158,8 @@ class FeatureLevelChangesTest {
   }
 
   @Test
-  void a_rolled_back_controller_blocks_raising_the_level_although_all_registrations_show_the_new_build() {
+  void
+      a_rolled_back_controller_blocks_raising_the_level_although_all_registrations_show_the_new_build() {
     controller = new ControllerFixture(ControllerSettings.DEFAULT, OLD, 1);
     run(NEW, 1, 2, 3);
 

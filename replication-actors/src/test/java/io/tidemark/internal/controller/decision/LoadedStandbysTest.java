@@ -109,7 +109,8 @@ class LoadedStandbysTest {
   }
 
   @Test
-  void a_new_controller_keeps_waiting_for_the_new_standby_before_the_old_replica_has_sent_a_heartbeat() {
+  void
+      a_new_controller_keeps_waiting_for_the_new_standby_before_the_old_replica_has_sent_a_heartbeat() {
     host(2);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
     // Node 2 reports that it is still loading, so the wait for external calls does not apply.

@@ -556,7 +556,8 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping() {
+  void
+      a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping() {
     cluster.vote(1, 2, 3);
     cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
     cluster.beat(4);
@@ -580,7 +581,8 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_crashed_node_without_storage_is_unregistered_only_after_others_had_time_to_revoke_its_lease() {
+  void
+      a_crashed_node_without_storage_is_unregistered_only_after_others_had_time_to_revoke_its_lease() {
     cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
     cluster.beat(4);
     cluster.die(4);
@@ -627,7 +629,8 @@ class SelfHealingTest {
   }
 
   @Test
-  void a_successor_that_crashes_before_the_old_voter_is_removed_is_itself_removed_from_the_voters() {
+  void
+      a_successor_that_crashes_before_the_old_voter_is_removed_is_itself_removed_from_the_voters() {
     cluster.vote(1, 2, 3);
     succeeds(new DrainBroker(1));
     cluster.start(4);
@@ -721,7 +724,9 @@ class SelfHealingTest {
     assertEquals(2, cluster.state(orders).leader());
   }
 
-  /** Each scenario also runs as a test of its own, which shows that it passes with the real planner. */
+  /**
+   * Each scenario also runs as a test of its own, which shows that it passes with the real planner.
+   */
   @TestFactory
   Stream<DynamicTest> each_planner_mutant_makes_a_scenario_fail() {
     return Stream.of(PlannerMutant.values())
@@ -744,22 +749,26 @@ class SelfHealingTest {
           case DRAINED_NODE_USED ->
               this::drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart;
           case NODE_WITHOUT_STORAGE_USED ->
-              this::a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping;
+              this
+                  ::a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping;
           case CROWDED_DISK_USED, FULL_DISK_KEPT ->
-              this::a_nearly_full_disk_gets_no_new_replicas_and_a_full_disk_loses_replicas_one_at_a_time;
+              this
+                  ::a_nearly_full_disk_gets_no_new_replicas_and_a_full_disk_loses_replicas_one_at_a_time;
           case COPIES_TO_FULL_DISK_KEPT ->
-              this::reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_the_disk_has_room;
+              this
+                  ::reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_the_disk_has_room;
           case PAUSE_IGNORED -> this::paused_reassignments_start_when_they_are_resumed;
           case PINS_IGNORED ->
               this::manually_assigned_replicas_are_not_rebalanced_until_the_topic_is_unpinned;
           case FAILED_LOGS_IGNORED ->
               this::reassignments_to_a_node_with_failed_logs_do_not_block_other_reassignments;
           case NEW_IN_SYNC_REPLICA_DROPPED ->
-              this
-                  ::a_drain_keeps_a_newly_added_in_sync_replica_even_if_its_node_is_drained_too;
+              this::a_drain_keeps_a_newly_added_in_sync_replica_even_if_its_node_is_drained_too;
           case RUNNING_MOVES_NOT_COUNTED ->
               this::rebalancing_waits_for_the_rebalance_delay_and_limits_concurrent_reassignments;
-          case USELESS_MOVE_KEPT -> this::unnecessary_reassignments_are_cancelled_when_a_lost_node_returns_before_they_complete;
+          case USELESS_MOVE_KEPT ->
+              this
+                  ::unnecessary_reassignments_are_cancelled_when_a_lost_node_returns_before_they_complete;
           case RACKS_IGNORED ->
               this::replicas_spread_to_a_new_rack_and_rebalancing_does_not_undo_that;
           case REPLICAS_NOT_BALANCED, LEADERS_NOT_BALANCED -> () -> growsEvenly(1);

@@ -187,7 +187,8 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_wiped_first_node_does_not_bootstrap_a_second_cluster_after_hearing_from_the_existing_cluster() {
+  void
+      a_wiped_first_node_does_not_bootstrap_a_second_cluster_after_hearing_from_the_existing_cluster() {
     hearFromClusterWith("host1:1");
     waitForOthers();
 
@@ -228,8 +229,9 @@ class ControllerReplicaCoreTest {
     "a copy of a voter, old:1, old:1, false",
     "a copy of another node, old:1, host4:1, false"
   })
-  void after_a_forced_recovery_a_node_at_a_new_address_sends_hellos_only_if_its_settings_list_that_address(
-      String who, String recorded, String listed, boolean greets) {
+  void
+      after_a_forced_recovery_a_node_at_a_new_address_sends_hellos_only_if_its_settings_list_that_address(
+          String who, String recorded, String listed, boolean greets) {
     generation = 7;
     disk.put(new LogEvent.VotersRecorded(List.of(new Voter(1, new UUID(1, 0), recorded))));
     startWith(listed, "host2:1", "host3:1");
@@ -248,7 +250,8 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
-  void a_new_node_joins_a_cluster_with_different_settings_only_if_most_configured_voters_belong_to_it() {
+  void
+      a_new_node_joins_a_cluster_with_different_settings_only_if_most_configured_voters_belong_to_it() {
     startWith("host1:1", "host2:1", "host3:1");
     hearFromClusterWith("host2:1");
     waitForOthers();
@@ -261,8 +264,9 @@ class ControllerReplicaCoreTest {
 
   @ParameterizedTest
   @CsvSource({"host1:1, host2:1, false", "host1:1, successor:1, false", "other:1, other:2, true"})
-  void a_rejection_by_the_only_configured_voter_is_not_fatal_if_the_recorded_quorum_can_outvote_that_voter(
-      String own, String recorded, boolean givesUp) {
+  void
+      a_rejection_by_the_only_configured_voter_is_not_fatal_if_the_recorded_quorum_can_outvote_that_voter(
+          String own, String recorded, boolean givesUp) {
     disk.put(
         new LogEvent.VotersRecorded(
             List.of(

@@ -164,7 +164,8 @@ class BrokerLivenessTest {
   }
 
   @Test
-  void a_crash_report_does_not_end_the_lease_of_a_broker_that_had_recovered_from_an_expired_session() {
+  void
+      a_crash_report_does_not_end_the_lease_of_a_broker_that_had_recovered_from_an_expired_session() {
     controller.tickAt(controller.now + 3 * SECOND);
     assertTrue(broker(1).isSilent());
     controller.beat(1);

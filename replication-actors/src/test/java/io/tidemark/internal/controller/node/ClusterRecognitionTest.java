@@ -245,7 +245,8 @@ class ClusterRecognitionTest {
   }
 
   @Test
-  void a_forced_recovery_clears_the_recognized_members_and_a_snapshot_keeps_members_recognized_later() {
+  void
+      a_forced_recovery_clears_the_recognized_members_and_a_snapshot_keeps_members_recognized_later() {
     formClusterOfThree();
 
     MetadataImage recovered = ForcedQuorumRecovery.recover(controller.image, List.of(), 1);

@@ -84,7 +84,8 @@ class GrowthTest {
   }
 
   @Test
-  void the_replication_factor_grows_with_each_node_up_to_three_and_voters_go_straight_from_one_to_three() {
+  void
+      the_replication_factor_grows_with_each_node_up_to_three_and_voters_go_straight_from_one_to_three() {
     start(2);
     assertEquals(Set.of(2), replicationFactors());
     assertEquals(List.of(1), voters());
@@ -106,7 +107,8 @@ class GrowthTest {
   }
 
   @Test
-  void a_node_that_crashes_while_catching_up_does_not_raise_the_replication_factor_and_is_replaced() {
+  void
+      a_node_that_crashes_while_catching_up_does_not_raise_the_replication_factor_and_is_replaced() {
     cluster.start(2);
     cluster.heal();
     cluster.die(2);

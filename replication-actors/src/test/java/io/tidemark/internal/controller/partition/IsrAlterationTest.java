@@ -81,7 +81,8 @@ class IsrAlterationTest {
   }
 
   @Test
-  void s26_a_proposal_with_newer_epochs_than_the_controller_knows_is_rejected_with_not_controller() {
+  void
+      s26_a_proposal_with_newer_epochs_than_the_controller_knows_is_rejected_with_not_controller() {
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(withEpochs(1, 0)));
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(withEpochs(0, 1)));
     assertEquals(ErrorCode.NONE, controller.error(good));

@@ -135,7 +135,8 @@ class LeaderRebalancerTest {
   }
 
   @Test
-  void leaders_of_a_topic_created_while_brokers_were_down_are_balanced_as_soon_as_the_isr_is_complete() {
+  void
+      leaders_of_a_topic_created_while_brokers_were_down_are_balanced_as_soon_as_the_isr_is_complete() {
     List.of(2, 3).forEach(controller::die);
     List<PartitionId> partitions = topic(6);
     assertEquals(2, balanced(partitions));

@@ -92,8 +92,7 @@ class OutageElectionTest {
   }
 
   @Test
-  void
-      a_provisional_leader_that_lost_a_write_is_replaced_when_an_intact_replica_returns() {
+  void a_provisional_leader_that_lost_a_write_is_replaced_when_an_intact_replica_returns() {
     loseLastWriteOn(1);
     controller.failOver();
     restart(1);
@@ -176,7 +175,8 @@ class OutageElectionTest {
   }
 
   @Test
-  void after_an_unclean_restart_of_all_replicas_the_longest_log_is_elected_once_all_have_reported() {
+  void
+      after_an_unclean_restart_of_all_replicas_the_longest_log_is_elected_once_all_have_reported() {
     loseLastWriteOn(1);
     loseLastWriteOn(2);
     controller.failOver();
@@ -199,7 +199,8 @@ class OutageElectionTest {
   }
 
   @Test
-  void after_an_unclean_restart_of_all_replicas_a_replica_with_a_new_directory_prevents_the_election() {
+  void
+      after_an_unclean_restart_of_all_replicas_a_replica_with_a_new_directory_prevents_the_election() {
     reportIntactLogs(1, 2);
     controller.logEnds(3, /* lastEpoch= */ -1, /* endOffset= */ 0);
     controller.failOver();

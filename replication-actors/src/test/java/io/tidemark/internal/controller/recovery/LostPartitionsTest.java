@@ -64,7 +64,8 @@ class LostPartitionsTest {
   }
 
   @Test
-  void a_partition_with_only_empty_replicas_stays_offline_after_a_forced_recovery_on_another_node() {
+  void
+      a_partition_with_only_empty_replicas_stays_offline_after_a_forced_recovery_on_another_node() {
     recoverOn(3);
 
     assertLostUntilAccepted();

@@ -54,7 +54,8 @@ class RestoreEpochBaseTest {
   }
 
   @Test
-  void a_second_restore_from_any_backup_starts_with_far_higher_epochs_and_producer_ids_than_the_first() {
+  void
+      a_second_restore_from_any_backup_starts_with_far_higher_epochs_and_producer_ids_than_the_first() {
     MetadataImage first = restore(original(), NOON - 9 * HOUR, NOON);
     for (long age : List.of(1, 9, 20)) {
       assertLeaps(first, restore(original(), NOON - age * HOUR, NOON + HOUR));

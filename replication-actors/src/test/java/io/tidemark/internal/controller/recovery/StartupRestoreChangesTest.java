@@ -88,7 +88,8 @@ class StartupRestoreChangesTest {
   }
 
   @Test
-  void the_restore_setting_on_one_node_blocks_client_requests_until_that_node_restarts_without_it() {
+  void
+      the_restore_setting_on_one_node_blocks_client_requests_until_that_node_restarts_without_it() {
     start(1, ORDER);
     start(2, RestoreOrder.NONE);
 

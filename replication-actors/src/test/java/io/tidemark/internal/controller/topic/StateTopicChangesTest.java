@@ -208,7 +208,8 @@ class StateTopicChangesTest {
   }
 
   @Test
-  void a_state_machine_type_is_removed_only_when_no_node_hosts_it_and_late_requests_change_nothing() {
+  void
+      a_state_machine_type_is_removed_only_when_no_node_hosts_it_and_late_requests_change_nothing() {
     HostState first = host(1, TOPIC, DeclaredRetention.NONE);
     RemoveMachineType remove =
         new RemoveMachineType("cart", topic(TOPIC).id(), List.of(first.host().incarnation()));

@@ -32,8 +32,7 @@ class UnlimitedRetentionWarningTest {
   }
 
   @Test
-  void
-      a_topic_with_explicit_retention_or_with_compaction_causes_no_warning() {
+  void a_topic_with_explicit_retention_or_with_compaction_causes_no_warning() {
     create("clicks", Map.of(TopicConfig.RETENTION_TIME, "7 d"));
     create("orders", Map.of(TopicConfig.RETENTION_TIME, "unlimited"));
     create("prices", Map.of(TopicConfig.CLEANUP_POLICY, "compact"));

@@ -72,7 +72,8 @@ class VoterChangeHandlerTest {
   }
 
   @Test
-  void a_new_voter_counts_as_soon_as_the_change_is_appended_and_the_response_waits_for_the_commit() {
+  void
+      a_new_voter_counts_as_soon_as_the_change_is_appended_and_the_response_waits_for_the_commit() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
 

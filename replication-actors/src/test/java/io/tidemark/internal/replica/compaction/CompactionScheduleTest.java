@@ -186,7 +186,8 @@ class CompactionScheduleTest {
 
   /** Checks scenario c12 of docs/internals/protocol.md. */
   @Test
-  void the_max_compaction_lag_forces_a_rewrite_for_one_deleted_value_and_frees_older_journal_events() {
+  void
+      the_max_compaction_lag_forces_a_rewrite_for_one_deleted_value_and_frees_older_journal_events() {
     with(
         new CompactionSettings(
             /* deleteRetentionMs= */ DAY,

@@ -232,7 +232,8 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_stored_reply_that_outlives_deleted_data_is_erased_once_superseded_and_then_rewrites_stop() {
+  void
+      a_stored_reply_that_outlives_deleted_data_is_erased_once_superseded_and_then_rewrites_stop() {
     given(0);
     partition.write(SESSION + "=secret", "anna=");
     restartDaily(14, day -> {});
@@ -247,7 +248,8 @@ class ErasureDeadlineTest {
 
   @ParameterizedTest
   @ValueSource(longs = {-1, 2})
-  void an_erasure_blocked_by_the_compaction_limit_is_reported_as_overdue_despite_restarts(long heldAt) {
+  void an_erasure_blocked_by_the_compaction_limit_is_reported_as_overdue_despite_restarts(
+      long heldAt) {
     given(0);
     limit = heldAt;
     partition.write("anna=");
@@ -305,7 +307,8 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void a_rewrite_that_stops_at_an_open_transaction_is_not_repeated_and_names_the_transaction_as_the_blocker() {
+  void
+      a_rewrite_that_stops_at_an_open_transaction_is_not_repeated_and_names_the_transaction_as_the_blocker() {
     partition = new CompactedPartition(settings(0), TINY, 1);
     partition.store(
         1,

@@ -192,7 +192,8 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_leader_without_the_start_of_the_log_accepts_any_sequence_number_from_an_unknown_producer() {
+  void
+      a_leader_without_the_start_of_the_log_accepts_any_sequence_number_from_an_unknown_producer() {
     leadWithoutTheFirstRecords(1);
     long next = write(Acks.LEADER, 7, "m");
     scenario.pump();
@@ -201,7 +202,8 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_replica_that_caught_up_after_a_record_deletion_distinguishes_new_producers_from_earlier_producers() {
+  void
+      a_replica_that_caught_up_after_a_record_deletion_distinguishes_new_producers_from_earlier_producers() {
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.pump();
     write(Acks.LEADER, 0, "deleted");
@@ -234,7 +236,8 @@ class PendingProducesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {A, B})
-  void a_batch_rejected_before_the_replica_became_leader_is_not_overtaken_by_the_next_batch(int leader) {
+  void a_batch_rejected_before_the_replica_became_leader_is_not_overtaken_by_the_next_batch(
+      int leader) {
     leadWithoutTheFirstRecords(1);
     scenario.elect(leader, /* leaderEpoch= */ 1, leader);
     assertTrue(scenario.errorOf(write(Acks.LEADER, 0, "m")).isRetriable());
@@ -249,7 +252,8 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_producer_that_abandons_a_rejected_batch_can_continue_with_the_next_sequence_number_after_a_timeout() {
+  void
+      a_producer_that_abandons_a_rejected_batch_can_continue_with_the_next_sequence_number_after_a_timeout() {
     refusedOnce(5);
     scenario.pass(6_000);
     refusedOnce(6);
@@ -331,7 +335,8 @@ class PendingProducesTest {
   }
 
   @Test
-  void when_producer_state_memory_is_full_new_producers_are_rejected_and_known_producers_are_accepted() {
+  void
+      when_producer_state_memory_is_full_new_producers_are_rejected_and_known_producers_are_accepted() {
     leadWithMemory(20_000);
     long last = 0;
     for (int producer = 0; producer < 40; producer++) {

@@ -102,7 +102,8 @@ class CatchUpThrottleTest {
   }
 
   @Test
-  void a_late_fetch_response_is_applied_even_after_the_catch_up_turn_has_passed_to_another_replica() {
+  void
+      a_late_fetch_response_is_applied_even_after_the_catch_up_turn_has_passed_to_another_replica() {
     lead();
     fetchAndAnswer();
     scenario.deliver(fetch());
@@ -156,9 +157,12 @@ class CatchUpThrottleTest {
     assertEquals(ErrorCode.NONE, scenario.answerTo(acknowledged).error());
   }
 
-  /** The follower reaches the log end of its previous fetch, so it counts as caught up for a while. */
+  /**
+   * The follower reaches the log end of its previous fetch, so it counts as caught up for a while.
+   */
   @Test
-  void a_joining_follower_that_stops_fetching_holds_back_the_high_watermark_only_until_a_deadline() {
+  void
+      a_joining_follower_that_stops_fetching_holds_back_the_high_watermark_only_until_a_deadline() {
     lead();
     scenario.crash(B);
     scenario.ask(A, scenario.request(B, /* offset= */ 0, /* lastEpoch= */ -1, /* maxWaitMs= */ 0));

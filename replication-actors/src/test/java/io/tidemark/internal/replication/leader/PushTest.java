@@ -1,11 +1,11 @@
 package io.tidemark.internal.replication.leader;
 
-import io.tidemark.internal.protocol.replica.FetchRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -175,7 +175,8 @@ class PushTest {
   }
 
   @Test
-  void on_a_slow_network_leadership_checks_overlap_and_an_earlier_check_confirms_no_later_request() {
+  void
+      on_a_slow_network_leadership_checks_overlap_and_an_earlier_check_confirms_no_later_request() {
     cluster.askOffset(1, ListOffsetsRequest.Position.LATEST, -1);
     cluster.pass(20);
     cluster.pump();
@@ -211,59 +212,65 @@ class PushTest {
     assertEquals(3, cluster.replica(2).highWatermark());
   }
 
+  /** Fetches from the follower's high watermark, as the standby on its node does. */
+  private long fetchAsStandby(int minBytes) {
+    var request =
+        FetchRequest.reader(
+            ReplicaScenario.PARTITION,
+            -1,
+            committed(2),
+            /* maxWaitMs= */ 250,
+            /* maxBytes= */ 1 << 20);
+    return cluster.ask(2, request.withMinBytes(minBytes), /* internal= */ true);
+  }
 
-/** Fetches from the follower's high watermark, as the standby on its node does. */
-private long fetchAsStandby(int minBytes) {
-  var request = FetchRequest.reader(ReplicaScenario.PARTITION, -1, committed(2), /* maxWaitMs= */ 250, /* maxBytes= */ 1 << 20);
-  return cluster.ask(2, request.withMinBytes(minBytes), /* internal= */ true);
-}
+  private void appendAndWait(String value) {
+    append(value);
+    cluster.pump();
+    cluster.pass(20);
+    cluster.pump();
+  }
 
-private void appendAndWait(String value) {
-  append(value);
-  cluster.pump();
-  cluster.pass(20);
-  cluster.pump();
-}
+  @Test
+  void an_append_takes_one_push_and_one_fetch_while_the_standby_waits_for_a_batch() {
+    appendAndWait("second");
+    long batch = fetchAsStandby(/* minBytes= */ 1_000);
+    List<Packet> sent = new ArrayList<>();
+    cluster.onSend = sent::add;
 
-@Test
-void an_append_takes_one_push_and_one_fetch_while_the_standby_waits_for_a_batch() {
-  appendAndWait("second");
-  long batch = fetchAsStandby(/* minBytes= */ 1_000);
-  List<Packet> sent = new ArrayList<>();
-  cluster.onSend = sent::add;
+    List.of("a", "b", "c").forEach(this::appendAndWait);
 
-  List.of("a", "b", "c").forEach(this::appendAndWait);
+    assertEquals(3, sent.stream().filter(packet -> packet.asks(FetchRequest.class)).count());
+    assertNull(cluster.fetchedBy(batch));
 
-  assertEquals(3, sent.stream().filter(packet -> packet.asks(FetchRequest.class)).count());
-  assertNull(cluster.fetchedBy(batch));
+    appendAndWait("d".repeat(1_000));
+    assertEquals(5, cluster.fetchedBy(batch).highWatermark());
+  }
 
-  appendAndWait("d".repeat(1_000));
-  assertEquals(5, cluster.fetchedBy(batch).highWatermark());
-}
+  @Test
+  void
+      a_standby_that_starts_to_wait_for_the_next_record_gets_the_postponed_high_watermark_at_once() {
+    appendAndWait("second");
+    appendAndWait("third");
+    assertEquals(2, committed(2));
 
-@Test
-void a_standby_that_starts_to_wait_for_the_next_record_gets_the_postponed_high_watermark_at_once() {
-  appendAndWait("second");
-  appendAndWait("third");
-  assertEquals(2, committed(2));
+    long next = fetchAsStandby(/* minBytes= */ 1);
+    cluster.pump();
 
-  long next = fetchAsStandby(/* minBytes= */ 1);
-  cluster.pump();
+    assertEquals(3, cluster.fetchedBy(next).highWatermark());
+  }
 
-  assertEquals(3, cluster.fetchedBy(next).highWatermark());
-}
+  @Test
+  void a_standby_that_has_long_waited_for_the_next_record_gets_its_commit_promptly() {
+    appendAndWait("second");
+    cluster.settle();
+    fetchAsStandby(/* minBytes= */ 1);
+    cluster.pass(200);
+    appendAndWait("third");
+    long next = fetchAsStandby(/* minBytes= */ 1);
 
-@Test
-void a_standby_that_has_long_waited_for_the_next_record_gets_its_commit_promptly() {
-  appendAndWait("second");
-  cluster.settle();
-  fetchAsStandby(/* minBytes= */ 1);
-  cluster.pass(200);
-  appendAndWait("third");
-  long next = fetchAsStandby(/* minBytes= */ 1);
+    appendAndWait("fourth");
 
-  appendAndWait("fourth");
-
-  assertEquals(4, cluster.fetchedBy(next).highWatermark());
-}
+    assertEquals(4, cluster.fetchedBy(next).highWatermark());
+  }
 }

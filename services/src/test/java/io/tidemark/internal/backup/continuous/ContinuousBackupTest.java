@@ -102,7 +102,8 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void backups_reuse_the_last_state_of_an_offline_partition_and_report_this_until_it_has_a_leader() {
+  void
+      backups_reuse_the_last_state_of_an_offline_partition_and_report_this_until_it_has_a_leader() {
     cluster.lead(scratch, PartitionState.NO_LEADER);
 
     assertHas("done, but partition 0 of topic 'scratch' was unavailable", cluster.await(TAKE));
@@ -136,7 +137,8 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void a_slow_leader_is_included_in_the_backup_without_prolonging_the_commit_pause_of_other_leaders() {
+  void
+      a_slow_leader_is_included_in_the_backup_without_prolonging_the_commit_pause_of_other_leaders() {
     cluster.delays.put(2, 3_000L);
 
     assertHas("step=done, done=2", cluster.await(TAKE));
@@ -191,7 +193,8 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void a_damaged_object_without_a_local_copy_is_kept_and_still_reported_after_a_controller_failover() {
+  void
+      a_damaged_object_without_a_local_copy_is_kept_and_still_reported_after_a_controller_failover() {
     String object = uploadGarbage();
     cluster.localStart = 1;
     run(12_000, cluster);

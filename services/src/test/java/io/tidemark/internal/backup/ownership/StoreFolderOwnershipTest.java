@@ -64,7 +64,8 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void an_up_to_date_clone_at_the_same_address_is_fenced_even_if_the_originals_backups_are_stalled() {
+  void
+      an_up_to_date_clone_at_the_same_address_is_fenced_even_if_the_originals_backups_are_stalled() {
     production.create("silent", 2);
     production.delays.put(2, 1_000_000L);
     ScriptedCluster staging = production.copy();
@@ -110,7 +111,9 @@ class StoreFolderOwnershipTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"production:1", "staging:1"})
-  void a_force_recovered_cluster_that_lacks_the_first_fencing_token_writes_only_at_its_original_address(String address) {
+  void
+      a_force_recovered_cluster_that_lacks_the_first_fencing_token_writes_only_at_its_original_address(
+          String address) {
     ScriptedCluster original = new ScriptedCluster(store);
     ScriptedCluster survivor = original.copy();
     survivor.restartAt("production:1");
@@ -173,7 +176,8 @@ class StoreFolderOwnershipTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void an_up_to_date_clone_at_a_new_address_cannot_take_over_the_folder_while_the_original_is_down(boolean isRecovered) {
+  void an_up_to_date_clone_at_a_new_address_cannot_take_over_the_folder_while_the_original_is_down(
+      boolean isRecovered) {
     ScriptedCluster staging = isRecovered ? recovered(production.copy()) : production.copy();
     run(120_000, staging);
     assertFalse(writes(staging));

@@ -51,7 +51,8 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void restoring_to_a_time_whose_backup_has_expired_fails_instead_of_using_another_clusters_backup() {
+  void
+      restoring_to_a_time_whose_backup_has_expired_fails_instead_of_using_another_clusters_backup() {
     other.create("orders", 1);
     run(3_000, other);
     run(30_000, production);
@@ -63,7 +64,8 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_backup_taken_after_the_clock_went_back_is_chosen_as_latest_but_not_for_an_earlier_backups_time() {
+  void
+      a_backup_taken_after_the_clock_went_back_is_chosen_as_latest_but_not_for_an_earlier_backups_time() {
     Backup wanted = chosen(restore("orders", LATEST));
     production.clockAheadMs = -2_500;
     run(1_000, production);
@@ -97,7 +99,8 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void cancelling_a_topic_restore_deletes_the_new_topic_and_only_a_new_request_id_restarts_the_restore() {
+  void
+      cancelling_a_topic_restore_deletes_the_new_topic_and_only_a_new_request_id_restarts_the_restore() {
     production.ask(CALL, restore("orders", LATEST));
     run(1_000, production);
 
@@ -157,7 +160,8 @@ class RestoreOrchestratorTest {
   }
 
   @Test
-  void a_new_controller_requests_immediate_uploads_if_no_backup_was_taken_since_the_restore_finished() {
+  void
+      a_new_controller_requests_immediate_uploads_if_no_backup_was_taken_since_the_restore_finished() {
     var orders = other.create("orders", 1);
     other.apply(restoredFromProduction(true));
     run(5_000, other);

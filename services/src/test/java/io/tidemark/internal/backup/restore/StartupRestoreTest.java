@@ -174,7 +174,8 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_store_with_several_clusters_requires_a_cluster_id_which_also_selects_restored_successors() {
+  void
+      a_store_with_several_clusters_requires_a_cluster_id_which_also_selects_restored_successors() {
     Backup ours = backUpNewCluster();
     backUpNewCluster();
     RestoreOrder named = order(ours.clusterId(), Long.MAX_VALUE);
@@ -185,7 +186,8 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void the_restore_waits_for_a_cluster_id_if_both_the_original_and_a_restored_copy_kept_taking_backups() {
+  void
+      the_restore_waits_for_a_cluster_id_if_both_the_original_and_a_restored_copy_kept_taking_backups() {
     Backup production = backUpNewCluster();
     start(LATEST);
     Backup staging = backUp();
@@ -210,7 +212,8 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void a_restore_drill_can_use_the_backup_of_a_forked_cluster_whose_side_effects_are_still_paused() {
+  void
+      a_restore_drill_can_use_the_backup_of_a_forked_cluster_whose_side_effects_are_still_paused() {
     Backup fork = backUp(new UUID(8, 8), RestoreOrigin.NONE.with(RestoreOrder.NONE, true));
 
     assertEquals(fork, start(new RestoreOrder("/store", NO_CLUSTER, Long.MAX_VALUE, true)));
@@ -249,7 +252,8 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void after_a_point_in_time_restore_the_old_store_is_rejected_if_the_current_store_has_newer_backups() {
+  void
+      after_a_point_in_time_restore_the_old_store_is_rejected_if_the_current_store_has_newer_backups() {
     Backup old = backUpNewCluster();
     own = new BackupCatalog(new MemoryStore());
     start(order(NO_CLUSTER, old.timeMs()));
@@ -259,7 +263,8 @@ class StartupRestoreTest extends QuietPort {
   }
 
   @Test
-  void after_a_point_in_time_restore_the_old_cluster_id_is_rejected_if_the_new_cluster_has_backups() {
+  void
+      after_a_point_in_time_restore_the_old_cluster_id_is_rejected_if_the_new_cluster_has_backups() {
     Backup old = backUpNewCluster();
     start(order(old.clusterId(), old.timeMs()));
     Backup newer = backUp();

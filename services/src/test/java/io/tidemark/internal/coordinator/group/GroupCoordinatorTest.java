@@ -90,7 +90,8 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void with_coordinator_memory_full_existing_offsets_are_updated_but_new_offsets_and_members_are_rejected() {
+  void
+      with_coordinator_memory_full_existing_offsets_are_updated_but_new_offsets_and_members_are_rejected() {
     MemoryBudget memory = new MemoryBudget(1 << 20);
     coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
     coordinator.join("a");
@@ -104,7 +105,8 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void members_can_join_when_stored_keys_fill_the_memory_budget_and_group_capacity_usage_is_reported() {
+  void
+      members_can_join_when_stored_keys_fill_the_memory_budget_and_group_capacity_usage_is_reported() {
     MemoryBudget memory = new MemoryBudget(1 << 20);
     coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
     memory.open(MemoryCategory.KEYS, "others").set(memory.total());

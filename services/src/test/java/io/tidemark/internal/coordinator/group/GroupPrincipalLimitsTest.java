@@ -27,7 +27,8 @@ class GroupPrincipalLimitsTest {
   }
 
   @Test
-  void a_principal_is_limited_to_half_of_the_maximum_groups_even_after_a_log_rewrite_and_failover() {
+  void
+      a_principal_is_limited_to_half_of_the_maximum_groups_even_after_a_log_rewrite_and_failover() {
     assertEquals(GroupSettings.DEFAULT.maxGroups() / 2, takeAll());
     // Until a rewrite of the log has replaced the first records of the owners.
     long first = coordinator.log.get(coordinator.log.size() - 1).offset();

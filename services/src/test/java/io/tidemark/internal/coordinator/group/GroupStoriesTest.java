@@ -9,7 +9,8 @@ import org.junit.jupiter.api.TestFactory;
 /** Runs the stories about consumer groups. */
 class GroupStoriesTest {
   @TestFactory
-  List<DynamicTest> the_group_protocol_produces_the_transcripts_in_the_story_files() throws IOException {
+  List<DynamicTest> the_group_protocol_produces_the_transcripts_in_the_story_files()
+      throws IOException {
     return new StoryRunner(first -> new GroupStory(first.number(0))).tests();
   }
 }

@@ -73,7 +73,8 @@ class KafkaMembersTest {
   }
 
   @Test
-  void a_commit_with_an_older_member_epoch_is_accepted_only_for_partitions_owned_since_that_epoch() {
+  void
+      a_commit_with_an_older_member_epoch_is_accepted_only_for_partitions_owned_since_that_epoch() {
     int first = beat("a", 0).epoch();
     beat("b", 0);
     int revoking = beat("a", first, 0, 1, 2, 3).epoch();

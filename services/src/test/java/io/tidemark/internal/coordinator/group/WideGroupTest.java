@@ -149,7 +149,8 @@ class WideGroupTest {
   }
 
   @Test
-  void a_group_leader_that_leaves_and_rejoins_within_one_write_is_the_last_member_after_a_failover() {
+  void
+      a_group_leader_that_leaves_and_rejoins_within_one_write_is_the_last_member_after_a_failover() {
     formClassic(20);
     coordinator.hold();
     coordinator.send(new GroupRequest.RemoveMember(GROUP, "m5"));

@@ -6,7 +6,8 @@ import org.junit.jupiter.api.Test;
 
 class ObsoleteRevisionEstimatorTest {
   @Test
-  void superseded_bytes_are_reported_once_the_compaction_limit_passes_them_even_if_the_limit_keeps_lagging() {
+  void
+      superseded_bytes_are_reported_once_the_compaction_limit_passes_them_even_if_the_limit_keeps_lagging() {
     ObsoleteRevisionEstimator old = new ObsoleteRevisionEstimator();
 
     old.add(5, 100);

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class AckGapTrackerTest {
 
   @Test
-  void the_longest_gap_between_acknowledgements_includes_the_time_since_a_partitions_last_acknowledgement() {
+  void
+      the_longest_gap_between_acknowledgements_includes_the_time_since_a_partitions_last_acknowledgement() {
     AckGapTracker gaps = new AckGapTracker(2, 100);
 
     gaps.acknowledged(0, 110);

@@ -50,7 +50,8 @@ class SimulationTest {
 
   @Test
   @Tag("share-simulation")
-  void the_mixed_profile_violates_no_invariant_and_covers_restores_recoveries_and_permanent_faults() {
+  void
+      the_mixed_profile_violates_no_invariant_and_covers_restores_recoveries_and_permanent_faults() {
     isWellAndCovers(SimulationProfile.MIXED, ExpectedCoverage.of(SimulationProfile.MIXED));
   }
 
@@ -66,7 +67,8 @@ class SimulationTest {
 
   @Test
   @Tag("share-simulation")
-  void the_transfers_profile_violates_no_invariant_and_covers_poison_messages_deadlines_and_deletions() {
+  void
+      the_transfers_profile_violates_no_invariant_and_covers_poison_messages_deadlines_and_deletions() {
     isWellAndCovers(SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
   }
 
@@ -241,7 +243,8 @@ class SimulationTest {
   }
 
   @Test
-  void the_groups_subcommand_passes_correct_code_detects_an_injected_bug_and_rejects_invalid_options() {
+  void
+      the_groups_subcommand_passes_correct_code_detects_an_injected_bug_and_rejects_invalid_options() {
     String well = output(0, "groups", "--seeds", "1-20", "--json");
     String found = output(1, "groups", "--seeds", "1-500", "--mutant", "stale-generation-commit");
 

@@ -80,7 +80,8 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t09_a_second_producer_with_the_same_transactional_id_fences_the_first_and_is_named_in_the_error() {
+  void
+      t09_a_second_producer_with_the_same_transactional_id_fences_the_first_and_is_named_in_the_error() {
     TransactionalProducer second = s.init("a");
     s.write(second, 0, "second");
     s.commit(second);
@@ -110,7 +111,8 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t12_a_partition_with_a_pending_transactional_offset_is_assigned_to_a_new_member_only_after_the_commit() {
+  void
+      t12_a_partition_with_a_pending_transactional_offset_is_assigned_to_a_new_member_only_after_the_commit() {
     long version = s.join("first").version();
     assertEquals(
         ErrorCode.NONE,
@@ -195,7 +197,8 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t26_pending_transactional_offsets_survive_a_log_rewrite_and_a_failover_of_the_group_coordinator() {
+  void
+      t26_pending_transactional_offsets_survive_a_log_rewrite_and_a_failover_of_the_group_coordinator() {
     s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
     for (int i = 0; i < 100; i++) {
       s.ask(s.offset("other", "", 0, i));

@@ -56,7 +56,8 @@ class FencedClientsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void fencing_a_node_removes_its_consumer_from_the_group_and_aborts_its_open_transaction(int node) {
+  void fencing_a_node_removes_its_consumer_from_the_group_and_aborts_its_open_transaction(
+      int node) {
     String member = instanceOn(node).toString();
     TransactionalProducer dead = producerOn(node);
     TransactionalProducer living = producerOn(node % 3 + 1);
@@ -74,7 +75,9 @@ class FencedClientsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void clients_that_survive_their_nodes_fencing_cannot_commit_old_work_but_can_run_a_new_transaction(int node) {
+  void
+      clients_that_survive_their_nodes_fencing_cannot_commit_old_work_but_can_run_a_new_transaction(
+          int node) {
     String member = instanceOn(node).toString();
     TransactionalProducer producer = producerOn(node);
     long before = s.join(member).version();

@@ -163,7 +163,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j02_a_timed_out_write_delayed_in_the_network_is_not_stored_after_the_entity_recovers_elsewhere() {
+  void
+      j02_a_timed_out_write_delayed_in_the_network_is_not_stored_after_the_entity_recovers_elsewhere() {
     run(
         Mutant.RECOVERY_ONLY_READS,
         () -> {
@@ -228,7 +229,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j02_a_timed_out_write_without_a_deadline_is_not_stored_after_the_entity_recovers_on_the_same_node() {
+  void
+      j02_a_timed_out_write_without_a_deadline_is_not_stored_after_the_entity_recovers_on_the_same_node() {
     run(
         Mutant.RECOVERY_IGNORES_FAILED_COMMAND,
         () -> {
@@ -246,7 +248,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_write_that_reaches_the_leader_after_its_deadline_is_retried_if_the_caller_has_not_timed_out() {
+  void
+      a_write_that_reaches_the_leader_after_its_deadline_is_retried_if_the_caller_has_not_timed_out() {
     run(
         () -> {
           await(user.recover(ID));
@@ -284,7 +287,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void an_entity_instance_from_before_a_purge_cannot_write_even_when_its_sequence_number_matches_again() {
+  void
+      an_entity_instance_from_before_a_purge_cannot_write_even_when_its_sequence_number_matches_again() {
     run(
         () -> {
           await(other.purge(ID));
@@ -302,7 +306,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_multi_part_write_is_invisible_until_complete_and_survives_a_deletion_and_a_failover_between_parts() {
+  void
+      a_multi_part_write_is_invisible_until_complete_and_survives_a_deletion_and_a_failover_between_parts() {
     run(
         () -> {
           long before = sim.journal.history(EVENTS).last(EVENTS).from();
@@ -341,7 +346,8 @@ class JournalScenariosTest {
 
   @Test
   @Tag("long")
-  void j04_the_highest_sequence_number_survives_deletion_of_all_events_compaction_and_wiping_each_replica() {
+  void
+      j04_the_highest_sequence_number_survives_deletion_of_all_events_compaction_and_wiping_each_replica() {
     run(
         Mutant.HIGHEST_CLEANED,
         () -> {
@@ -433,7 +439,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void j08_a_multi_part_snapshot_interrupted_by_a_failover_is_invisible_until_its_last_part_is_stored() {
+  void
+      j08_a_multi_part_snapshot_interrupted_by_a_failover_is_invisible_until_its_last_part_is_stored() {
     StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
     run(
         Mutant.HALF_SNAPSHOT_LOADED,
@@ -481,7 +488,8 @@ class JournalScenariosTest {
   }
 
   @Test
-  void a_full_disk_rejects_writes_with_an_error_naming_the_entity_but_allows_recovery_and_deletion() {
+  void
+      a_full_disk_rejects_writes_with_an_error_naming_the_entity_but_allows_recovery_and_deletion() {
     run(
         () -> {
           sim.journal.diskFull = "Disk full: 0 bytes free";

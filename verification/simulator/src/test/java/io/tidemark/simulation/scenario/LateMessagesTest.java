@@ -65,7 +65,8 @@ class LateMessagesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_delayed_commit_marker_does_not_commit_the_consumer_offsets_of_the_next_transaction(boolean legacy) {
+  void a_delayed_commit_marker_does_not_commit_the_consumer_offsets_of_the_next_transaction(
+      boolean legacy) {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
     sendOffset(a, 1);
     AtomicBoolean first = new AtomicBoolean(true);
@@ -107,7 +108,8 @@ class LateMessagesTest {
 
   /** KIP-890, part 1. */
   @Test
-  void a_legacy_producers_batch_that_arrives_after_the_abort_is_rejected_and_opens_no_transaction() {
+  void
+      a_legacy_producers_batch_that_arrives_after_the_abort_is_rejected_and_opens_no_transaction() {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, true));
     s.abort(begin(a, 0, "aborted"));
     s.settle();
@@ -120,7 +122,8 @@ class LateMessagesTest {
   /** KAFKA-17754. The second case is the documented exception. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_delayed_duplicate_commit_request_commits_the_next_transaction_only_for_legacy_producers(boolean legacy) {
+  void a_delayed_duplicate_commit_request_commits_the_next_transaction_only_for_legacy_producers(
+      boolean legacy) {
     TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
     TransactionalProducer next = s.commit(begin(a, 0, "first"));
     begin(next, legacy ? 1 : 0, "second");

@@ -32,7 +32,8 @@ class LateRegistrationTest {
   }
 
   @Test
-  void a_restarted_broker_keeps_its_lease_when_a_registration_of_its_previous_process_arrives_late() {
+  void
+      a_restarted_broker_keeps_its_lease_when_a_registration_of_its_previous_process_arrives_late() {
     assertDoesNotThrow(() -> registerLate(Mutant.NONE));
   }
 

@@ -188,7 +188,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_read_position_beyond_the_log_end_does_not_block_and_a_session_id_beyond_it_is_rejected_as_expired() {
+  void
+      a_read_position_beyond_the_log_end_does_not_block_and_a_session_id_beyond_it_is_rejected_as_expired() {
     start();
     for (OperationKind kind :
         List.of(OperationKind.READ, OperationKind.READ_LOCAL, OperationKind.WATCH)) {
@@ -219,7 +220,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m02_retried_commands_get_their_stored_replies_after_a_snapshot_compaction_and_a_rolling_restart() {
+  void
+      m02_retried_commands_get_their_stored_replies_after_a_snapshot_compaction_and_a_rolling_restart() {
     assertCaught(
         Mutant.REPLIES_COMPACTED,
         mutant -> {
@@ -302,7 +304,8 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void m03_a_leader_deposed_during_a_process_pause_does_not_reject_a_command_based_on_stale_state() {
+  void
+      m03_a_leader_deposed_during_a_process_pause_does_not_reject_a_command_based_on_stale_state() {
     assertCaught(Mutant.REJECTION_NOT_LOGGED, this::leaderWakesUp);
   }
 
@@ -356,7 +359,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void a_query_that_waits_for_a_passivated_state_machine_to_load_never_sees_a_partly_applied_command() {
+  void
+      a_query_that_waits_for_a_passivated_state_machine_to_load_never_sees_a_partly_applied_command() {
     start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
     await(caller.command(ID, "add", ""));
@@ -380,7 +384,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m04_a_rejected_command_retried_after_a_later_command_and_a_failover_gets_the_original_rejection() {
+  void
+      m04_a_rejected_command_retried_after_a_later_command_and_a_failover_gets_the_original_rejection() {
     start();
     loseReplies();
     Call rejected = caller.command(ID, "try", "");
@@ -395,7 +400,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m05_a_retry_after_session_expiry_fails_with_an_unknown_outcome_and_does_not_run_the_command_again() {
+  void
+      m05_a_retry_after_session_expiry_fails_with_an_unknown_outcome_and_does_not_run_the_command_again() {
     assertCaught(
         Mutant.ENDED_SESSION_REOPENED,
         mutant -> {
@@ -455,7 +461,8 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void m07_a_wiped_replica_never_serves_partly_loaded_state_while_it_catches_up_during_compaction() {
+  void
+      m07_a_wiped_replica_never_serves_partly_loaded_state_while_it_catches_up_during_compaction() {
     start(Mutant.NONE, MachineChecker::fetchOneBatchAtATime);
     addMany(caller, 30);
     sim.nodes().forEach(this::clean);
@@ -554,7 +561,8 @@ class MachineScenariosTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_timers_delay_neither_resets_nor_ends_early_across_failovers_and_cluster_restarts(boolean allRestart) {
+  void a_timers_delay_neither_resets_nor_ends_early_across_failovers_and_cluster_restarts(
+      boolean allRestart) {
     start();
     long started = sim.now;
     await(caller.command(ID, "start", " t 12000"));
@@ -573,7 +581,8 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
+  void
+      a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
     assertCaught(
         Mutant.FAILED_TIMER_DELETED,
         mutant -> {
@@ -630,7 +639,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void reusing_an_idempotency_key_for_a_different_command_is_rejected_before_the_commit_and_after_restarts() {
+  void
+      reusing_an_idempotency_key_for_a_different_command_is_rejected_before_the_commit_and_after_restarts() {
     assertCaught(
         Mutant.KEY_FITS_ANY_COMMAND,
         mutant -> {
@@ -646,7 +656,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void idempotency_keys_with_colliding_hashes_keep_their_own_replies_after_compaction_and_restarts() {
+  void
+      idempotency_keys_with_colliding_hashes_keep_their_own_replies_after_compaction_and_restarts() {
     assertCaught(
         Mutant.KEY_HASH_TRUSTED,
         mutant -> {
@@ -703,7 +714,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void m09_a_replica_with_old_code_that_cannot_decode_an_event_still_serves_the_other_state_machines() {
+  void
+      m09_a_replica_with_old_code_that_cannot_decode_an_event_still_serves_the_other_state_machines() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
     SimulatedNode old = sim.node(state().replicas().get(1));
     List<SimulatedNode> others = sim.nodes().stream().filter(it -> it != old).toList();
@@ -785,7 +797,8 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
+  void
+      a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
     upgrade(replica(1));
@@ -810,7 +823,8 @@ class MachineScenariosTest {
 
   @Test
   @Tag("long")
-  void a_rolled_back_node_leads_only_after_a_full_rollback_and_only_state_machines_with_new_events_then_fail() {
+  void
+      a_rolled_back_node_leads_only_after_a_full_rollback_and_only_state_machines_with_new_events_then_fail() {
     start();
     sim.nodes().forEach(this::upgrade);
     rollBack(replica(0));
@@ -833,7 +847,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void the_active_code_version_rises_only_when_all_replicas_are_upgraded_and_survives_compaction_and_crashes() {
+  void
+      the_active_code_version_rises_only_when_all_replicas_are_upgraded_and_survives_compaction_and_crashes() {
     start();
     sim.nodes().subList(0, 2).forEach(this::upgrade);
     assertThat(await(caller.command(ID, "guarded", "")).reply)
@@ -1091,7 +1106,8 @@ class MachineScenariosTest {
   }
 
   @Test
-  void older_code_notices_undecodable_events_after_its_checkpoint_and_records_that_in_the_next_checkpoint() {
+  void
+      older_code_notices_undecodable_events_after_its_checkpoint_and_records_that_in_the_next_checkpoint() {
     startWithVersion2(Mutant.NONE);
     SimulatedNode node = follower();
     sim.machines.versions.put(node.id, 1);

@@ -48,7 +48,8 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t03_read_committed_fetches_and_offset_lookups_stop_at_a_transaction_until_its_commit_marker_arrives() {
+  void
+      t03_read_committed_fetches_and_offset_lookups_stop_at_a_transaction_until_its_commit_marker_arrives() {
     s.ask(s.plain(-1, "later"));
     var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
     s.holdMarkers();
@@ -99,7 +100,8 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t06_a_commit_completes_without_a_second_marker_when_the_leader_crashes_after_replicating_the_first() {
+  void
+      t06_a_commit_completes_without_a_second_marker_when_the_leader_crashes_after_replicating_the_first() {
     s.commit(a);
     s.until(() -> s.sim.nodes().stream().allMatch(it -> s.log(it).endOffset() == 2));
 
@@ -129,7 +131,8 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void t10_a_batch_that_arrives_after_the_abort_is_rejected_even_by_a_partition_outside_the_transaction() {
+  void
+      t10_a_batch_that_arrives_after_the_abort_is_rejected_even_by_a_partition_outside_the_transaction() {
     s.abort(a);
     s.settle();
 
@@ -175,7 +178,8 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t16_deleting_the_first_record_of_an_open_transaction_moves_the_last_stable_offset_to_the_log_start() {
+  void
+      t16_deleting_the_first_record_of_an_open_transaction_moves_the_last_stable_offset_to_the_log_start() {
     s.ask(s.request(a, 0, 1, "a2"));
     var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
 
@@ -192,7 +196,8 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void t17_a_producer_with_an_open_transaction_is_not_evicted_when_the_partition_has_too_many_producers() {
+  void
+      t17_a_producer_with_an_open_transaction_is_not_evicted_when_the_partition_has_too_many_producers() {
     for (int i = 1; i <= 10_100; i++) {
       var sent = s.send(s.leader(), s.plain(1_000_000 + i, "x"));
       if (i % 20 == 0) {
@@ -222,7 +227,8 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t22_a_batch_is_rejected_if_its_transaction_aborts_while_the_leader_verifies_it_with_the_coordinator() {
+  void
+      t22_a_batch_is_rejected_if_its_transaction_aborts_while_the_leader_verifies_it_with_the_coordinator() {
     TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
     s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
     s.sim.network.hold(ReplicaInput.Answered.class::isInstance);
@@ -271,7 +277,8 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void invalid_produce_requests_from_a_transactional_producer_are_rejected_with_specific_error_codes() {
+  void
+      invalid_produce_requests_from_a_transactional_producer_are_rejected_with_specific_error_codes() {
     ProduceRequest good = s.request(a, 0, 1, "a2");
 
     assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(s.plain(a.producerId(), "plain")).error());
@@ -308,11 +315,14 @@ class PartitionTransactionsTest {
     mutant = Mutant.OLD_COORDINATOR_ACCEPTED;
     aHasAnOpenTransactionInPartitionZero();
 
-    assertThrows(AssertionError.class, this::t13_a_transaction_marker_with_a_stale_coordinator_epoch_is_rejected);
+    assertThrows(
+        AssertionError.class,
+        this::t13_a_transaction_marker_with_a_stale_coordinator_epoch_is_rejected);
   }
 
   @Test
-  void a_former_leader_discards_its_producer_state_when_the_new_leader_has_deleted_the_diverged_offsets() {
+  void
+      a_former_leader_discards_its_producer_state_when_the_new_leader_has_deleted_the_diverged_offsets() {
     SimulatedNode old = s.leader();
     s.sim.network.isolate(old.id, 500 * MS);
     s.send(old, s.request(a, 0, 1, "lost"));
@@ -330,7 +340,8 @@ class PartitionTransactionsTest {
 
   @Test
   @Tag("long")
-  void a_legacy_producers_second_batch_is_rejected_as_out_of_order_until_its_rejected_first_batch_is_retried() {
+  void
+      a_legacy_producers_second_batch_is_rejected_as_out_of_order_until_its_rejected_first_batch_is_retried() {
     TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
     assertEquals(
         ErrorCode.INVALID_TXN_STATE,

@@ -224,7 +224,8 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @CsvSource({"2, COMMAND", "20, COMMAND", "2, READ", "20, READ"})
-  void with_random_arrivals_the_median_latency_of_commands_and_reads_is_two_round_trips(int roundTripMs, OperationKind kind) {
+  void with_random_arrivals_the_median_latency_of_commands_and_reads_is_two_round_trips(
+      int roundTripMs, OperationKind kind) {
     start(roundTripMs);
     new Caller(OUTSIDE).callAtRandom(kind, 300 * US);
     measure(200 + 15L * roundTripMs);
@@ -260,7 +261,9 @@ class RoundTripCountTest {
 
   @ParameterizedTest
   @CsvSource({"READ", "READ_LOCAL"})
-  void a_command_plus_a_query_takes_at_most_50_percent_longer_from_a_followers_node_than_from_the_leaders(OperationKind kind) {
+  void
+      a_command_plus_a_query_takes_at_most_50_percent_longer_from_a_followers_node_than_from_the_leaders(
+          OperationKind kind) {
     start(0);
     long onLeader = timeOfPairs(new Caller(leader), kind);
     long onFollower = timeOfPairs(new Caller(leader % 3 + 1), kind);

@@ -115,7 +115,8 @@ class TransferScenariosTest {
 
   @ParameterizedTest
   @ValueSource(strings = {FROM, TO})
-  void a_leader_crash_delays_a_messages_result_at_most_a_second_longer_than_a_client_command(String victim) {
+  void a_leader_crash_delays_a_messages_result_at_most_a_second_longer_than_a_client_command(
+      String victim) {
     start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
     AccountPosting payment = client.post(Verb.PAY, FROM, TO);
     sim.transfers.await(payment);
@@ -159,7 +160,8 @@ class TransferScenariosTest {
 
   @Test
   @Tag("long")
-  void backups_taken_during_transfers_restore_the_correct_total_and_messages_from_the_old_cluster_are_rejected() {
+  void
+      backups_taken_during_transfers_restore_the_correct_total_and_messages_from_the_old_cluster_are_rejected() {
     long seed = Long.getLong("tidemark.backups.seed", System.nanoTime());
     System.out.println("tidemark.backups.seed=" + seed);
     start(seed, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);

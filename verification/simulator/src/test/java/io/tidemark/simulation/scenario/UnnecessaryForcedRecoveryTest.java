@@ -49,7 +49,8 @@ class UnnecessaryForcedRecoveryTest {
   }
 
   @Test
-  void a_voter_with_a_working_quorum_rejects_a_forced_recovery_and_still_rejects_it_after_a_restart() {
+  void
+      a_voter_with_a_working_quorum_rejects_a_forced_recovery_and_still_rejects_it_after_a_restart() {
     announce(7, 6);
     sim.node(3).crash();
     voter.crash();

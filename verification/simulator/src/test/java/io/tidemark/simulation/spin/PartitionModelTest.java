@@ -61,8 +61,9 @@ class PartitionModelTest {
   @Tag("share-model")
   @ParameterizedTest
   @EnumSource
-  void a_bug_injected_into_the_model_yields_a_counterexample_that_the_implementation_does_not_reproduce(PlantedBug bug)
-      throws Exception {
+  void
+      a_bug_injected_into_the_model_yields_a_counterexample_that_the_implementation_does_not_reproduce(
+          PlantedBug bug) throws Exception {
     Spin spin = new Spin(directory, bug.plantIn(Spin.readModel()), bug.bounds());
 
     Optional<Spin.Counterexample> violation = spin.search();
@@ -79,7 +80,8 @@ class PartitionModelTest {
   }
 
   @Test
-  void the_implementation_matches_the_model_on_random_traces_that_cover_every_action() throws Exception {
+  void the_implementation_matches_the_model_on_random_traces_that_cover_every_action()
+      throws Exception {
     long seed = Long.getLong("tidemark.model.seed", new Random().nextLong());
     int minWalks = Integer.getInteger("tidemark.model.walks", 30);
     System.out.println("Repeat these walks with -Dtidemark.model.seed=" + seed);

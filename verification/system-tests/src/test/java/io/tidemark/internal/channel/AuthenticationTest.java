@@ -213,7 +213,8 @@ class AuthenticationTest {
   }
 
   @Test
-  void the_node_secret_and_user_passwords_authenticate_only_their_owners_on_their_own_ports() throws IOException {
+  void the_node_secret_and_user_passwords_authenticate_only_their_owners_on_their_own_ports()
+      throws IOException {
     assertEquals(NODE, greet(with(SECRET), PortKind.DATA, with(SECRET)));
     assertEquals(
         "alice",
@@ -276,7 +277,8 @@ class AuthenticationTest {
   }
 
   @Test
-  void a_handshake_without_a_common_protocol_version_fails_and_says_which_side_to_upgrade() throws IOException {
+  void a_handshake_without_a_common_protocol_version_fails_and_says_which_side_to_upgrade()
+      throws IOException {
     HandshakeCredentials older = speaking(1, 2, with(""));
     HandshakeCredentials newer = speaking(3, 4, with(""));
 
@@ -287,7 +289,8 @@ class AuthenticationTest {
   }
 
   @Test
-  void the_handshake_fails_if_the_server_lacks_the_secret_or_a_valid_certificate() throws IOException {
+  void the_handshake_fails_if_the_server_lacks_the_secret_or_a_valid_certificate()
+      throws IOException {
     assertRefused(with(SECRET), PortKind.DATA, with(""));
     assertRefused(client, PortKind.CLIENT, client);
     assertRefused(client, PortKind.CLIENT, foreign);

@@ -15,14 +15,16 @@ class AttackTest {
   @TempDir private Path dir;
 
   @Test
-  void a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record() throws Exception {
+  void a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record()
+      throws Exception {
     attack("secret --moves 1000");
   }
 
   /** Makes fewer attacks, because the ciphers are slow without the C2 compiler. */
   @Test
   @Tag("share-chaos")
-  void with_tls_a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record() throws Exception {
+  void with_tls_a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record()
+      throws Exception {
     attack("tls --moves 400 --hoarders 20");
   }
 

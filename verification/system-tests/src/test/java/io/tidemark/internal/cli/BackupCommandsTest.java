@@ -95,7 +95,9 @@ class BackupCommandsTest {
   }
 
   @Test
-  void restore_recovers_a_deleted_topic_and_a_lost_cluster_and_verify_reports_corrupt_or_missing_objects() throws Exception {
+  void
+      restore_recovers_a_deleted_topic_and_a_lost_cluster_and_verify_reports_corrupt_or_missing_objects()
+          throws Exception {
     String url = TestStore.url(dir);
     Site old = start(url, true);
     old.node().createTopic("orders", 1);
@@ -142,7 +144,8 @@ class BackupCommandsTest {
   }
 
   @Test
-  void a_partition_that_lost_its_only_log_accepts_writes_again_after_restore_with_accept_loss() throws Exception {
+  void a_partition_that_lost_its_only_log_accepts_writes_again_after_restore_with_accept_loss()
+      throws Exception {
     TidemarkTestKit node = start("", true).node();
     node.createTopic("orders", 1);
     new Site(node, 0).write("tea");
@@ -191,7 +194,8 @@ class BackupCommandsTest {
   }
 
   @Test
-  void a_read_only_management_port_allows_only_listing_the_backups_in_the_configured_store() throws Exception {
+  void a_read_only_management_port_allows_only_listing_the_backups_in_the_configured_store()
+      throws Exception {
     Site site = start(TestStore.url(dir), false);
 
     site.run(0, "backup list", "");

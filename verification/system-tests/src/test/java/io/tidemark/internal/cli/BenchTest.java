@@ -40,8 +40,9 @@ class BenchTest {
 
   @Test
   @Tag("share-state-machine-crashes")
-  void the_state_machine_benchmark_survives_a_node_kill_and_reports_only_the_injected_non_linearizable_read()
-      throws Exception {
+  void
+      the_state_machine_benchmark_survives_a_node_kill_and_reports_only_the_injected_non_linearizable_read()
+          throws Exception {
     CommandLineProcess bench =
         start("machines --kills 1 --plant --in-flight 8 --seconds 1 --warmup 0");
 
@@ -60,7 +61,8 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void the_transfers_benchmark_applies_each_transfer_once_although_a_node_is_killed() throws Exception {
+  void the_transfers_benchmark_applies_each_transfer_once_although_a_node_is_killed()
+      throws Exception {
     CommandLineProcess bench = start("transfers --kills 1 --in-flight 8 --seconds 1 --warmup 0");
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
@@ -87,7 +89,8 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void the_end_to_end_benchmark_misses_no_record_when_its_client_connects_as_a_node() throws Exception {
+  void the_end_to_end_benchmark_misses_no_record_when_its_client_connects_as_a_node()
+      throws Exception {
     CommandLineProcess bench =
         start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
 
@@ -157,7 +160,8 @@ class BenchTest {
 
   @Test
   @Tag("share-chaos")
-  void the_scale_benchmark_writes_to_all_150_partitions_across_a_node_kill_and_restart() throws Exception {
+  void the_scale_benchmark_writes_to_all_150_partitions_across_a_node_kill_and_restart()
+      throws Exception {
     // A long session, because a busy machine may stop a healthy node for seconds.
     CommandLineProcess bench =
         start(

@@ -43,7 +43,8 @@ class DashboardBrowserTest {
           .withJvmOptions("-Xmx256m", "-XX:+UseSerialGC");
 
   @Test
-  void the_dashboard_browses_data_runs_admin_actions_and_shows_a_nodes_crash_and_recovery() throws Exception {
+  void the_dashboard_browses_data_runs_admin_actions_and_shows_a_nodes_crash_and_recovery()
+      throws Exception {
     int victim = Math.max(1, await(nodes.client().describeCluster()).controllerId());
     int watcher = victim % 3 + 1;
     String server = "127.0.0.1:" + nodes.port(watcher, PORT);

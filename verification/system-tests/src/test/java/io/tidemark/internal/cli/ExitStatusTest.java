@@ -21,7 +21,8 @@ class ExitStatusTest {
   @TempDir private Path dir;
 
   @Test
-  void log_commands_exit_with_1_for_a_corrupt_segment_and_with_2_for_an_unknown_persistence_id() throws Exception {
+  void log_commands_exit_with_1_for_a_corrupt_segment_and_with_2_for_an_unknown_persistence_id()
+      throws Exception {
     Path data = dir.resolve("data");
     StorageDirectory.open(data, OptionalInt.of(1)).markCleanAndClose();
     Path folder = Files.createDirectories(data.resolve("journal/a"));

@@ -23,8 +23,9 @@ class LostMajorityTest {
           "-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=2s");
 
   @Test
-  void the_only_survivor_of_three_nodes_restarts_itself_and_becomes_ready_when_a_second_node_returns()
-      throws Exception {
+  void
+      the_only_survivor_of_three_nodes_restarts_itself_and_becomes_ready_when_a_second_node_returns()
+          throws Exception {
     try (ForkedCluster cluster = new ForkedCluster(OPTIONS).withStandaloneTuning().start()) {
       NodeProcesses nodes = cluster.nodes();
       // A replica starts on a node only once that is a member of the Akka cluster.

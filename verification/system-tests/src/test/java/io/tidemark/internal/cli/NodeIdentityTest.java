@@ -34,7 +34,8 @@ class NodeIdentityTest {
   }
 
   @Test
-  void a_node_fails_to_start_if_the_quorum_log_is_missing_from_its_storage_directory() throws Exception {
+  void a_node_fails_to_start_if_the_quorum_log_is_missing_from_its_storage_directory()
+      throws Exception {
     List<String> node = runOnce(dir.resolve("data/meta.properties"));
     Path quorum = dir.resolve("data/journal/00000000-0000-0000-0000-000000000001-0%401");
     Files.move(quorum, dir.resolve("elsewhere"));

@@ -39,7 +39,8 @@ class OperatingCommandsTest {
   private ForkedCluster cluster;
 
   @Test
-  void each_shell_command_in_the_operating_and_troubleshooting_guides_behaves_as_documented() throws Exception {
+  void each_shell_command_in_the_operating_and_troubleshooting_guides_behaves_as_documented()
+      throws Exception {
     String pages =
         ProjectTree.read("docs/how-to/operating.md")
             + ProjectTree.read("docs/how-to/troubleshooting.md");

@@ -46,7 +46,8 @@ class PartitionBrowserTest {
           .withJvmOptions("-Xmx256m", "-XX:+UseSerialGC");
 
   @Test
-  void the_dashboard_and_the_cli_show_each_replicas_log_before_and_after_a_truncation() throws Exception {
+  void the_dashboard_and_the_cli_show_each_replicas_log_before_and_after_a_truncation()
+      throws Exception {
     String server = managementAddress(3);
     await(nodes.client().admin().createTopic(NewTopic.assigned(TOPIC, List.of(List.of(2, 1, 3)))));
     send(600, Acks.ALL);

@@ -62,8 +62,9 @@ class ProcessSettingsTest {
   }
 
   @Test
-  void the_application_settings_option_gives_a_node_process_the_same_configuration_as_an_embedded_node(
-      @TempDir Path dir) {
+  void
+      the_application_settings_option_gives_a_node_process_the_same_configuration_as_an_embedded_node(
+          @TempDir Path dir) {
     NodeCommand command = new NodeCommand();
     new CommandLine(command)
         .parseArgs(

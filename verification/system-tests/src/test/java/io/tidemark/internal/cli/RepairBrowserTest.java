@@ -83,8 +83,9 @@ class RepairBrowserTest {
   }
 
   @Test
-  void the_dashboard_shows_four_failure_causes_and_its_actions_complete_or_compensate_every_stuck_order()
-      throws Exception {
+  void
+      the_dashboard_shows_four_failure_causes_and_its_actions_complete_or_compensate_every_stuck_order()
+          throws Exception {
     List<Integer> ports = Stream.of(1, 2, 3).map(it -> startShop(nodes.node(it))).toList();
     MachineSet<?, Order> orders = Machines.get(nodes.node(1)).init(RepairableOrders.ORDER);
     ALL.stream().map(id -> orders.refFor(id).ask(placementOf(id))).toList().forEach(it -> join(it));

@@ -46,7 +46,8 @@ class UpgradeTest {
   }
 
   @Test
-  void the_older_build_cannot_decode_a_metadata_record_of_the_latest_feature_level() throws Exception {
+  void the_older_build_cannot_decode_a_metadata_record_of_the_latest_feature_level()
+      throws Exception {
     List<URL> urls = new ArrayList<>();
     for (String entry : older.split(File.pathSeparator)) {
       urls.add(Path.of(entry).toUri().toURL());
@@ -67,8 +68,8 @@ class UpgradeTest {
   }
 
   @Test
-  void a_rolling_upgrade_and_rollback_under_load_fail_no_request_and_lose_no_write(@TempDir Path dir)
-      throws Exception {
+  void a_rolling_upgrade_and_rollback_under_load_fail_no_request_and_lose_no_write(
+      @TempDir Path dir) throws Exception {
     CommandLineProcess chaos =
         new CommandLineProcess(
             dir,

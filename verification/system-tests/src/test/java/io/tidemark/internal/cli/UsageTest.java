@@ -113,7 +113,8 @@ class UsageTest {
         "chaos damage --help",
         "chaos attack --help"
       })
-  void help_and_version_options_print_to_standard_output_and_exit_with_0(String arguments) throws Exception {
+  void help_and_version_options_print_to_standard_output_and_exit_with_0(String arguments)
+      throws Exception {
     CommandResult result = CommandResult.of(arguments.split(" "));
 
     assertEquals(0, result.exitCode(), result::error);

@@ -44,8 +44,9 @@ class BacklogTest {
 
   @ParameterizedTest
   @EnumSource(names = {"NONE", "TLS"})
-  void a_read_committed_consumer_reading_a_backlog_from_disk_gets_all_committed_and_no_aborted_records(
-      ClusterSecurity.Mode mode, @TempDir Path dir) throws Exception {
+  void
+      a_read_committed_consumer_reading_a_backlog_from_disk_gets_all_committed_and_no_aborted_records(
+          ClusterSecurity.Mode mode, @TempDir Path dir) throws Exception {
     ClusterSecurity security = new ClusterSecurity(mode, dir);
     int port = FreePorts.find(1).get(0);
     Config own =

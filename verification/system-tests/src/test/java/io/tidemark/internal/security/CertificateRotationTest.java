@@ -50,7 +50,8 @@ class CertificateRotationTest {
   @TempDir private Path dir;
 
   @Test
-  void the_certificate_authority_is_replaced_under_load_without_a_failed_request() throws Exception {
+  void the_certificate_authority_is_replaced_under_load_without_a_failed_request()
+      throws Exception {
     CertificateAuthority oldCa = new CertificateAuthority();
     CertificateAuthority newCa =
         new CertificateAuthority(new CertificateAuthority(), Duration.ofDays(1));

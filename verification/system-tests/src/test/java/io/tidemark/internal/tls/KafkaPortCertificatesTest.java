@@ -29,7 +29,8 @@ class KafkaPortCertificatesTest {
   @TempDir private Path dir;
 
   @Test
-  void the_kafka_port_reloads_its_pem_files_during_a_rotation_of_the_certificate_authority() throws Exception {
+  void the_kafka_port_reloads_its_pem_files_during_a_rotation_of_the_certificate_authority()
+      throws Exception {
     CertificateAuthority oldCa =
         new CertificateAuthority(new CertificateAuthority(), Duration.ofHours(10));
     CertificateAuthority newCa = new CertificateAuthority();

@@ -53,7 +53,8 @@ class PemSslEngineProviderTest {
   }
 
   @Test
-  void a_certificate_from_an_intermediate_ca_is_accepted_when_only_the_root_ca_is_trusted() throws Exception {
+  void a_certificate_from_an_intermediate_ca_is_accepted_when_only_the_root_ca_is_trusted()
+      throws Exception {
     SSLEngineProvider node = provider(intermediate.issue("", PODS, KeyFormat.EC_SEC1), root);
 
     assertThat(isNodeFor(node, node)).isTrue();

@@ -21,7 +21,8 @@ class HistoryCommandTest {
       """;
 
   @Test
-  void all_pages_of_an_entitys_events_are_printed_with_control_characters_escaped() throws IOException {
+  void all_pages_of_an_entitys_events_are_printed_with_control_characters_escaped()
+      throws IOException {
     HttpServer node =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     node.createContext(

@@ -113,7 +113,8 @@ class MachineCommandTest {
   }
 
   @Test
-  void the_cli_pages_through_state_machine_ids_sends_a_command_and_discards_failed_timers_by_cause() {
+  void
+      the_cli_pages_through_state_machine_ids_sends_a_command_and_discards_failed_timers_by_cause() {
     type = "invoices";
     MachineSet<?, Long> invoices =
         deploy(
@@ -160,7 +161,8 @@ class MachineCommandTest {
   }
 
   @Test
-  void failing_timers_survive_a_rollback_and_fire_after_the_bug_fix_unless_an_operator_discards_them() {
+  void
+      failing_timers_survive_a_rollback_and_fire_after_the_bug_fix_unless_an_operator_discards_them() {
     MachineSet<?, Long> faulty = deploy(newer(true));
     List<String> kept = List.of("ann", "ben", "cem & co", "@pom.xml");
     kept.forEach(id -> join(faulty.refFor(id).ask(new Plan(0))));

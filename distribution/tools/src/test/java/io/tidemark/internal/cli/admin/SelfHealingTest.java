@@ -185,7 +185,8 @@ public class SelfHealingTest {
   }
 
   @Test
-  void a_voter_started_from_an_outdated_directory_copy_forms_no_majority_and_no_record_is_lost() throws IOException {
+  void a_voter_started_from_an_outdated_directory_copy_forms_no_majority_and_no_record_is_lost()
+      throws IOException {
     start(3, Map.of());
     cluster.stop(2);
     copy(cluster.directoryOf(2), dir.resolve("yesterday"));
@@ -214,7 +215,8 @@ public class SelfHealingTest {
   }
 
   @Test
-  void growing_to_five_nodes_and_draining_two_under_load_moves_replicas_and_voters_without_data_loss() {
+  void
+      growing_to_five_nodes_and_draining_two_under_load_moves_replicas_and_voters_without_data_loss() {
     start(
         20,
         Map.of(
@@ -278,7 +280,8 @@ public class SelfHealingTest {
   }
 
   @Test
-  void forced_recovery_from_the_last_voter_keeps_all_records_and_returning_old_voters_shut_down() throws IOException {
+  void forced_recovery_from_the_last_voter_keeps_all_records_and_returning_old_voters_shut_down()
+      throws IOException {
     start(3, Map.of());
     cluster.crashAll();
     for (int id : List.of(1, 2)) {

@@ -47,7 +47,8 @@ class ByteLineReaderTest {
   }
 
   @Test
-  void an_overlong_line_is_truncated_to_the_limit_plus_one_byte_and_its_full_length_is_reported() throws IOException {
+  void an_overlong_line_is_truncated_to_the_limit_plus_one_byte_and_its_full_length_is_reported()
+      throws IOException {
     Path file = Files.writeString(dir.resolve("file"), "abcdefgh\nx\n", ISO_8859_1);
 
     try (ByteLineReader lines = new ByteLineReader(file, 3)) {

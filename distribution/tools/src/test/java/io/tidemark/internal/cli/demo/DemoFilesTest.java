@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DemoFilesTest {
   @Test
-  void source_listing_skips_a_target_folder_inside_the_installation_but_not_above_it(@TempDir Path dir)
-      throws IOException {
+  void source_listing_skips_a_target_folder_inside_the_installation_but_not_above_it(
+      @TempDir Path dir) throws IOException {
     Path home = dir.resolve("target/tidemark");
     Files.createDirectories(home.resolve("target"));
     Path page = Files.createFile(home.resolve("README.md"));

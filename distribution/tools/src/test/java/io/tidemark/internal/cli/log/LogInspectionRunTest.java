@@ -228,7 +228,8 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void verify_reports_a_corrupt_snapshot_and_a_journal_folder_with_an_unknown_persistence_id() throws IOException {
+  void verify_reports_a_corrupt_snapshot_and_a_journal_folder_with_an_unknown_persistence_id()
+      throws IOException {
     Path snapshots = directory.resolve("snapshots/cart%7c%1b%5b2%4a");
     try (Stream<Path> files = Files.list(snapshots)) {
       flip(files.findFirst().orElseThrow(), 42);
@@ -279,7 +280,8 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void verify_reports_a_directory_with_a_newer_format_version_as_damaged_instead_of_throwing() throws IOException {
+  void verify_reports_a_directory_with_a_newer_format_version_as_damaged_instead_of_throwing()
+      throws IOException {
     Path meta = directory.resolve("meta.properties");
     Files.writeString(
         meta, Files.readString(meta).replaceFirst("format.version=.*", "format.version=99"));

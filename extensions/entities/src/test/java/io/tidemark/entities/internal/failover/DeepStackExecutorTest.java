@@ -48,7 +48,8 @@ class DeepStackExecutorTest {
   }
 
   @Test
-  void unstashing_thousands_of_commands_does_not_overflow_the_stack_of_an_entity() throws InterruptedException {
+  void unstashing_thousands_of_commands_does_not_overflow_the_stack_of_an_entity()
+      throws InterruptedException {
     CountDownLatch reads = new CountDownLatch(COMMANDS);
     ActorSystem<Void> system =
         ActorSystem.create(

@@ -43,7 +43,8 @@ class FailoverSettingsCheckTest {
     "akka.cluster.split-brain-resolver.stable-after = 30 s, min-number-of-hand-over-retries = 33",
     "akka.actor.default-mailbox.mailbox-type = Mine, Remove this setting"
   })
-  void an_unsafe_setting_is_rejected_with_a_message_that_says_how_to_fix_it(String setting, String remedy) {
+  void an_unsafe_setting_is_rejected_with_a_message_that_says_how_to_fix_it(
+      String setting, String remedy) {
     assertThatThrownBy(() -> FailoverSettingsCheck.check(config(setting)))
         .hasMessageContaining(remedy);
   }

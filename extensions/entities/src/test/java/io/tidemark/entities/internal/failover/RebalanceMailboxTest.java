@@ -55,7 +55,9 @@ class RebalanceMailboxTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"other death", "death other", "owner death other", "owner other death"})
-  void a_rebalance_completes_when_the_owning_region_terminates_regardless_of_the_order_of_acknowledgements(String order) {
+  void
+      a_rebalance_completes_when_the_owning_region_terminates_regardless_of_the_order_of_acknowledgements(
+          String order) {
     ActorRef worker = startMove();
 
     for (String event : order.split(" ")) {

@@ -23,7 +23,8 @@ class RecoveryPermitsTest {
   }
 
   @Test
-  void lending_permits_batches_short_recoveries_eight_times_better_without_exceeding_the_replay_limit() {
+  void
+      lending_permits_batches_short_recoveries_eight_times_better_without_exceeding_the_replay_limit() {
     RecoveryPermits<Integer> permits = requested(50, 10_000);
     Set<Integer> started = new HashSet<>();
     int batches = 0;
@@ -51,7 +52,8 @@ class RecoveryPermitsTest {
   }
 
   @Test
-  void lent_permits_start_no_extra_recoveries_before_any_recovery_finishes_unless_a_partition_is_unavailable() {
+  void
+      lent_permits_start_no_extra_recoveries_before_any_recovery_finishes_unless_a_partition_is_unavailable() {
     RecoveryPermits<Integer> permits = requested(2, 10);
     permits.grant(0).forEach(permits::lend);
     assertThat(permits.grant(0)).isEmpty();

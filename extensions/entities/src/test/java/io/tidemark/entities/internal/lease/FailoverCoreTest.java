@@ -205,7 +205,8 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_node_that_is_fenced_and_unfenced_without_a_revocation_keeps_running_and_renews_its_lease() {
+  void
+      a_node_that_is_fenced_and_unfenced_without_a_revocation_keeps_running_and_renews_its_lease() {
     RegisteredBroker self = broker(1, 1, false, false);
     change(0, self);
     pass(0);
@@ -371,7 +372,8 @@ class FailoverCoreTest {
   }
 
   @Test
-  void without_a_quorum_the_majority_side_resumes_its_entities_and_later_downs_the_unreachable_member() {
+  void
+      without_a_quorum_the_majority_side_resumes_its_entities_and_later_downs_the_unreachable_member() {
     startThree();
     passAlone(1, 10, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(SESSION);
@@ -401,7 +403,8 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_minority_node_with_the_quorum_runs_no_entities_and_shuts_down_when_a_restarted_member_appears() {
+  void
+      a_minority_node_with_the_quorum_runs_no_entities_and_shuts_down_when_a_restarted_member_appears() {
     startThree();
     change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
     pass(20 * MS, OTHER, CUT);
@@ -414,7 +417,8 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_node_that_was_in_the_minority_regains_its_lease_after_a_delay_if_the_majority_did_not_down_it() {
+  void
+      a_node_that_was_in_the_minority_regains_its_lease_after_a_delay_if_the_majority_did_not_down_it() {
     startThree();
     passAlone(1, 60, new OtherMember("h:2", 2, false, true, false), CUT);
     passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
@@ -447,7 +451,8 @@ class FailoverCoreTest {
   }
 
   @Test
-  void after_a_quorum_outage_an_unreachable_member_gets_time_to_detect_its_isolation_before_it_is_downed() {
+  void
+      after_a_quorum_outage_an_unreachable_member_gets_time_to_detect_its_isolation_before_it_is_downed() {
     startThree();
     passAlone(1, 20, OTHER);
     change(20_000 * MS, broker(3, 3, true, true));

@@ -39,7 +39,8 @@ class FailoverDurationTrackerTest {
   }
 
   @Test
-  void downtime_includes_the_session_timeout_of_a_silent_node_even_if_the_metadata_arrives_after_its_removal() {
+  void
+      downtime_includes_the_session_timeout_of_a_silent_node_even_if_the_metadata_arrives_after_its_removal() {
     times.removed(22, 5_000);
     times.metadataChanged(List.of(SILENT), 1, 5_010);
 

@@ -27,7 +27,8 @@ class MixedClusterTest {
   }
 
   @Test
-  void no_entity_runs_twice_in_a_network_partition_of_a_cluster_with_a_member_that_lacks_fast_failover() {
+  void
+      no_entity_runs_twice_in_a_network_partition_of_a_cluster_with_a_member_that_lacks_fast_failover() {
     for (Scenario scenario : scenarios()) {
       MixedClusterModel model = new MixedClusterModel(scenario, it -> core(it, Mutant.NONE));
 
@@ -53,7 +54,8 @@ class MixedClusterTest {
   }
 
   @Test
-  void the_quorum_takes_over_downing_only_after_the_removal_margin_of_the_last_member_without_fast_failover() {
+  void
+      the_quorum_takes_over_downing_only_after_the_removal_margin_of_the_last_member_without_fast_failover() {
     DowningRuleSelector selector = new DowningRuleSelector(20 * SECOND);
     var plain = List.of(new OtherMember("h:2", 2, true, true, false));
     var alone = new ClusterMembershipView(true, List.of(), Set.of(), Map.of());

@@ -123,7 +123,8 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void fast_and_slow_queries_get_each_record_once_and_in_order_despite_failures_and_leader_changes() {
+  void
+      fast_and_slow_queries_get_each_record_once_and_in_order_despite_failures_and_leader_changes() {
     List<List<Long>> written = Stream.<List<Long>>generate(ArrayList::new).limit(4).toList();
     List<Query> queries = new ArrayList<>();
     log.failureRate = 0.05;
@@ -204,7 +205,8 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void a_query_for_a_rare_tag_reads_few_records_and_omits_purged_events_after_a_restart_from_a_checkpoint() {
+  void
+      a_query_for_a_rare_tag_reads_few_records_and_omits_purged_events_after_a_restart_from_a_checkpoint() {
     log.write("A|rare", "rare");
     log.purge("A|rare");
     List<Long> rare = new ArrayList<>();
@@ -271,7 +273,8 @@ class QueryFeedCoreTest {
   }
 
   @Test
-  void a_purge_lease_covers_only_offsets_after_the_last_purge_and_expires_before_a_new_purge_can_complete() {
+  void
+      a_purge_lease_covers_only_offsets_after_the_last_purge_and_expires_before_a_new_purge_can_complete() {
     long purge = log.purge("A|1");
     byTag("t", QueryMode.CURRENT).drain();
 

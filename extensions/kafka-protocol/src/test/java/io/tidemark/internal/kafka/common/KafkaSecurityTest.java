@@ -143,8 +143,8 @@ class KafkaSecurityTest {
     "SCRAM-SHA-256, scram.ScramLoginModule",
     "SCRAM-SHA-512, scram.ScramLoginModule"
   })
-  void a_user_authenticates_with_plain_or_scram_over_tls_and_can_produce(String mechanism, String module)
-      throws ExecutionException, InterruptedException {
+  void a_user_authenticates_with_plain_or_scram_over_tls_and_can_produce(
+      String mechanism, String module) throws ExecutionException, InterruptedException {
     try (KafkaProducer<String, String> producer = producer(mechanism, module, PASSWORD)) {
       assertEquals(0, producer.send(new ProducerRecord<>(mechanism, "value")).get().offset());
     }
@@ -186,7 +186,8 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void an_oauth_token_is_accepted_only_with_the_right_signature_issuer_and_audience() throws Exception {
+  void an_oauth_token_is_accepted_only_with_the_right_signature_issuer_and_audience()
+      throws Exception {
     writeWith(token(TOKENS.issue("login", "tidemark")));
     assertRefused(token(TOKENS.issue("other", "tidemark")));
     assertRefused(token(TOKENS.issue("login", "other")));
@@ -252,7 +253,8 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void a_connection_is_closed_when_its_oauth_token_expires_unless_the_client_reauthenticates() throws Exception {
+  void a_connection_is_closed_when_its_oauth_token_expires_unless_the_client_reauthenticates()
+      throws Exception {
     try (TlsWire renewed = loggedIn(2);
         TlsWire expiring = loggedIn(2)) {
       handshake(renewed);
@@ -273,7 +275,8 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void the_response_to_a_reauthentication_follows_the_responses_to_earlier_requests() throws Exception {
+  void the_response_to_a_reauthentication_follows_the_responses_to_earlier_requests()
+      throws Exception {
     KIT.createTopic("quiet", 1);
     var partition = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1_000);
     var topic = new FetchRequestData.FetchTopic().setTopic("quiet");
@@ -294,7 +297,8 @@ class KafkaSecurityTest {
 
   @Test
   @Tag("long")
-  void new_connections_get_a_rotated_certificate_and_existing_connections_stay_open() throws Exception {
+  void new_connections_get_a_rotated_certificate_and_existing_connections_stay_open()
+      throws Exception {
     Path next = createKeys("another-name");
     try (TlsWire open = loggedIn(3_600)) {
       install(next);

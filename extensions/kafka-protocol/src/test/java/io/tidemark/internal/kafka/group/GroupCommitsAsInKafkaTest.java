@@ -123,8 +123,9 @@ class GroupCommitsAsInKafkaTest {
   /** A worker finishes late, with the group metadata of the poll that returned its records. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void a_transactional_commit_from_an_old_generation_is_fenced_even_if_the_member_owns_the_partition_again(
-      String protocol) throws Exception {
+  void
+      a_transactional_commit_from_an_old_generation_is_fenced_even_if_the_member_owns_the_partition_again(
+          String protocol) throws Exception {
     List<String> topics = List.of(BROKERS.topicWithRecords(1, 3), BROKERS.topic(1));
     try (var slow = BROKERS.consumer(group, protocol, "max.poll.interval.ms", "1500");
         var slowProducer = BROKERS.transactional(name());

@@ -118,7 +118,8 @@ class GroupsAsInKafkaTest {
   /** With a member of KIP-848, the coordinator assigns. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  void the_range_assignor_gives_a_member_the_same_partition_numbers_of_two_topics(String protocol) throws Exception {
+  void the_range_assignor_gives_a_member_the_same_partition_numbers_of_two_topics(String protocol)
+      throws Exception {
     List<String> topics = List.of(BROKERS.topic(4), BROKERS.topic(4));
     String[] range =
         protocol.equals("classic")

@@ -87,7 +87,8 @@ class LateDeletionTest {
   }
 
   @Test
-  void a_deletion_under_a_release_that_changed_the_empty_state_erases_the_events_but_keeps_the_id() {
+  void
+      a_deletion_under_a_release_that_changed_the_empty_state_erases_the_events_but_keeps_the_id() {
     deploy(counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L)), 1, -1);
     assertEquals(0, storedEvents());
     assertEquals(7, partition.host.parts.store.find("m").state());
@@ -100,7 +101,8 @@ class LateDeletionTest {
   }
 
   @Test
-  void ids_kept_after_a_change_of_the_empty_state_are_removed_when_all_replicas_run_the_next_version() {
+  void
+      ids_kept_after_a_change_of_the_empty_state_are_removed_when_all_replicas_run_the_next_version() {
     var changed = counter(7, 0).withSchemaChange(SchemaChange.toVersion(2).changeEmptyState(0L));
     deploy(changed, 1, -1);
     partition.settleAfter(Duration.ofDays(1));

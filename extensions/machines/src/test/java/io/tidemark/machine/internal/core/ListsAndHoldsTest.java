@@ -64,7 +64,8 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_backfilled_list_matches_its_predicate_after_random_commands_compactions_and_release_changes() {
+  void
+      a_backfilled_list_matches_its_predicate_after_random_commands_compactions_and_release_changes() {
     long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
     System.out.println("tidemark.lists.seed=" + seed);
     Random random = new Random(seed);
@@ -111,7 +112,8 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_new_list_is_unavailable_until_all_replicas_are_upgraded_and_a_rollback_removes_its_records() {
+  void
+      a_new_list_is_unavailable_until_all_replicas_are_upgraded_and_a_rollback_removes_its_records() {
     start(PLAIN, 1, 2);
     start(PLAIN.withVersion(2).withList("l", EVEN), 3, 4);
     assertThat(page().reason()).contains("when all replicas run version 2");
@@ -137,7 +139,8 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void a_throwing_list_predicate_fails_the_command_and_blocks_the_backfill_until_the_state_changes() {
+  void
+      a_throwing_list_predicate_fails_the_command_and_blocks_the_backfill_until_the_state_changes() {
     start(PLAIN, 1, 2);
     start(PLAIN.withList("l", it -> 1 / (it - 1) >= 0));
     assertThat(page().reason()).contains("fails at state machine 'm1'");
@@ -249,7 +252,8 @@ class ListsAndHoldsTest {
   }
 
   @Test
-  void an_outbox_resumes_at_the_offset_where_the_log_diverged_but_never_below_its_compaction_limit() {
+  void
+      an_outbox_resumes_at_the_offset_where_the_log_diverged_but_never_below_its_compaction_limit() {
     start(PLAIN, 1, 2, 3, 4, 5, 6);
     partition.host.epochAt(1, 0);
     partition.host.epochAt(3, 4);

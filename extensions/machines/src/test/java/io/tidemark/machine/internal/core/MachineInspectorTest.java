@@ -83,7 +83,8 @@ class MachineInspectorTest {
   }
 
   @Test
-  void the_timeline_of_a_passivated_state_machine_includes_events_before_its_snapshot_until_compaction() {
+  void
+      the_timeline_of_a_passivated_state_machine_includes_events_before_its_snapshot_until_compaction() {
     IntStream.range(0, 130).forEach(it -> leader.command("a", new Add(1)));
     List.of("b", "c", "d").forEach(it -> leader.command(it, new Add(1)));
 
@@ -110,7 +111,8 @@ class MachineInspectorTest {
   }
 
   @Test
-  void the_timeline_interleaves_timers_and_messages_with_events_and_excludes_other_state_machines() {
+  void
+      the_timeline_interleaves_timers_and_messages_with_events_and_excludes_other_state_machines() {
     leader.command("a", new Later("soon", 5, 1));
     leader.command("ab", new Later("other", 1, 1));
     leaders.pass(2_000);
@@ -159,7 +161,8 @@ class MachineInspectorTest {
   }
 
   @Test
-  void inspection_shows_only_the_timers_and_messages_of_the_given_state_machine_even_if_id_hashes_collide() {
+  void
+      inspection_shows_only_the_timers_and_messages_of_the_given_state_machine_even_if_id_hashes_collide() {
     for (String id : List.of("costarring", "liquid", "Aa", "BB")) {
       leader.command(id, new Later(id, 1, 60));
       leader.command(id, new Send("absent", id, 1));

@@ -81,7 +81,8 @@ class OperatorRepairTest {
 
   @Test
   @Tag("long")
-  void a_rare_failure_cause_is_listed_beside_a_mass_failure_and_remains_after_the_mass_failure_is_discarded() {
+  void
+      a_rare_failure_cause_is_listed_beside_a_mass_failure_and_remains_after_the_mass_failure_is_discarded() {
     IntStream.range(0, 1_100).forEach(it -> failWith("o-" + it, "outage"));
     failWith("last", "bad address");
     assertThat(causes()).map(ParkedWorkCause::count).containsExactly(1_100L, 1L);

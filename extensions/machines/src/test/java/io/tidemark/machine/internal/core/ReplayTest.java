@@ -48,7 +48,8 @@ class ReplayTest {
   }
 
   @Test
-  void a_replay_that_keeps_failing_is_retried_with_backoff_and_the_state_machine_stays_unavailable() {
+  void
+      a_replay_that_keeps_failing_is_retried_with_backoff_and_the_state_machine_stays_unavailable() {
     restartWith(1, 100);
 
     for (int i = 0; i < 10; i++) {

@@ -96,7 +96,8 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_full_disk_reports_no_free_space_and_fails_appends_but_allows_overwrites() throws Exception {
+  void a_full_disk_reports_no_free_space_and_fails_appends_but_allows_overwrites()
+      throws Exception {
     ask("append");
     faults.fillDisk();
     awaitFollowed();
@@ -118,7 +119,8 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_clock_shift_affects_current_time_millis_its_method_reference_and_instant_now() throws Exception {
+  void a_clock_shift_affects_current_time_millis_its_method_reference_and_instant_now()
+      throws Exception {
     faults.shiftClock(DAY);
     awaitFollowed();
     long earliest = System.currentTimeMillis() + DAY.toMillis();
@@ -127,7 +129,9 @@ class NodeFaultsTest {
   }
 
   @Test
-  void a_one_way_network_partition_blocks_only_that_direction_and_a_closed_port_still_refuses_connections() throws Exception {
+  void
+      a_one_way_network_partition_blocks_only_that_direction_and_a_closed_port_still_refuses_connections()
+          throws Exception {
     NodeFaults peer = new NodeFaults(dir.resolve("peer"));
     int port;
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

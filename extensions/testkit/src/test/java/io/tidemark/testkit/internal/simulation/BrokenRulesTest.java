@@ -117,7 +117,8 @@ class BrokenRulesTest {
   }
 
   @Test
-  void mutating_a_state_in_place_fails_the_command_and_affects_no_state_machine_that_shares_the_object() {
+  void
+      mutating_a_state_in_place_fails_the_command_and_affects_no_state_machine_that_shares_the_object() {
     deploy(node -> mutable());
     ask("ben", new Put("Ben"));
 
@@ -129,7 +130,8 @@ class BrokenRulesTest {
   }
 
   @Test
-  void in_place_mutations_by_commands_on_uncommitted_state_and_by_queries_are_rejected_and_undone() {
+  void
+      in_place_mutations_by_commands_on_uncommitted_state_and_by_queries_are_rejected_and_undone() {
     deploy(node -> mutable());
 
     List<MachineReply> replies =
@@ -143,7 +145,8 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_replica_that_diverges_after_an_event_reports_the_divergence_and_adopts_the_state_of_the_leader() {
+  void
+      a_replica_that_diverges_after_an_event_reports_the_divergence_and_adopts_the_state_of_the_leader() {
     deploy(node -> type("", (s, it) -> it + node));
 
     assertEquals("tea1", ask("ada", new Put("tea")));
@@ -155,7 +158,8 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_changed_event_handler_makes_existing_state_machines_unavailable_until_the_version_is_raised() {
+  void
+      a_changed_event_handler_makes_existing_state_machines_unavailable_until_the_version_is_raised() {
     deploy(node -> type("", String::concat));
     ask("ada", new Put("tea"));
     MachineType<?, ?> changed = type("", (s, it) -> s + it + ",");
@@ -170,7 +174,8 @@ class BrokenRulesTest {
   }
 
   @Test
-  void a_rolled_back_release_keeps_the_events_that_the_newer_release_needs_to_recompute_its_state() {
+  void
+      a_rolled_back_release_keeps_the_events_that_the_newer_release_needs_to_recompute_its_state() {
     MachineType<?, ?> newer = type(0, (count, it) -> count + 1).withVersion(2);
     deploy(node -> newer);
     ask("deleted", new Put("tea"));

@@ -52,7 +52,8 @@ class StaleConnectionDetectorTest {
   }
 
   @Test
-  void the_host_name_of_a_reachable_peer_is_resolved_only_if_its_connections_use_different_addresses() {
+  void
+      the_host_name_of_a_reachable_peer_is_resolved_only_if_its_connections_use_different_addresses() {
     assertFalse(needsLookup(true, Map.of("control", "10.0.0.2", "ordinary", "10.0.0.2")));
     assertTrue(needsLookup(true, Map.of("control", "10.0.0.2", "ordinary", "10.0.0.1")));
     assertTrue(needsLookup(false, Map.of("control", "10.0.0.2")));

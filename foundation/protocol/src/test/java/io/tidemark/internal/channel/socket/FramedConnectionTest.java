@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class FramedConnectionTest {
   @Test
-  void frames_wait_for_the_end_of_the_trampoline_but_are_written_before_the_connection_closes() throws IOException {
+  void frames_wait_for_the_end_of_the_trampoline_but_are_written_before_the_connection_closes()
+      throws IOException {
     try (var loop = new SelectorLoop(Thread::new, "test-loop", /* runsActors= */ false);
         var server = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
         var peer = SocketChannel.open(server.getLocalAddress())) {
@@ -24,14 +25,18 @@ class FramedConnectionTest {
       connection.open(loop, ignore, /* maxFrameBytes= */ 1);
       long idleBytes = connection.bufferedBytes();
 
-      Trampoline.run(() -> {
-        connection.send(FrameFormat.ref("first"));
-        connection.send(FrameFormat.ref("last"));
-        assertThat(connection.bufferedBytes()).isGreaterThan(idleBytes);
-        connection.close("the test has ended");
-      });
+      Trampoline.run(
+          () -> {
+            connection.send(FrameFormat.ref("first"));
+            connection.send(FrameFormat.ref("last"));
+            assertThat(connection.bufferedBytes()).isGreaterThan(idleBytes);
+            connection.close("the test has ended");
+          });
 
-      assertThat(peer.socket().getInputStream().readAllBytes()).asString(UTF_8).contains("first").endsWith("last");
+      assertThat(peer.socket().getInputStream().readAllBytes())
+          .asString(UTF_8)
+          .contains("first")
+          .endsWith("last");
     }
   }
 }

@@ -60,7 +60,8 @@ class CborCodecTest {
   }
 
   @Test
-  void a_record_kind_from_a_later_release_fails_with_a_newer_format_exception_that_names_the_kind() {
+  void
+      a_record_kind_from_a_later_release_fails_with_a_newer_format_exception_that_names_the_kind() {
     byte[] later = LATER.encode(new Removed("a"));
 
     String refusal =

@@ -63,8 +63,9 @@ class ProductionChecksTest extends SourceMutantSuite {
 
   @Tag("long")
   @TestFactory
-  Stream<DynamicTest> production_invariant_checks_detect_injected_commit_truncation_and_vote_bugs_in_a_simulation(
-      @TempDir Path directory) throws IOException, ReflectiveOperationException {
+  Stream<DynamicTest>
+      production_invariant_checks_detect_injected_commit_truncation_and_vote_bugs_in_a_simulation(
+          @TempDir Path directory) throws IOException, ReflectiveOperationException {
     List<SourceMutant> chosen =
         mutants.stream().filter(it -> SIMULATED.contains(it.description())).toList();
     assertThat(chosen).hasSameSizeAs(SIMULATED);

@@ -47,7 +47,8 @@ abstract class SourceMutantSuite {
 
   @Tag("long")
   @TestFactory
-  Stream<DynamicTest> each_mutant_fails_the_test_that_the_mutant_list_names(@TempDir Path directory) throws IOException {
+  Stream<DynamicTest> each_mutant_fails_the_test_that_the_mutant_list_names(@TempDir Path directory)
+      throws IOException {
     ClassLoader classes = new MutatedClasses(mutants, sources, directory);
     return DynamicTest.stream(
         mutants.stream(), SourceMutant::description, mutant -> assertDetected(mutant, classes));

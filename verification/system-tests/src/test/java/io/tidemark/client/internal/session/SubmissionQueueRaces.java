@@ -14,7 +14,9 @@ public final class SubmissionQueueRaces {
 
   public static List<Runnable> scenarios() {
     return List.of(
-        () -> new SubmissionQueueRaces().an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again(),
+        () ->
+            new SubmissionQueueRaces()
+                .an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again(),
         () -> new SubmissionQueueRaces().an_operation_that_races_with_close_is_rejected_once());
   }
 

@@ -1,15 +1,14 @@
 package io.tidemark.migration;
 
-import io.tidemark.jvm.JavaCommand;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.accounts.AccountLoad;
 import io.tidemark.internal.cli.Main;
-import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.cli.console.ProgressBar;
+import io.tidemark.internal.cli.local.ProcessCluster;
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
@@ -45,8 +44,7 @@ class RollingMigrationTest {
   private AccountLoad accounts;
 
   @Test
-  void rolling_restarts_from_akka_to_pekko_and_back_lose_and_duplicate_no_write()
-      throws Exception {
+  void rolling_restarts_from_akka_to_pekko_and_back_lose_and_duplicate_no_write() throws Exception {
     Path dir = Files.createTempDirectory(Path.of("target"), "migration").toAbsolutePath();
     var launch = new NodeProcesses.Launch(List.of(JavaCommand.JAVA), Main.class, nextOptions::get);
     NodeProcesses nodes = new NodeProcesses(dir, NODES.size(), launch);

@@ -19,7 +19,9 @@ class IdempotencyKeyIndexTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3, IdempotencyKeyIndex.HASH_BITS})
-  void lookup_returns_all_retained_offsets_of_a_key_newest_first_despite_hash_collisions_and_large_gaps(int hashBits) {
+  void
+      lookup_returns_all_retained_offsets_of_a_key_newest_first_despite_hash_collisions_and_large_gaps(
+          int hashBits) {
     long seed = Long.getLong("tidemark.index.seed", new Random().nextLong());
     System.out.println("-Dtidemark.index.seed=" + seed);
     Random random = new Random(seed);

@@ -152,7 +152,8 @@ class IdempotencyKeysTest {
 
   @Test
   @Tag("long")
-  void a_day_of_ten_keys_per_second_needs_9_bytes_per_key_and_no_log_reads_and_expires_with_one_record() {
+  void
+      a_day_of_ten_keys_per_second_needs_9_bytes_per_key_and_no_log_reads_and_expires_with_one_record() {
     start(IdempotencyKeyIndex.HASH_BITS, 16 << 20);
     for (int i = 0; i < 864_000; i++, nowMs += 100) {
       assertFalse(keys.mayBeUsed(name(i)));
@@ -219,7 +220,8 @@ class IdempotencyKeysTest {
 
   @ParameterizedTest
   @EnumSource(names = {"OFFSET_OUT_OF_RANGE", "OFFSET_NOT_AVAILABLE"})
-  void the_lookup_of_a_key_that_expires_during_the_read_is_dropped_without_a_retry(ErrorCode error) {
+  void the_lookup_of_a_key_that_expires_during_the_read_is_dropped_without_a_retry(
+      ErrorCode error) {
     start(IdempotencyKeyIndex.HASH_BITS, 1 << 20);
     use(1);
     pass(DAY_MS / 2);

@@ -211,7 +211,8 @@ class MessagesTest {
   }
 
   @Test
-  void a_leader_on_an_older_release_parks_unknown_messages_and_timers_and_runs_them_after_its_upgrade() {
+  void
+      a_leader_on_an_older_release_parks_unknown_messages_and_timers_and_runs_them_after_its_upgrade() {
     b.command("timed", new ShoutLater());
     leaders.pass(0);
     assertEquals("", a.command("x", new Announce("y")).reason());
@@ -235,7 +236,8 @@ class MessagesTest {
   }
 
   @Test
-  void a_replica_that_cannot_decode_a_result_declines_to_lead_until_the_replying_type_starts_on_its_node() {
+  void
+      a_replica_that_cannot_decode_a_result_declines_to_lead_until_the_replying_type_starts_on_its_node() {
     leaders.replicas = List.of(1, 2);
     leaders.hasAblerPeer = true;
     a.elect();
@@ -370,7 +372,8 @@ class MessagesTest {
   }
 
   @Test
-  void messages_can_be_discarded_only_for_a_removed_type_and_an_uncommitted_discard_has_no_effect() {
+  void
+      messages_can_be_discarded_only_for_a_removed_type_and_an_uncommitted_discard_has_no_effect() {
     assertEquals(ErrorCode.INVALID_REQUEST, discardTo("b").error());
     leaders.remove(b);
     send("x", "y", "p", "q");
@@ -405,7 +408,8 @@ class MessagesTest {
 
   @Test
   @Tag("long")
-  void messages_that_create_state_machines_are_parked_while_memory_is_full_and_all_run_with_more_memory() {
+  void
+      messages_that_create_state_machines_are_parked_while_memory_is_full_and_all_run_with_more_memory() {
     leaders.memory = new MemoryBudget(256 << 10);
     b.update(types.get("b").withList("all", it -> true));
     for (int i = 0; i < 2_500; i++) {
@@ -494,7 +498,8 @@ class MessagesTest {
 
   @Test
   @Tag("long")
-  void partitions_at_the_pending_message_limit_reject_sends_by_clients_but_accept_messages_from_each_other() {
+  void
+      partitions_at_the_pending_message_limit_reject_sends_by_clients_but_accept_messages_from_each_other() {
     leaders.isCut = true;
     for (int i = 0; i < 1_000; i++) {
       assertEquals("", a.command("x", new Send("b", "x", "", 100)).reason());

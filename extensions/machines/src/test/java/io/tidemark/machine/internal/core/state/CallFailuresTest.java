@@ -125,7 +125,8 @@ class CallFailuresTest {
   }
 
   @Test
-  void reusing_the_key_of_a_pending_external_call_is_rejected_before_and_after_the_call_is_committed() {
+  void
+      reusing_the_key_of_a_pending_external_call_is_rejected_before_and_after_the_call_is_committed() {
     start(TYPE, THREE_ATTEMPTS);
     webhooks.command("a", new Send("key", "mute", 1));
 
@@ -159,7 +160,8 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_call_whose_result_cannot_be_stored_is_parked_without_a_retry_until_a_failure_handler_is_deployed() {
+  void
+      a_call_whose_result_cannot_be_stored_is_parked_without_a_retry_until_a_failure_handler_is_deployed() {
     start(WITHOUT_HANDLER, RetryPolicy.defaults());
     send("", "unserializable", 1);
     send("", "huge", 1);
@@ -174,7 +176,8 @@ class CallFailuresTest {
   }
 
   @Test
-  void an_operator_can_retry_an_exhausted_call_once_and_then_discard_the_call_and_its_unhandled_failure() {
+  void
+      an_operator_can_retry_an_exhausted_call_once_and_then_discard_the_call_and_its_unhandled_failure() {
     start(WITHOUT_HANDLER, THREE_ATTEMPTS);
     send("", "down", 1);
     String key = parked().key();
@@ -243,7 +246,8 @@ class CallFailuresTest {
   }
 
   @Test
-  void a_draining_node_starts_no_new_attempt_and_waits_until_the_result_of_the_running_attempt_is_committed() {
+  void
+      a_draining_node_starts_no_new_attempt_and_waits_until_the_result_of_the_running_attempt_is_committed() {
     start(TYPE, THREE_ATTEMPTS);
     send("", "uncancellable", 1);
     assertThat(webhooks.attempts.drain()).isOne();

@@ -141,7 +141,8 @@ class CallsTest {
   }
 
   @Test
-  void a_leader_without_the_function_for_a_call_polls_its_peers_and_only_a_replica_with_it_offers_to_lead() {
+  void
+      a_leader_without_the_function_for_a_call_polls_its_peers_and_only_a_replica_with_it_offers_to_lead() {
     charge("a");
     ExternalCalls newer = leaders.calls;
     leaders.replicas = List.of(1, 2);
@@ -239,7 +240,8 @@ class CallsTest {
   }
 
   @Test
-  void a_leader_that_cannot_commit_runs_a_bounded_number_of_calls_and_leaves_the_rest_to_the_next_leader() {
+  void
+      a_leader_that_cannot_commit_runs_a_bounded_number_of_calls_and_leaves_the_rest_to_the_next_leader() {
     leaders.setSideEffectsPaused(true);
     for (int i = 0; i < 500; i++) {
       act("m" + i, it -> it.call("mail", new Mail()));
@@ -414,7 +416,8 @@ class CallsTest {
   }
 
   @Test
-  void a_replaced_call_counts_towards_the_concurrency_limit_if_running_and_never_starts_if_still_queued() {
+  void
+      a_replaced_call_counts_towards_the_concurrency_limit_if_running_and_never_starts_if_still_queued() {
     for (int i = 0; i < 10; i++) {
       charge("a");
       leaders.pass(50);

@@ -213,7 +213,8 @@ class MachineInstanceTest {
   }
 
   @Test
-  void a_follower_whose_state_differs_from_a_snapshot_reports_the_divergence_and_adopts_the_snapshot() {
+  void
+      a_follower_whose_state_differs_from_a_snapshot_reports_the_divergence_and_adopts_the_snapshot() {
     event("a");
     part(MachineRecords.WHOLE, "a");
     assertEquals(List.of(), warnings);
@@ -244,7 +245,8 @@ class MachineInstanceTest {
   }
 
   @Test
-  void a_leader_releases_the_previous_uncommitted_state_of_a_state_machine_when_it_appends_another_event() {
+  void
+      a_leader_releases_the_previous_uncommitted_state_of_a_state_machine_when_it_appends_another_event() {
     List<Object> replaced = new ArrayList<>();
     ReplicatedStateLog log =
         (ReplicatedStateLog)

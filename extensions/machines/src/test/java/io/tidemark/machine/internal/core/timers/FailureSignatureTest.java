@@ -18,7 +18,8 @@ class FailureSignatureTest {
   }
 
   @Test
-  void failures_that_differ_only_in_ids_numbers_quoted_text_or_request_values_have_the_same_signature() {
+  void
+      failures_that_differ_only_in_ids_numbers_quoted_text_or_request_values_have_the_same_signature() {
     String form =
         "java.io.IOException: HTTP 503 for order %s to %s, trace=%s, user '%s' at shop.Api.ship(Api.java:%s)";
 
@@ -30,7 +31,8 @@ class FailureSignatureTest {
   }
 
   @Test
-  void failures_with_different_status_codes_exception_classes_or_wording_have_different_signatures() {
+  void
+      failures_with_different_status_codes_exception_classes_or_wording_have_different_signatures() {
     assertThat(
             Stream.of(
                     "a.ApiException: HTTP 503",

@@ -81,7 +81,8 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void large_timer_commands_are_not_kept_in_memory_and_at_most_four_are_read_from_the_log_at_a_time() {
+  void
+      large_timer_commands_are_not_kept_in_memory_and_at_most_four_are_read_from_the_log_at_a_time() {
     start(200, 100_000);
     assertEquals(200 * 50, leader.memory.used(MemoryCategory.TIMERS));
     leader.tick(10);
@@ -92,7 +93,8 @@ class TimerSchedulerTest {
   }
 
   @Test
-  void timers_with_short_delays_fire_from_a_bounded_cache_and_stay_in_order_with_timers_read_from_the_log() {
+  void
+      timers_with_short_delays_fire_from_a_bounded_cache_and_stay_in_order_with_timers_read_from_the_log() {
     IntStream.range(0, 100).forEach(i -> leader.change(timer(i, 5, -1, 0)));
     leader.change(timer(0, 5, -1, 0).cancellation());
     leader.commit();

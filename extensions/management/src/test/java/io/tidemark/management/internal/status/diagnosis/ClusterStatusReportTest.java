@@ -327,7 +327,8 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_journal_partition_is_reported_as_having_no_standby_until_a_second_replica_has_loaded_its_state() {
+  void
+      a_journal_partition_is_reported_as_having_no_standby_until_a_second_replica_has_loaded_its_state() {
     var host =
         new StateMachineHosts.Host(1, image.brokers().get(1).incarnation(), DeclaredRetention.NONE);
     apply(new MetadataRecord.TopicCreated("__journal", SHOWS.topicId(), Map.of()));

@@ -152,7 +152,8 @@ class ReaderCoreTest {
   }
 
   @Test
-  void cancelling_and_repeating_a_read_does_not_delay_the_metadata_refresh_for_an_unresponsive_leader() {
+  void
+      cancelling_and_repeating_a_read_does_not_delay_the_metadata_refresh_for_an_unresponsive_leader() {
     reader.read(5, -1, 100, 0);
     reader.described(TOPIC, led(1, 3), 1);
     reader.cancelRead();
@@ -359,7 +360,8 @@ class ReaderCoreTest {
 
   /** After an unclean election, the old leader can still pass its own leadership check. */
   @Test
-  void a_reader_with_stale_metadata_never_fetches_from_the_deposed_leader_and_waits_for_the_new_leader() {
+  void
+      a_reader_with_stale_metadata_never_fetches_from_the_deposed_leader_and_waits_for_the_new_leader() {
     reader.read(20, 9, 100, 0);
     for (long now = 0; now < 60_000 * MS; now += 500 * MS) {
       assertThat(reader.described(TOPIC, led(1, 3), now))
@@ -385,7 +387,8 @@ class ReaderCoreTest {
   }
 
   @Test
-  void an_offset_with_an_unknown_epoch_is_reported_as_from_another_log_only_after_the_controller_confirms() {
+  void
+      an_offset_with_an_unknown_epoch_is_reported_as_from_another_log_only_after_the_controller_confirms() {
     long first = readAheadUntilControllerIsAsked();
     assertThat(reader.controllerAnswered(first, ErrorCode.REQUEST_TIMED_OUT, 5_001 * MS)).isEmpty();
 

@@ -42,7 +42,8 @@ class TableCoreTest {
   }
 
   @Test
-  void the_initial_load_is_published_only_when_complete_and_later_records_are_published_as_changes() {
+  void
+      the_initial_load_is_published_only_when_complete_and_later_records_are_published_as_changes() {
     beginLoad(2);
     assertEquals(List.of(), read(0, "a", "old", UNCLEANED));
     assertEquals(new Loaded<>(Map.of("a", "new")), read(1, "a", "new", UNCLEANED).get(0));

@@ -87,7 +87,8 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void s48_offset_out_of_range_from_the_preferred_replica_is_retried_at_the_leader_without_an_offset_reset() {
+  void
+      s48_offset_out_of_range_from_the_preferred_replica_is_retried_at_the_leader_without_an_offset_reset() {
     theLeaderNamesAPreferredReadReplica();
 
     List<ReaderEffect> after = answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));

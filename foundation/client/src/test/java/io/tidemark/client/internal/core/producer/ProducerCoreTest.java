@@ -196,7 +196,8 @@ class ProducerCoreTest {
   }
 
   @Test
-  void s52_after_a_delivery_timeout_a_new_producer_id_is_requested_only_when_no_batch_is_in_flight() {
+  void
+      s52_after_a_delivery_timeout_a_new_producer_id_is_requested_only_when_no_batch_is_in_flight() {
     producer.sendEach(1);
     producer.pass(60_000);
     producer.sendEach(1);
@@ -229,7 +230,8 @@ class ProducerCoreTest {
   }
 
   @Test
-  void after_a_lost_response_new_batches_wait_so_that_the_retry_stays_in_the_leaders_deduplication_window() {
+  void
+      after_a_lost_response_new_batches_wait_so_that_the_retry_stays_in_the_leaders_deduplication_window() {
     producer.sendEach(8);
     List<SendBatch> first = producer.sent();
 
@@ -366,7 +368,8 @@ class ProducerCoreTest {
   }
 
   @Test
-  void with_acks_0_no_batch_is_resent_and_unanswered_batches_stop_blocking_after_the_request_timeout() {
+  void
+      with_acks_0_no_batch_is_resent_and_unanswered_batches_stop_blocking_after_the_request_timeout() {
     ProducerFixture careless = ProducerFixture.ready(with(Acks.NONE));
     careless.sendEach(6);
     assertEquals(5, careless.sent().size());

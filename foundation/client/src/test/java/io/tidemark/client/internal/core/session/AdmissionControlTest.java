@@ -23,7 +23,8 @@ class AdmissionControlTest {
   }
 
   @Test
-  void a_growing_partition_queue_is_not_treated_as_overload_while_the_total_of_queued_requests_is_constant() {
+  void
+      a_growing_partition_queue_is_not_treated_as_overload_while_the_total_of_queued_requests_is_constant() {
     assertFalse(refusesGrowingQueue(queued -> 4_000));
   }
 
