@@ -94,9 +94,16 @@ public final class StandbyHost implements NodeObserver {
   private final StandbySet standbySet;
   private final InitialLoadTracker firstLoad;
 
+  /**
+   * True with the flush policy {@code os}. Otherwise only the journal's own threads write files.
+   */
+  private final boolean replicasWriteFiles;
+
   public StandbyHost(ActorSystem<?> system, HostingContext node) {
     this.system = system;
     this.node = node;
+    this.replicasWriteFiles =
+        system.settings().config().getString("tidemark.replication.flush").equals("os");
     this.nodes = new ClusterNodes(system, List.of(node.address()));
     this.standbySet = new StandbySet(node.self(), node.incarnation());
     this.firstLoad =
@@ -231,8 +238,8 @@ public final class StandbyHost implements NodeObserver {
     boolean isLarge =
         request instanceof ProduceRequest produce
             && produce.batches().remaining() > MAX_INLINE_APPEND_BYTES;
-    // An interrupt that a handler has left behind would close the log's file during a write.
-    if (isLarge || Thread.currentThread().isInterrupted()) {
+    // The application may interrupt this thread, which would close a file that is being written.
+    if (isLarge || replicasWriteFiles || Thread.currentThread().isInterrupted()) {
       ask.run();
     } else {
       Trampoline.run(ask);
