@@ -24,13 +24,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The journal on three nodes. Its users run on node 1, while the other two are killed in turns. */
 @Tag("long")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class JournalFailoverTest {
   private static final int KILLS = Integer.getInteger("tidemark.journal.kills", 2);
   private static final int HISTORY = Integer.getInteger("tidemark.journal.history", 50_000);
@@ -165,7 +169,9 @@ class JournalFailoverTest {
                     .equals(to));
   }
 
+  /** Runs first, because the others leave large snapshots to move, and a stopped fourth node. */
   @Test
+  @Order(1)
   void a_leaderless_partition_does_not_block_the_entities_of_other_partitions() {
     List<String> ids =
         IntStream.iterate(0, it -> it + 1)

@@ -34,6 +34,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Classes with a binding to serializers that are as lenient as usual ones. */
@@ -163,6 +164,11 @@ class BoundClassesTest {
                       ByJackson.class.getName(),
                       Migrated.Pay.class.getName(),
                       AmountToCents.class.getName())));
+
+  @BeforeEach
+  void forgetEarlierReports() {
+    REPORTED.set(false);
+  }
 
   @AfterAll
   static void stop() {

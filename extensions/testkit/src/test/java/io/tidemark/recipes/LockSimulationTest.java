@@ -68,9 +68,8 @@ class LockSimulationTest {
     assertTrue(caught.getMessage().contains("two holders"), caught::getMessage);
   }
 
-  /** Checks scenario m10. */
   @Test
-  void a_paused_holder_loses_the_lock_to_a_holder_with_a_higher_fencing_token() {
+  void m10_a_paused_holder_loses_the_lock_to_a_holder_with_a_higher_fencing_token() {
     Run run = new Run(FIRST_SEED, LockSimulationTest::shipped);
     run.cluster.heal();
     Run.Contender first = run.new Contender(1);

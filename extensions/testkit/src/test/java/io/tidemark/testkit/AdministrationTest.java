@@ -142,6 +142,8 @@ class AdministrationTest {
 
   @Test
   void an_unclean_election_makes_a_replica_outside_the_isr_the_leader() throws Exception {
+    // Another test may just have restarted this node.
+    KIT.awaitReady(3);
     create(NewTopic.assigned("unclean", List.of(List.of(3))));
     write("unclean", "lost");
     KIT.stop(3);

@@ -46,8 +46,11 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -58,6 +61,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * node more memory or processor time than {@link Probe} allows for its size.
  */
 @Tag("long")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RequestCostTest {
   private static final long SEED = Long.getLong("tidemark.fuzz.seed", System.nanoTime());
 
@@ -203,8 +207,10 @@ class RequestCostTest {
     }
   }
 
+  /** Runs last, so that loading classes does not count as allocation on the replication thread. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Order(Order.DEFAULT + 1)
   void fuzzed_requests_to_the_client_port_stay_within_the_cpu_and_memory_budget(boolean hasRights) {
     prepare(hasRights);
     long before = Cost.of("tidemark-data").bytes();
@@ -305,7 +311,9 @@ class RequestCostTest {
     List.of(clients, kafka, http).forEach(Probe::assertAllWereCheap);
   }
 
+  /** Runs first, because the topics and groups that other tests leave make each page cost more. */
   @Test
+  @Order(1)
   void malicious_http_requests_to_the_dashboard_stay_within_the_cpu_and_memory_budget() {
     prepare(true);
     List<String> queries =

@@ -36,14 +36,18 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Staging begins with copies of production's directories, on the same network and store. */
 @Tag("long")
 @Tag("share-disaster-recovery")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SecondClusterTest {
   private static final String PORT = "akka.remote.artery.canonical.port";
 
@@ -157,7 +161,9 @@ class SecondClusterTest {
     }
   }
 
+  /** Runs last, because nodes throttle the warning about strangers that another test awaits. */
   @Test
+  @Order(Order.DEFAULT + 1)
   void
       a_node_force_recovered_from_a_copied_directory_is_reported_as_a_copy_and_ignored_by_production_clients()
           throws IOException {

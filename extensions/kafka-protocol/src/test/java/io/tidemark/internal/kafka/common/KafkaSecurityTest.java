@@ -255,6 +255,8 @@ class KafkaSecurityTest {
   @Tag("long")
   void a_connection_is_closed_when_its_oauth_token_expires_unless_the_client_reauthenticates()
       throws Exception {
+    // The first login of a JVM is slow, and could outlast a token of 2 s.
+    loggedIn(3_600).close();
     try (TlsWire renewed = loggedIn(2);
         TlsWire expiring = loggedIn(2)) {
       handshake(renewed);
