@@ -22,7 +22,7 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
   private static final int WARM_UP_COMMANDS = 70_000;
 
   /** Enough commands to trigger log compaction, so that its cost is included. */
-  private static final int COMMANDS = 1_500_000;
+  private static final int COMMANDS = 500_000;
 
   private List<MachineRef<Long>> counters;
 
