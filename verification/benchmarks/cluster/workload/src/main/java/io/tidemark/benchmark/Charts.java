@@ -25,7 +25,7 @@ public final class Charts {
       List.of(
           "Kafka",
           "JRaft",
-          "JRaft, several groups",
+          "JRaft, split into groups",
           "JRaft, batched entries",
           "etcd",
           "PostgreSQL, 2 standbys",
@@ -88,7 +88,7 @@ public final class Charts {
         MARGIN,
         47,
         "note",
-        "Default settings. Median and range of alternating runs. Three nodes and the client share one host.");
+        "Default settings unless marked as tuned. Median and range of alternating runs on one host.");
     int y = 56;
     for (String peer : PEERS) {
       if (all.stream().allMatch(it -> it.speedAgainst(peer).isEmpty())) {

@@ -24,8 +24,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
 
   /**
    * Groups the lines of one result file, from {@link ClusterBenchmark} or {@code
-   * verification/benchmarks/journals/run}. The charts show the defaults of the current build, so
-   * runs with tuned settings or of earlier builds are left out.
+   * verification/benchmarks/journals/run}. Runs of other builds of Tidemark are left out.
    */
   static List<Comparison> allOf(List<Measurement> lines) {
     if (lines.stream().allMatch(it -> it.fields().containsKey("journal"))) {
@@ -37,15 +36,21 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
     }
     List<Comparison> all = new ArrayList<>();
     lines.stream()
-        .filter(run -> run.text("tuning").isEmpty())
         .collect(groupingBy(Setup::of, LinkedHashMap::new, toList()))
-        .forEach((setup, runs) -> all.add(of(setup, runs)));
+        .forEach((setup, runs) -> all.add(of(setup, runs).labelledIfTuned(runs)));
     return all;
   }
 
   private static Comparison ofJournals(
       String title, String unit, List<Measurement> runs, String field) {
-    return new Comparison("entities", title, unit, values(runs, "journal", field));
+    return new Comparison("entities", title, unit, values(runs, "journal", field))
+        .labelledIfTuned(runs);
+  }
+
+  /** Says in the title if the runs did not use the default settings. */
+  private Comparison labelledIfTuned(List<Measurement> runs) {
+    boolean usesDefaults = runs.get(0).fields().getOrDefault("tuning", "").equals("");
+    return usesDefaults ? this : new Comparison(chart, title + " (tuned)", unit, values);
   }
 
   private static Comparison of(Setup setup, List<Measurement> runs) {
@@ -66,9 +71,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
           case LATENCY -> "p99 of " + rate + " writes a second, " + flush;
           case TRANSACTIONS -> "Commit transactions, " + flush;
           case COMMANDS ->
-              "Commands, "
-                  + inFlight
-                  + (setup.onNodes() ? " callers on the nodes" : " in flight from a client");
+              "Commands, " + inFlight + (setup.onNodes() ? " callers on the nodes" : " in flight");
           case ORDERS ->
               setup.types() > 1
                   ? "Orders for " + setup.types() + " state machine types"
@@ -119,7 +122,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
       case "kafka" -> "Kafka";
       case "kafka-committing" -> "Kafka, committing";
       case "jraft" -> "JRaft";
-      case "jraft-groups" -> "JRaft, several groups";
+      case "jraft-groups" -> "JRaft, split into groups";
       case "jraft-batched" -> "JRaft, batched entries";
       case "etcd" -> "etcd";
       case "r2dbc" -> "PostgreSQL";
