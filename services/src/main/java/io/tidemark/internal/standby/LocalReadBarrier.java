@@ -2,14 +2,13 @@ package io.tidemark.internal.standby;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.FetchRequest;
 
 /**
  * Holds back the first local reads on a follower that has been applying records in batches ({@link
  * ApplyBatching}), so that they are no staler than on a follower that applies each commit at once.
  *
- * <p>The barrier opens when the follower has applied the leader's latest offset. Local reads must
+ * <p>The barrier opens when the follower has reached the leader's high watermark. Local reads must
  * work without a leader, so it also opens after {@link ApplyBatching#CATCH_UP_NANOS}.
  */
 final class LocalReadBarrier {
@@ -29,11 +28,17 @@ final class LocalReadBarrier {
     if (applier.batching.mayLag(sender.now)) {
       opensAtOffset = Long.MAX_VALUE;
       opensAt = sender.now + ApplyBatching.CATCH_UP_NANOS;
+      // Unlike a lookup of the latest offset, a fetch needs no confirmation of the leadership.
       sender.ask(
-          new ListOffsetsRequest(applier.partition(), -1, Position.LATEST, -1),
+          FetchRequest.reader(
+              applier.partition(),
+              /* leaderEpoch= */ -1,
+              applier.applied(),
+              /* maxWaitMs= */ 0,
+              /* maxBytes= */ 1),
           response -> {
             if (response.error() == ErrorCode.NONE) {
-              opensAtOffset = response.offset();
+              opensAtOffset = response.highWatermark();
             }
           });
     }

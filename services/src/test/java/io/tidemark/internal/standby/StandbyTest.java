@@ -18,8 +18,6 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
-import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
 import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
@@ -121,7 +119,7 @@ class StandbyTest {
   private StateCheckpoint checkpoint;
   private MetadataImage image = MetadataImage.EMPTY;
   private Standby standby;
-  private CoordinatorRuntimeEffect.Send offsetLookup;
+  private CoordinatorRuntimeEffect.Send requestToLeader;
 
   /** The newest fetch; null when it was answered. */
   private CoordinatorRuntimeEffect.Send fetch;
@@ -155,9 +153,8 @@ class StandbyTest {
 
   private void take(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
-      if (effect instanceof CoordinatorRuntimeEffect.Send send
-          && send.request() instanceof ListOffsetsRequest) {
-        offsetLookup = send;
+      if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == 2) {
+        requestToLeader = send;
       } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
         fetch = send;
       } else if (effect instanceof CoordinatorRuntimeEffect.Report report && report.warning()) {
@@ -319,9 +316,9 @@ class StandbyTest {
     return position;
   }
 
-  private void leaderReportsLatestOffset(long offset) {
-    var response = ListOffsetsResponse.of(offset, new FetchResponse.CurrentLeader(2, 0));
-    take(standby.answered(offsetLookup.requestId(), response));
+  private void leaderReportsHighWatermark(long offset) {
+    var response = FetchResponse.of(offset, 0, 2, 0);
+    take(standby.answered(requestToLeader.requestId(), response));
   }
 
   @Test
@@ -331,7 +328,7 @@ class StandbyTest {
     becomeIdle();
     assertFalse(fetchesBatch());
     assertEquals(List.of(2L), readLocally());
-    assertNull(offsetLookup);
+    assertNull(requestToLeader);
   }
 
   @Test
@@ -351,7 +348,7 @@ class StandbyTest {
   void the_first_local_reads_after_batching_wait_for_the_latest_offset_but_later_ones_do_not() {
     List<Long> first = readLocally();
     List<Long> second = readLocally();
-    leaderReportsLatestOffset(4);
+    leaderReportsHighWatermark(4);
     assertThat(first).isEmpty();
 
     fetched(2, 4, FetchResponse.Cleaned.NONE);
