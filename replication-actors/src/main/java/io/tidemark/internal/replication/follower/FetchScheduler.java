@@ -364,8 +364,9 @@ final class FetchScheduler {
     throttled = false;
     boolean hasWaitingConsumers = consumersWaitUntil - step.now() > 0;
     hasReportedConsumers = hasWaitingConsumers;
-    // Waiting for more bytes would delay those consumers, or a small write for minutes.
-    int minBytes = parked || hasWaitingConsumers ? 1 : settings.fetchMinBytes();
+    // Waiting for more bytes would delay those consumers or the commands of an internal topic,
+    // and a parked fetch would delay a small write for minutes.
+    int minBytes = parked || hasWaitingConsumers || takesPushes ? 1 : settings.fetchMinBytes();
     var follower =
         new Fetcher.Follower(
             who.self(),

@@ -15,6 +15,7 @@ import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
+import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -23,16 +24,16 @@ import org.junit.jupiter.api.Test;
 
 /** The leader of an internal topic does not wait for fetches. */
 class PushTest {
-  private final ReplicaScenario cluster =
-      new ReplicaScenario(1, 2)
-          .ruledBy(
-              new ReplicaTopicConfig(
-                  /* minInsyncReplicas= */ 2,
-                  /* maxBatchBytes= */ 1 << 20,
-                  /* retentionBytes= */ -1,
-                  /* retentionMs= */ -1,
-                  /* timestampAfterMaxMs= */ -1,
-                  /* internal= */ true));
+  private static final ReplicaTopicConfig INTERNAL_TOPIC =
+      new ReplicaTopicConfig(
+          /* minInsyncReplicas= */ 2,
+          /* maxBatchBytes= */ 1 << 20,
+          /* retentionBytes= */ -1,
+          /* retentionMs= */ -1,
+          /* timestampAfterMaxMs= */ -1,
+          /* internal= */ true);
+
+  private final ReplicaScenario cluster = new ReplicaScenario(1, 2).ruledBy(INTERNAL_TOPIC);
 
   @BeforeEach
   void commitFirstRecord() {
@@ -272,5 +273,30 @@ class PushTest {
     appendAndWait("fourth");
 
     assertEquals(4, cluster.fetchedBy(next).highWatermark());
+  }
+
+  @Test
+  void a_raised_minimum_fetch_size_does_not_delay_the_commits_of_an_internal_topic() {
+    ReplicaSettings defaults = ReplicaSettings.DEFAULT;
+    var settings =
+        new ReplicaSettings(
+            defaults.fetchMaxBytes(),
+            defaults.fetchMaxWaitMs(),
+            /* fetchMinBytes= */ 10_000,
+            defaults.lagTimeMaxMs(),
+            defaults.requestTimeoutMs(),
+            defaults.retryBackoffMs(),
+            defaults.pendingMaxBytes(),
+            defaults.retentionCheckMs());
+    ReplicaScenario partition = new ReplicaScenario(settings, 1, 2).ruledBy(INTERNAL_TOPIC);
+    partition.elect(1, 1, 1, 2);
+    partition.settle();
+
+    for (String value : List.of("first", "second")) {
+      partition.produce(1, Acks.ALL, ScenarioBatches.batch(value), /* internal= */ true);
+      partition.pump();
+    }
+
+    assertEquals(2, partition.replica(1).highWatermark());
   }
 }
