@@ -17,6 +17,9 @@ public record SegmentSizes(long initial, long max) {
 
   private static final int LEAST_WRITES_IN_STEP = 8;
 
+  /** Half of a producer's default batch size, so that a full batch counts as a large write. */
+  private static final long LARGEST_SMALL_WRITE = 32 * 1024;
+
   public long next(long last) {
     return last == 0 ? initial : Math.max(initial, Math.min(max, last * 2));
   }
@@ -42,6 +45,6 @@ public record SegmentSizes(long initial, long max) {
    */
   static long zerosBehind(int written, long capacity) {
     long step = step(capacity);
-    return written > step / LEAST_WRITES_IN_STEP ? 0 : step;
+    return written > Math.min(step / LEAST_WRITES_IN_STEP, LARGEST_SMALL_WRITE) ? 0 : step;
   }
 }

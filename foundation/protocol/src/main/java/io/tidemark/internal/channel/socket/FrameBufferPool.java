@@ -14,8 +14,11 @@ import java.util.Iterator;
  * case, an array is at most an eighth larger than the requested size.
  */
 public final class FrameBufferPool implements ByteArrayPool {
-  /** Allocating smaller arrays costs less than keeping them. */
-  public static final int MIN_BYTES = 64 << 10;
+  /**
+   * Size of the smallest pooled array. Allocating smaller arrays costs less than keeping them. A
+   * full batch of the default size, just below 64 KiB, must be pooled.
+   */
+  public static final int MIN_BYTES = 32 << 10;
 
   private static final int MAX_FREE_BYTES = 8 << 20;
 
