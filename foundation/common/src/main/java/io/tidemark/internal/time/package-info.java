@@ -1,0 +1,2 @@
+/** Conventions for times and deadlines that all modules share. */
+package io.tidemark.internal.time;
