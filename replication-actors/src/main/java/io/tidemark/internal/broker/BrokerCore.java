@@ -40,7 +40,7 @@ import java.util.function.Supplier;
  * <p>It turns each {@link BrokerInput} into a list of effects and has no clock, randomness or I/O
  * of its own, so the same code runs in {@code BrokerActor} and in the simulator.
  */
-public class BrokerCore {
+public final class BrokerCore {
   public static final long TICK_NANOS = BrokerTickSchedule.BUSY_NANOS;
 
   private static final long REPORT_AGAIN_NANOS = 1_000_000_000;
@@ -93,7 +93,6 @@ public class BrokerCore {
   private boolean leaveRequested;
   private ControllerResponse lastRefusal;
 
-  @SuppressWarnings("this-escape") // The parts only keep the methods, and call them later.
   public BrokerCore(Setup setup) {
     int self = setup.registration().brokerId();
     this.voters = setup.voters();
@@ -221,7 +220,7 @@ public class BrokerCore {
     if (isGone()) {
       return;
     }
-    for (PartitionId obsolete : views.obsolete(image, viewEpoch(image), now)) {
+    for (PartitionId obsolete : views.obsolete(image, lifecycle.brokerEpoch(), now)) {
       out.add(
           views.isErasing(obsolete)
               ? new BrokerEffect.EraseLog(obsolete, logsToKeep.contains(obsolete))
@@ -236,18 +235,15 @@ public class BrokerCore {
   private void sendViews(long now, List<BrokerEffect> out) {
     if (!isGone()) {
       views
-          .due(image, viewEpoch(image), now)
+          .due(image, lifecycle.brokerEpoch(), now)
           .forEach((partition, view) -> out.add(new BrokerEffect.TakeView(view)));
     }
   }
 
-  /** The broker epoch for which this broker applies the metadata to its replicas. */
-  protected long viewEpoch(MetadataImage known) {
-    return lifecycle.brokerEpoch();
-  }
+  
 
   /** Returns whether the state of the replica's log allows it to apply this metadata. */
-  protected boolean mayTake(PartitionView view) {
+  private boolean mayTake(PartitionView view) {
     return logFailures.mayTake(view)
         && !repairs.holdsBack(view.partition())
         && !views.isErasing(view.partition());

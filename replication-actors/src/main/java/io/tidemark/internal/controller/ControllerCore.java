@@ -48,7 +48,7 @@ public final class ControllerCore {
     this(settings, build, ReassignmentPlanner::plan);
   }
 
-  /** Lets tests substitute a deliberately faulty reassignment planner. */
+  /** Lets tests observe when the reassignment planner runs, or make it throw. */
   ControllerCore(
       ControllerSettings settings,
       BuildVersion build,

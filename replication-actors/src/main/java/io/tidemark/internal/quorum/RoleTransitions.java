@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.internal.quorum.QuorumState.CANDIDATE;
 import static io.tidemark.internal.quorum.QuorumState.FOLLOWER;
 import static io.tidemark.internal.quorum.QuorumState.FORMING;
@@ -41,23 +44,26 @@ import java.util.function.Consumer;
  * ends the old role, writes the epoch, vote and leader to disk if they have changed, and starts the
  * new role only when that write is durable.
  */
-class RoleTransitions {
+final class RoleTransitions {
   static final int NO_NODE = -1;
-  private static final long MAX_SLOW_VOTERS_NANOS = 15_000_000_000L;
+  private static final long MAX_SLOW_VOTERS_NANOS = SECONDS.toNanos(15);
 
   private final QuorumMember me;
   private final QuorumSettings settings;
   final VoteStore voteStore = new VoteStore();
   final ElectionReasonTracker reasons = new ElectionReasonTracker();
-  QuorumState state = QuorumState.RECOVERING;
-  VoterSet voters = VoterSet.UNKNOWN;
-  QuorumBootstrap bootstrap;
-  VoteTally ballot;
-  QuorumLeader leading;
-  QuorumFollower following;
+  private QuorumState state = QuorumState.RECOVERING;
+  private VoterSet voters = VoterSet.UNKNOWN;
 
-  /** When the current state must act. Leaders and followers have their own deadlines. */
-  long deadline = Long.MAX_VALUE;
+  // At most one of these four is set, depending on the state. All are null while a new role waits
+  // for its epoch and vote to be written.
+  private @Nullable QuorumBootstrap bootstrap;
+  private @Nullable VoteTally ballot;
+  private @Nullable QuorumLeader leading;
+  private @Nullable QuorumFollower following;
+
+  /** When the current state times out. Leaders and followers have their own deadlines. */
+  private long deadline = NEVER;
 
   /**
    * Extra time that a candidate waits for votes, and a leader for fetches. It grows with each late
@@ -78,6 +84,71 @@ class RoleTransitions {
     this.settings = settings;
   }
 
+  QuorumState state() {
+    return state;
+  }
+
+  VoterSet voters() {
+    return voters;
+  }
+
+  /** Returns the durable state of the metadata log, which must have been recovered. */
+  LogState log() {
+    return voteStore.writer().log();
+  }
+
+  /** Returns the running leader role, or null if this member does not lead. */
+  @Nullable QuorumLeader leaderRole() {
+    return leading;
+  }
+
+  /** Returns the running follower role, or null if this member does not follow. */
+  @Nullable QuorumFollower followerRole() {
+    return following;
+  }
+
+  /** Returns the search for the initial voters, or null unless the quorum is being formed. */
+  @Nullable QuorumBootstrap bootstrap() {
+    return bootstrap;
+  }
+
+  QuorumLeader requireLeaderRole() {
+    return requireStarted(leading, "leader role");
+  }
+
+  QuorumFollower requireFollowerRole() {
+    return requireStarted(following, "follower role");
+  }
+
+  QuorumBootstrap requireBootstrap() {
+    return requireStarted(bootstrap, "bootstrap");
+  }
+
+  VoteTally requireTally() {
+    return requireStarted(ballot, "election");
+  }
+
+  /**
+   * Returns the role that belongs to the current state, or throws if it is missing. A caller that
+   * has checked the state can rely on the role, because inputs are queued until it has started.
+   */
+  private <T> T requireStarted(@Nullable T role, String name) {
+    if (role == null) {
+      throw new IllegalStateException("a quorum member in state " + state + " has no " + name);
+    }
+    return role;
+  }
+
+  /** Returns when the current state times out, unless this member leads or follows. */
+  long deadlineNanos() {
+    return deadline;
+  }
+
+  /** Sets the current state's deadline to the time at which the Hello requests are repeated. */
+  void scheduleNextHello(QuorumStep step) {
+    deadline = step.now() + settings.helloIntervalNanos();
+  }
+
   int epoch() {
     return voteStore.vote().epoch();
   }
@@ -92,13 +163,13 @@ class RoleTransitions {
    * in its log decides who can vote, so its own vote does not count then (Raft thesis §4.2.2).
    */
   boolean mayBeElected() {
-    LogState log = voteStore.writer().log();
+    LogState log = log();
     VoterSet committed = new VoterSet(log.quorum().voterSets().below(highWatermark()));
     boolean votes = isVoter() || committed.contains(me.self(), me.directoryId());
     return votes && !EpochLimits.isDamaged(log) && epoch() < Integer.MAX_VALUE;
   }
 
-  /** Returns whether elections can have reached the epoch in a message; reports it if not. */
+  /** Returns whether elections can have reached the epoch that a message names. If not, the message is corrupt, and a warning is logged. */
   boolean isReachable(int named, QuorumStep step) {
     boolean reachable = EpochLimits.isReachable(epoch(), named);
     if (!reachable && named != rejectedEpoch) {
@@ -115,9 +186,7 @@ class RoleTransitions {
     step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
   }
 
-  /**
-   * The leader to which this member refers others; −1 unless this member is leading or following.
-   */
+  /** Returns the current leader's broker ID, or −1 unless this member is leading or following. */
   int leaderId() {
     return switch (state) {
       case LEADER -> me.self();
@@ -126,22 +195,21 @@ class RoleTransitions {
     };
   }
 
-  /**
-   * The high watermark. It never decreases, although a new leader may know a lower one at first.
-   */
+  /** Returns the highest high watermark that this member has known in any role. It does not decrease when a new leader knows a lower one at first. */
   long highWatermark() {
     if (leading != null) {
       highWatermark = Math.max(highWatermark, leading.highWatermark());
     } else if (following != null) {
       highWatermark = Math.max(highWatermark, following.highWatermark());
-    } else if (voteStore.writer() != null) {
+    } else if (voteStore.isRecovered()) {
       // A follower's last write may finish after its role has ended. Publish that write's high
       // watermark too, because no vote is requested until the metadata is applied that far.
-      highWatermark = Math.max(highWatermark, voteStore.writer().log().highWatermark());
+      highWatermark = Math.max(highWatermark, log().highWatermark());
     }
     return highWatermark;
   }
 
+  /** Resumes from the recovered log, or starts to look for the voters if the log names none. */
   void recovered(LogState log, QuorumStep step) {
     if (state == QuorumState.FAILED) {
       become(QuorumState.RECOVERING, step);
@@ -188,6 +256,7 @@ class RoleTransitions {
     return voters.contains(me.self()) && !isVoter();
   }
 
+  /** Stores the initial voters, and then starts to take part in the quorum. An empty list means that the voters are not decided yet, and has no effect. */
   void form(List<Voter> agreed, QuorumStep step) {
     if (!agreed.isEmpty()) {
       voteStore.record(new VotersRecorded(agreed), step, this::resume);
@@ -196,7 +265,7 @@ class RoleTransitions {
 
   /** Continues with the recorded voters after a restart or after the quorum has formed. */
   private void resume(QuorumStep step) {
-    LogState log = voteStore.writer().log();
+    LogState log = log();
     votersAre(new VoterSet(log.voters()), step);
     QuorumVote vote = voteStore.vote();
     if (EpochLimits.isDamaged(log)) {
@@ -220,6 +289,7 @@ class RoleTransitions {
     }
   }
 
+  /** Returns the election state of a member that has not voted in this epoch and knows no leader. */
   static QuorumVote inEpoch(int epoch) {
     return new QuorumVote(epoch, NO_NODE, NO_NODE, null);
   }
@@ -254,17 +324,18 @@ class RoleTransitions {
         });
   }
 
-  /** Asks for pre-votes in the current epoch (KIP-996). */
+  /** Requests pre-votes in the current epoch (KIP-996). A sole voter becomes a candidate at once. */
   void prospective(QuorumStep step) {
     become(PROSPECTIVE, step);
     startVoteTally(step);
-    if (ballot.isWon()) {
+    if (requireTally().isWon()) {
       candidate(step);
     } else {
-      requestVotes(true, step);
+      requestVotes(/* preVote= */ true, step);
     }
   }
 
+  /** Starts the next epoch, votes for this member, and requests the other votes once that is durable. */
   void candidate(QuorumStep step) {
     become(CANDIDATE, step);
     QuorumVote own = new QuorumVote(epoch() + 1, NO_NODE, me.self(), me.directoryId());
@@ -273,10 +344,10 @@ class RoleTransitions {
         step,
         then -> {
           startVoteTally(then);
-          if (ballot.isWon()) {
+          if (requireTally().isWon()) {
             lead(then);
           } else {
-            requestVotes(false, then);
+            requestVotes(/* preVote= */ false, then);
           }
         });
   }
@@ -298,7 +369,7 @@ class RoleTransitions {
   }
 
   private void requestVotes(boolean preVote, QuorumStep step) {
-    LogState log = voteStore.writer().log();
+    LogState log = log();
     for (Voter voter : voters.without(me.self())) {
       VoteRequest request =
           new VoteRequest(
@@ -314,6 +385,7 @@ class RoleTransitions {
     }
   }
 
+  /** Stores that this member has won the election, and starts the leader role once that is durable. */
   void lead(QuorumStep step) {
     become(LEADER, step);
     voteStore.keep(
@@ -325,8 +397,8 @@ class RoleTransitions {
                   voteStore,
                   commitRule(),
                   highWatermark,
-                  contact(then.now()),
-                  hello(false),
+                  new VoterLivenessTracker(me.self(), settings, then.now()),
+                  hello(/* blank= */ false),
                   slowVotersNanos);
           leading = new QuorumLeader(me.self(), epoch(), voters, settings, from);
           leading.start(then);
@@ -334,23 +406,20 @@ class RoleTransitions {
   }
 
   /**
+   * Creates a Hello request, which announces this member's identity and address.
+   *
    * @param blank whether this directory has never been part of a quorum
    */
   HelloRequest hello(boolean blank) {
     return new HelloRequest(me.self(), me.directoryId(), me.address(), blank);
   }
 
-  /** The commit rule for a leadership that begins at the log's end. */
-  CommitRule commitRule() {
-    return new MajorityCommitRule(me.self(), () -> voters, voteStore.writer().log().endOffset());
+  /** Creates the commit rule for a leader whose epoch begins at the current log end offset. */
+  private CommitRule commitRule() {
+    return new MajorityCommitRule(me.self(), () -> voters, log().endOffset());
   }
 
-  /**
-   * Creates the tracker with which a new leader detects that it has lost contact with the majority.
-   */
-  VoterLivenessTracker contact(long now) {
-    return new VoterLivenessTracker(me.self(), settings, now);
-  }
+  
 
   /** Follows a leader. If the epoch is the same, this member keeps its vote. */
   void follow(int epoch, int leader, QuorumStep step) {
@@ -392,19 +461,20 @@ class RoleTransitions {
   void resignWithoutMajority(QuorumStep step) {
     String message =
         "broker %s resigns as the controller, because no majority of the voters has fetched from it for %s ms. The voters elect a controller when a majority of them is connected again";
-    String line = message.formatted(me.self(), leading.majoritySilenceMs(step.now()));
+    String line = message.formatted(me.self(), requireLeaderRole().majoritySilenceMs(step.now()));
     step.replicate(out -> out.add(new ReplicaEffect.Report(false, line)));
     resign(ResignationCause.LOST_MAJORITY, step);
   }
 
+  /** Gives up the leadership, and tells the other voters, so that they elect a successor at once. */
   void resign(ResignationCause cause, QuorumStep step) {
     reasons.leaderResigned(me.self(), cause);
-    leading.sendEnd(cause, step);
+    requireLeaderRole().sendEnd(cause, step);
     become(RESIGNED, step);
     deadline = electionDeadline(step);
   }
 
-  /** Leaves the election to the other members, because this one is about to stop. */
+  /** Leaves the election to the other members, because this one is shutting down or may no longer be elected. */
   void withdrawFromElection(QuorumStep step) {
     unattached(voteStore.vote(), electionDeadline(step), step, then -> {});
   }
@@ -422,6 +492,7 @@ class RoleTransitions {
     voteStore.abandon();
   }
 
+  /** Stops taking part in the quorum permanently. */
   void stop(QuorumStep step) {
     become(STOPPED, step);
     voteStore.abandon();
@@ -433,12 +504,13 @@ class RoleTransitions {
    */
   void afterResigning(QuorumStep step) {
     if (epoch() == Integer.MAX_VALUE) {
-      deadline = Long.MAX_VALUE;
+      deadline = NEVER;
       return;
     }
     unattached(inEpoch(epoch() + 1), electionDeadline(step), step, then -> {});
   }
 
+  /** Ends the current role, discards its queued writes, and enters the next state. The caller starts the new role. */
   private void become(QuorumState next, QuorumStep step) {
     state = state.to(next);
     highWatermark = highWatermark();
@@ -449,10 +521,10 @@ class RoleTransitions {
     following = null;
     ballot = null;
     bootstrap = null;
-    deadline = Long.MAX_VALUE;
+    deadline = NEVER;
     voteStore.dropQueued();
-    if (voteStore.writer() != null) {
-      votersAreIn(voteStore.writer().log(), step);
+    if (voteStore.isRecovered()) {
+      votersAreIn(log(), step);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.quorum;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -29,7 +31,7 @@ import java.util.function.Supplier;
  * gives no vote to, a member that knows that offset. The directory therefore stays behind, and is
  * detected again after each restart, until it has its new ID.
  */
-public class StaleDirectoryCheck {
+public final class StaleDirectoryCheck {
 
   /** The decision about an incoming quorum message. */
   public sealed interface Verdict {}
@@ -57,11 +59,11 @@ public class StaleDirectoryCheck {
   /** This member must stop, and start again with a new directory ID in this generation. */
   public record Renew(long generation, String reason) implements Verdict {}
 
-  private static final long GREET_AGAIN_NANOS = 1_000_000_000;
+  private static final long GREET_AGAIN_NANOS = SECONDS.toNanos(1);
 
   private final UUID directoryId;
   private final LongSupplier generation;
-  private final Supplier<LogState> log;
+  private final Supplier<@Nullable LogState> log;
   private final Supplier<MetadataImage> image;
 
   /**
@@ -73,13 +75,15 @@ public class StaleDirectoryCheck {
   private long greetAt;
 
   /**
+   * Creates the check for the member that has this data directory.
+   *
    * @param log returns the durable log; null until it is recovered
    * @param image returns the committed metadata
    */
   public StaleDirectoryCheck(
       UUID directoryId,
       LongSupplier generation,
-      Supplier<LogState> log,
+      Supplier<@Nullable LogState> log,
       Supplier<MetadataImage> image) {
     this.directoryId = directoryId;
     this.generation = generation;
@@ -89,16 +93,17 @@ public class StaleDirectoryCheck {
 
   /**
    * Returns the generation and the log end offset that a voter's directory must have for its vote
-   * to count. Empty while this member is still applying its own log.
+   * to count. The result is empty while this member is still applying its own log. For a null directory, any offset is enough.
    */
-  public Optional<Expectation> expectationOf(UUID voter) {
+  public Optional<Expectation> expectationOf(@Nullable UUID voter) {
     if (highWatermarkAtStart < 0 && log.get() != null) {
       highWatermarkAtStart = log.get().highWatermark();
     }
-    return highWatermarkAtStart < 0 || image.get().nextOffset() < highWatermarkAtStart
-        ? Optional.empty()
-        : Optional.of(
-            new Expectation(generation.getAsLong(), voter, image.get().nodes().seenOffset(voter)));
+    if (highWatermarkAtStart < 0 || image.get().nextOffset() < highWatermarkAtStart) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Expectation(generation.getAsLong(), voter, image.get().nodes().seenOffset(voter)));
   }
 
   /**
@@ -107,8 +112,7 @@ public class StaleDirectoryCheck {
    * former observer now leads. And a node that is its own only configured voter has nobody to ask
    * after losing its disk.
    *
-   * @param voterAddresses those in the settings. If no running broker has one of them, a node that
-   *     the survivor's metadata lacks would never find the controller
+   * @param voterAddresses the configured voter addresses. They are contacted if no running broker has one of them, because a node that is missing from the recovered metadata would otherwise never find the controller
    */
   public List<String> toGreet(long now, List<String> voterAddresses) {
     boolean wasRecovered = generation.getAsLong() > 0;
@@ -173,14 +177,16 @@ public class StaleDirectoryCheck {
       return new Drop();
     }
     if (expected.generation() > own) {
-      return state.voters().isEmpty()
-          ? new Adopt(expected.generation())
-          : new Renew(
+      if (state.voters().isEmpty()) {
+        return new Adopt(expected.generation());
+      }
+      return new Renew(
               expected.generation(), "is from before a forced recovery of the controller quorum");
     }
-    return state.endOffset() >= expected.endOffset()
-        ? new Accept()
-        : new Renew(
+    if (state.endOffset() >= expected.endOffset()) {
+      return new Accept();
+    }
+    return new Renew(
             own,
             "is an old copy: its metadata ends at offset %s, but it has had offset %s"
                 .formatted(state.endOffset(), expected.endOffset()));

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
@@ -66,8 +67,8 @@ import java.util.function.Supplier;
  * <p>Invariant: a role begins only when no write of the previous role is in progress. Otherwise it
  * would start from a log end offset that is about to change.
  */
-public class ReplicaCore {
-  private static final long CHECKPOINT_INTERVAL_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+public final class ReplicaCore {
+  private static final long CHECKPOINT_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   private final int self;
   private final PartitionId partition;
@@ -314,7 +315,9 @@ public class ReplicaCore {
   }
 
   private void takeRole(ReplicaStep step) {
-    if (!writer.isBusy() && isDroppedBeforeRole(writer.log())) {
+    // Discard an unfinished copy of a compacted log. It may lack keys, so it must not lead, and
+    // only the leader that it was copied from could complete it.
+    if (!writer.isBusy() && writer.log().isHalfCopied()) {
       writer.write(new LogEvent.LogRestarted(writer.log().startOffset()), step);
     }
     if (writer.isBusy()) {
@@ -326,11 +329,11 @@ public class ReplicaCore {
     highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
     PartitionState state = view.state();
     if (state.leader() == self) {
-      InSyncReplicas isr = inSyncReplicas(view, ids);
+      InSyncReplicas isr = new InSyncReplicas(self, view, settings, ids);
       PartitionLeaderCore leading =
           new PartitionLeaderCore(
               isr,
-              slowFollowers(isr),
+              new SlowFollowerDetector(isr, settings),
               settings,
               writer,
               new LeaderStart(
@@ -367,26 +370,10 @@ public class ReplicaCore {
     }
   }
 
-  /**
-   * Returns whether the log must be emptied before a new role begins. That applies to an unfinished
-   * copy of a compacted log: it may lack keys, so it must not lead, and only the leader that it was
-   * copied from could complete it.
-   */
-  public boolean isDroppedBeforeRole(LogState log) {
-    return log.isHalfCopied();
-  }
-
-  /** The commit rule that this replica uses as a leader. */
-  public InSyncReplicas inSyncReplicas(PartitionView led, RequestIdGenerator requestIds) {
-    return new InSyncReplicas(self, led, settings, requestIds);
-  }
-
-  public SlowFollowerDetector slowFollowers(InSyncReplicas isr) {
-    return new SlowFollowerDetector(isr, settings);
-  }
+  
 
   private static void report(String message, ReplicaStep step) {
-    step.add(new ReplicaEffect.Report(false, message));
+    step.add(ReplicaEffect.Report.info(message));
   }
 
   private void asked(ReplicaInput.Asked ask, ReplicaStep step) {

@@ -20,7 +20,7 @@ import java.util.Optional;
  * forced release, which passes the lock on after at most 10 seconds ({@link LockMachine#GRACE}),
  * even if an unreachable holder's lease lasts longer.
  */
-public class LockClaim {
+public final class LockClaim {
   public static final long NEVER = Long.MAX_VALUE;
 
   private static final long RETRY_NANOS = 100_000_000;
@@ -82,7 +82,9 @@ public class LockClaim {
   /** Handles the reply to the outstanding command. */
   public void answered(long replied, long now) {
     long timeToLive = first.timeToLiveMs() * 1_000_000;
-    long until = start(sentAt, now) + timeToLive - timeToLive / MARGIN;
+    // The lease counts from when the command was sent, because the lock's expiry timer may have
+    // started right then, however late the reply arrived.
+    long until = sentAt + timeToLive - timeToLive / MARGIN;
     sentAt = NEVER;
     if (replied == LockMachine.REJECTED) {
       end();
@@ -126,13 +128,7 @@ public class LockClaim {
     hasJoined = true;
   }
 
-  /**
-   * Returns when the lease begins. It counts from when the command was sent, because the lock's
-   * expiry timer may have started right then, however late the reply arrived.
-   */
-  public long start(long sent, long answered) {
-    return sent;
-  }
+  
 
   /**
    * Handles a failure of the outstanding command. A holder retries after any failure until its

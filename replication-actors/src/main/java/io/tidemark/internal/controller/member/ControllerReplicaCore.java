@@ -36,7 +36,7 @@ import java.util.function.Consumer;
  * replication.
  *
  * <p>All I/O goes through the {@link ControllerPort} interface. The simulator extends this class to
- * observe its decisions and to inject bugs.
+ * observe its decisions and to hold back voter changes.
  *
  * <p>Invariant: the controller becomes active only after all records of earlier leaders are
  * applied.

@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum.leader;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.VoterSet;
 import java.util.Comparator;
@@ -15,7 +16,7 @@ import java.util.Set;
  * majority has fetched for 1.5 times the quorum's fetch timeout (KIP-595). {@link QuorumLeader}
  * extends that time if disk writes or votes have been slow.
  */
-public class VoterLivenessTracker {
+public final class VoterLivenessTracker {
   private final int self;
   private final QuorumSettings settings;
   private long since;
@@ -33,7 +34,7 @@ public class VoterLivenessTracker {
     suspected.remove(voter);
   }
 
-  /** Leaves a pause of the leader out of every voter's silence. */
+  /** Shifts all fetch times by the duration of a pause of the leader's process, so that the pause does not count as the voters' silence. */
   void paused(long nanos) {
     since += nanos;
     fetchedAt.replaceAll((voter, at) -> at + nanos);
@@ -48,7 +49,7 @@ public class VoterLivenessTracker {
   }
 
   /**
-   * Returns whether a voter is silent. A live voter fetches within a third of the fetch timeout,
+   * Returns whether a voter was reported dead, or has not fetched within half of the fetch timeout. A live voter fetches within a third of the fetch timeout,
    * even when idle.
    */
   public boolean isSilent(int voter, long now) {
@@ -64,17 +65,17 @@ public class VoterLivenessTracker {
     return now - fetchedAt.getOrDefault(voter, since) > settings.fetchTimeoutNanos();
   }
 
-  /** When the leader must resign, unless another voter fetches before that. */
+  /** Returns when the leader must resign, unless another voter fetches before that. */
   long majorityLapsesAt(VoterSet voters) {
     long at = majorityFetchedAt(voters);
-    return at == Long.MAX_VALUE ? at : at + settings.fetchTimeoutNanos() * 3 / 2;
+    return at == NEVER ? at : at + settings.fetchTimeoutNanos() * 3 / 2;
   }
 
-  /** When a majority had last fetched; {@code Long.MAX_VALUE} if the leader alone is one. */
+  /** Returns the latest time since which a majority of the voters has fetched, or {@code NEVER} if the leader alone is a majority and needs no fetches. */
   long majorityFetchedAt(VoterSet voters) {
     int needed = voters.majority() - (voters.contains(self) ? 1 : 0);
     if (needed == 0) {
-      return Long.MAX_VALUE;
+      return NEVER;
     }
     List<Long> latestFirst =
         voters.without(self).stream()

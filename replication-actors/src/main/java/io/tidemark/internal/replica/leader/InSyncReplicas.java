@@ -1,6 +1,7 @@
 package io.tidemark.internal.replica.leader;
 
-import static io.tidemark.internal.retry.RetryState.NEVER;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
@@ -38,7 +39,7 @@ import java.util.function.IntPredicate;
  * set and all sets proposed since. Every replica that the controller may consider in sync therefore
  * has all committed records.
  */
-public class InSyncReplicas implements CommitRule {
+public final class InSyncReplicas implements CommitRule {
   private final int self;
   private final int leaderEpoch;
   private final ReplicaSettings settings;
@@ -72,7 +73,7 @@ public class InSyncReplicas implements CommitRule {
   /**
    * Applies newer metadata. It settles all proposals, because the controller rejects older ones.
    */
-  public final void adopt(PartitionView newer) {
+  public void adopt(PartitionView newer) {
     view = newer;
     committedIsr = new LinkedHashSet<>(newer.state().isr());
     maximalIsr.clear();
@@ -198,7 +199,7 @@ public class InSyncReplicas implements CommitRule {
 
   /** Returns whether the follower keeps up. Its last fetch may still be waiting here. */
   public boolean isFollowing(FollowerProgress progress, long endOffset, long now) {
-    long longestWait = settings.idleWaitMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    long longestWait = MILLISECONDS.toNanos(settings.idleWaitMaxMs());
     return progress.isCaughtUp(endOffset, now, lagNanos())
         && progress.hasFetchedWithin(longestWait + silenceNanos(), now);
   }
@@ -224,7 +225,7 @@ public class InSyncReplicas implements CommitRule {
   }
 
   private long silenceNanos() {
-    return settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    return MILLISECONDS.toNanos(settings.requestTimeoutMs());
   }
 
   boolean isEligible(int replica, FollowerProgress progress) {
@@ -246,7 +247,8 @@ public class InSyncReplicas implements CommitRule {
             && !keptOut.test(replica)
             && progress.hasFetched()
             && progress.endOffset() >= leader.highWatermark()
-            && progress.endOffset() >= joinsFrom(leader)
+            // An earlier leader may have committed everything up to the start of this epoch.
+            && progress.endOffset() >= leader.epochStart()
             && progress.startOffset() >= leader.startOffset()
             && isEligible(replica, progress);
     if (joins) {
@@ -256,13 +258,7 @@ public class InSyncReplicas implements CommitRule {
     }
   }
 
-  /**
-   * The offset that a follower must reach to join. An older leader may have committed everything up
-   * to the start of this epoch.
-   */
-  long joinsFrom(LeaderCore leader) {
-    return leader.epochStart();
-  }
+  
 
   /** Removes followers that have not kept up, so that writes can continue without them. */
   public void maybeShrink(LeaderCore leader, long endOffset, ReplicaStep step) {
@@ -284,9 +280,7 @@ public class InSyncReplicas implements CommitRule {
     Set<Integer> kept = new LinkedHashSet<>(committedIsr);
     kept.removeAll(followers);
     step.add(
-        new Report(
-            true,
-            "removing brokers %s from the in-sync replicas: %s".formatted(followers, reason)));
+        Report.warning("removing brokers %s from the in-sync replicas: %s".formatted(followers, reason)));
     propose(kept, leader, step);
   }
 
@@ -324,7 +318,7 @@ public class InSyncReplicas implements CommitRule {
   private void send(LeaderCore leader, ReplicaStep step) {
     members = members == null ? membersOf(proposedIsr, leader) : members;
     long requestId =
-        proposal.send(step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS);
+        proposal.send(step.now() + MILLISECONDS.toNanos(settings.requestTimeoutMs()));
     step.add(
         new ProposeIsr(
             requestId,
@@ -357,7 +351,7 @@ public class InSyncReplicas implements CommitRule {
     if (!proposal.awaits(answeredId) || error == ErrorCode.REQUEST_TIMED_OUT) {
       return null;
     }
-    proposal.end(now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS);
+    proposal.end(now + MILLISECONDS.toNanos(settings.retryBackoffMs()));
     return switch (error) {
       case NONE -> state;
       case INELIGIBLE_REPLICA -> {
@@ -390,6 +384,6 @@ public class InSyncReplicas implements CommitRule {
   }
 
   private long lagNanos() {
-    return settings.lagTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    return MILLISECONDS.toNanos(settings.lagTimeMaxMs());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -27,7 +28,7 @@ import java.util.Map;
  * pauses of the leader's process do not count, and probation gets longer if a follower is soon late
  * again.
  */
-public class SlowFollowerDetector {
+public final class SlowFollowerDetector {
   private static final long NOTHING = -1;
   private static final long MOST_FIRST_PAUSE_NANOS = 2_000_000_000;
   private static final int FIRST_PAUSE_LIMITS = 10;
@@ -120,10 +121,10 @@ public class SlowFollowerDetector {
     // With a minimum fetch size, the leader itself delays responses, which must not count against
     // the follower.
     long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
-    minLimitNanos = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
-    heldBackNanos = heldBackMs * ReplicaSettings.NANOS_PER_MS;
-    maxLimitNanos = settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
-    firstFetchNanos = settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    minLimitNanos = MILLISECONDS.toNanos(settings.slowFollowerTimeMaxMs());
+    heldBackNanos = MILLISECONDS.toNanos(heldBackMs);
+    maxLimitNanos = MILLISECONDS.toNanos(settings.flushTimeMaxMs());
+    firstFetchNanos = MILLISECONDS.toNanos(settings.requestTimeoutMs());
     firstProbationNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * minLimitNanos);
   }
 
@@ -131,7 +132,7 @@ public class SlowFollowerDetector {
    * The number of members that must remain in the ISR: a majority, and at least the minimum ISR
    * size.
    */
-  int enough() {
+  private int enough() {
     return Math.max(
         isr.view().effectiveMinInsync(), isr.view().state().replicationFactor() / 2 + 1);
   }
@@ -255,7 +256,7 @@ public class SlowFollowerDetector {
   }
 
   /** How long a follower may hold up records. It grows with the time that the majority needs. */
-  long limitNanos(int usualTimes) {
+  private long limitNanos(int usualTimes) {
     long scaled = PauseAwareTimer.limit(usualTimes * usualNanos, lastNanos);
     return Math.max(minLimitNanos, Math.min(scaled, maxLimitNanos));
   }
@@ -296,16 +297,14 @@ public class SlowFollowerDetector {
     }
     if (follower.owed != NOTHING
         && !follower.late
-        && isOver(follower.timer, limitFor(follower, progress), now)) {
+        && follower.timer.isOver(limitFor(follower, progress), now)) {
       follower.late = true;
       beginProbation(follower, now);
     }
     return follower.late != wasLate || follower.onProbation != wasOnProbation;
   }
 
-  boolean isOver(PauseAwareTimer timer, long limit, long now) {
-    return timer.isOver(limit, now);
-  }
+  
 
   /**
    * The delay below which a write counts as quick. It is stricter on probation, so that a follower
@@ -375,7 +374,7 @@ public class SlowFollowerDetector {
     return follower != null && follower.late;
   }
 
-  boolean isOnProbation(int replica) {
+  private boolean isOnProbation(int replica) {
     Follower follower = followers.get(replica);
     return follower != null && follower.onProbation;
   }

@@ -22,7 +22,7 @@ import java.util.UUID;
  * <p>Such a permanently expired lease is called an <em>ended session</em>. It never becomes valid
  * again, so outdated metadata can delay a takeover but cannot make it unsafe.
  */
-public class EndedSessions {
+public final class EndedSessions {
   /** Maximum number of remembered incarnations; older ones are no longer needed. */
   private static final int MAX_KNOWN = 1_000;
 
@@ -63,19 +63,15 @@ public class EndedSessions {
         ended(before, now + sessionNanos);
       }
       if (broker.revoked()) {
+        // A node whose session has not timed out, as after a broken link, may still be alive, with
+        // a lease that lasts up to a session timeout.
         ended(
-            broker.incarnation(), broker.isSilent() ? now : now + reportedLeaseNanos(sessionNanos));
+            broker.incarnation(), broker.isSilent() ? now : now + sessionNanos);
       }
     }
   }
 
-  /**
-   * Returns how long to wait after the revocation for a node whose session has not timed out, as
-   * after a broken link. It may still be alive, with a lease that lasts up to a session timeout.
-   */
-  protected long reportedLeaseNanos(long session) {
-    return session;
-  }
+  
 
   private void ended(UUID incarnation, long at) {
     overAt.merge(incarnation, at, Math::min);

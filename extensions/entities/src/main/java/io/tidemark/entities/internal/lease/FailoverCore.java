@@ -37,7 +37,7 @@ import java.util.function.Predicate;
  * ({@link KeepMajorityFallback}), and the application's downing provider decides while some members
  * lack fast failover (see {@link DowningRuleSelector}).
  */
-public class FailoverCore {
+public final class FailoverCore {
   private static final long REVOKE_AGAIN_NANOS = 200_000_000;
 
   /** For how many session timeouts a member counts as starting after it has joined. */
@@ -248,7 +248,7 @@ public class FailoverCore {
    * Shuts down this node, which has lost its lease in a network partition. It also downs the
    * reachable members without fast failover, which cannot tell that they are on the losing side.
    */
-  protected List<FailoverEffect> concede(ClusterMembershipView cluster) {
+  private List<FailoverEffect> concede(ClusterMembershipView cluster) {
     List<FailoverEffect> effects = new ArrayList<>();
     cluster.others().stream()
         .filter(it -> it.reachable() && cluster.plain().containsKey(it.uid()))
@@ -263,7 +263,7 @@ public class FailoverCore {
    * Revokes the leases of the members that the downing provider has removed. Such a member could
    * otherwise renew its lease when the network partition heals, and run entities that have moved.
    */
-  protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> effects) {
+  private void revokeRemoved(boolean leased, long now, List<FailoverEffect> effects) {
     for (long uid : selector.removedByProvider(this::canRenewLease)) {
       if (leased) {
         revoke(brokers.get(uid), brokers.get(node.uid()), now, effects);
@@ -280,7 +280,7 @@ public class FailoverCore {
    * Times the other members' failures, but only while this node has a lease. Without one, the fault
    * may be this node's own.
    */
-  protected void observe(ClusterMembershipView cluster, boolean leased, long now) {
+  private void observe(ClusterMembershipView cluster, boolean leased, long now) {
     silent.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::isSilent)), now);
     unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
     Set<Observation> observed = leased ? cluster.unreachable() : Set.of();

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * <p>If all members are voters, the larger side has the quorum, and nobody runs without a lease.
  * Times are monotonic nanoseconds.
  */
-public class KeepMajorityFallback {
+public final class KeepMajorityFallback {
   /** The longest process pause after which this node still trusts its view of the other members. */
   private static final long PAUSE_NANOS = 2_000_000_000L;
 
@@ -94,7 +94,7 @@ public class KeepMajorityFallback {
   }
 
   /** Records that a member has exited, because a new process has registered with its address. */
-  protected void replaced(long member) {
+  void replaced(long member) {
     dead.add(member);
   }
 
@@ -152,7 +152,7 @@ public class KeepMajorityFallback {
    * Returns how long to delay takeovers after this node was without a lease for the given time.
    * After a longer outage, the other members need longer to reconnect.
    */
-  protected long caution(long unleasedNanos) {
+  private long caution(long unleasedNanos) {
     return Math.min(stableNanos, 2 * unleasedNanos);
   }
 
@@ -177,7 +177,7 @@ public class KeepMajorityFallback {
    * Returns whether this node has been outnumbered for two stable periods. That leaves one period
    * before the larger side may remove it.
    */
-  protected boolean isOverruledAfter(long outnumberedNanos) {
+  private boolean isOverruledAfter(long outnumberedNanos) {
     return outnumberedNanos >= 2 * stableNanos;
   }
 
@@ -185,7 +185,7 @@ public class KeepMajorityFallback {
    * Returns whether this node and {@code some} others are a majority. Neither count includes this
    * node.
    */
-  protected boolean areMost(int some, int all) {
+  private static boolean areMost(int some, int all) {
     return 2 * (1 + some) > 1 + all;
   }
 
@@ -227,7 +227,7 @@ public class KeepMajorityFallback {
   /**
    * Returns whether this node may yet turn out to be on the smaller side of a network partition.
    */
-  protected boolean mayLoseMore(long sinceLastLossNanos) {
+  private static boolean mayLoseMore(long sinceLastLossNanos) {
     return sinceLastLossNanos < FENCING_SPREAD_NANOS;
   }
 }

@@ -20,7 +20,7 @@ import java.util.OptionalLong;
  * before they take over its entities ({@link EndedSessions}) does not pass. This requires that the
  * clock speeds of any two nodes differ by less than 5%.
  */
-public class SessionLease {
+public final class SessionLease {
   /** The renewal interval, short enough to allow a second attempt before the lease expires. */
   private static final long RENEW_NANOS = 400_000_000;
 
@@ -66,7 +66,7 @@ public class SessionLease {
       if (renewal.id() == id) {
         pendingRenewals.remove(renewal);
         if (response instanceof SessionConfirmed confirmed) {
-          renew(renewal.at(), confirmed.timeoutMs() * 1_000_000, now);
+          renew(renewal.at(), confirmed.timeoutMs() * 1_000_000);
         } else {
           dueAt = Math.min(dueAt, now + RETRY_NANOS);
         }
@@ -79,7 +79,7 @@ public class SessionLease {
    * The lease begins when the request was sent, because the controller may have received it
    * immediately and answered late.
    */
-  protected void renew(long askedAt, long timeoutNanos, long now) {
+  private void renew(long askedAt, long timeoutNanos) {
     endsAt = Math.max(endsAt, askedAt + timeoutNanos - timeoutNanos / MARGIN);
   }
 

@@ -39,7 +39,7 @@ import java.util.UUID;
  * that the partition has never reached that epoch, as can happen with an offset from another
  * cluster.
  */
-public class ReaderCore {
+public final class ReaderCore {
   private static final long LOOKUP_NANOS = 200_000_000;
 
   /** A reader looks for a new leader only after this time without an answer, or after an error. */
@@ -261,7 +261,7 @@ public class ReaderCore {
   }
 
   /** Returns whether the caller's position has a newer epoch than the known leader. */
-  protected boolean isPositionAhead() {
+  private boolean isPositionAhead() {
     return state.leaderEpoch() < positionEpoch();
   }
 
