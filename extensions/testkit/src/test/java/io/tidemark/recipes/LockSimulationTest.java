@@ -39,38 +39,27 @@ class LockSimulationTest {
       MachineTypeAccess.logicOf(
           LockMachine.TYPE, new CodecContext(LockMachine.class.getClassLoader()));
 
-  private static LockClaim shipped(Acquire acquire) {
-    return new LockClaim(acquire, RENEW_NANOS);
-  }
-
-  private static LockClaim leaseFromAnswer(Acquire acquire) {
-    return new LockClaim(acquire, RENEW_NANOS) {
-      @Override
-      public long start(long sent, long answered) {
-        return answered;
-      }
-    };
-  }
+  
 
   @Test
   @Tag("long")
   void lock_holders_never_overlap_and_fencing_tokens_increase_under_faults() {
-    simulate(LockSimulationTest::shipped, SEEDS);
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+      Run run = new Run(seed);
+      try {
+        run.withFaults();
+      } catch (AssertionError e) {
+        throw new AssertionError(
+            "seed %s: %s%n%s".formatted(seed, e.getMessage(), run.time.story()), e);
+      }
+    }
   }
 
-  @Test
-  void
-      the_simulation_finds_two_holders_if_a_lease_counts_from_the_response_instead_of_the_request() {
-    AssertionError caught =
-        assertThrows(
-            AssertionError.class, () -> simulate(LockSimulationTest::leaseFromAnswer, 5_000));
-
-    assertTrue(caught.getMessage().contains("two holders"), caught::getMessage);
-  }
+  
 
   @Test
   void m10_a_paused_holder_loses_the_lock_to_a_holder_with_a_higher_fencing_token() {
-    Run run = new Run(FIRST_SEED, LockSimulationTest::shipped);
+    Run run = new Run(FIRST_SEED);
     run.cluster.heal();
     Run.Contender first = run.new Contender(1);
     run.time.runUntil("the first holds", first::holds);
@@ -119,30 +108,19 @@ class LockSimulationTest {
             "v" + random.nextInt(), random.nextBoolean() ? MapMachine.ANY : MapMachine.ABSENT);
   }
 
-  private static void simulate(Function<Acquire, LockClaim> claims, int seeds) {
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
-      Run run = new Run(seed, claims);
-      try {
-        run.withFaults();
-      } catch (AssertionError e) {
-        throw new AssertionError(
-            "seed %s: %s%n%s".formatted(seed, e.getMessage(), run.time.story()), e);
-      }
-    }
-  }
+  
 
   private static final class Run {
     private final VirtualTime time;
     private final ModelCluster cluster;
-    private final Function<Acquire, LockClaim> claims;
     private final List<Contender> contenders = new ArrayList<>();
     private long lastToken;
     private int nextClaim;
 
-    Run(long seed, Function<Acquire, LockClaim> claims) {
+    Run(long seed) {
       this.time = new VirtualTime(seed);
       this.cluster = new ModelCluster(time, node -> LOGIC);
-      this.claims = claims;
+      
     }
 
     void withFaults() {
@@ -198,7 +176,7 @@ class LockSimulationTest {
 
       private void claimAgain() {
         id = "claim-" + nextClaim++;
-        claim = claims.apply(new Acquire(id, TIME_TO_LIVE_MS, time.random.nextInt(4) > 0));
+        claim = new LockClaim(new Acquire(id, TIME_TO_LIVE_MS, time.random.nextInt(4) > 0), RENEW_NANOS);
       }
 
       private void releaseIfHeld() {

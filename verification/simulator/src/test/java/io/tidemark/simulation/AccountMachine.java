@@ -136,7 +136,7 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
       BiConsumer<Payload, Throwable> outcome) {
     AccountPosting it = AccountPosting.of(call.request());
     node.sim.transfers.attempt(
-        node, it, progress.id(), node.sim.rules.outcomeOf(node, it, outcome));
+        node, it, progress.id(), outcome);
     return () -> {};
   }
 

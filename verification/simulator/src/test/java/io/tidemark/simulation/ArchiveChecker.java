@@ -287,8 +287,7 @@ public final class ArchiveChecker implements Workload {
     PartitionFolder folder =
         new PartitionFolder(sim.backups.catalog(true).store(), folderOf(id).path());
     try {
-      sim.rules.merge(
-          new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE),
+      new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE).run(
           oldest,
           newest,
           new ObjectMergePolicy(2 + sim.random.below(3), 4_000, Long.MAX_VALUE));
@@ -382,7 +381,7 @@ public final class ArchiveChecker implements Workload {
     }
     LogRange oldest = kept.get(0).range;
     LogRange newest = kept.get(kept.size() - 1).range;
-    sim.rules.deleteUnneeded(before, folder, oldest, newest, leaderOf(id).log.state());
+    before.deleteUnneeded(folder, oldest, newest);
     of(id).deletedTo = Math.max(of(id).deletedTo, Math.min(oldest.start(), newest.start()));
     merge(id, ArchiveListing.list(folder), oldest, newest);
     ArchiveListing after = ArchiveListing.list(folder);

@@ -169,11 +169,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
 
           @Override
           public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-            if (sim.rules.repeatsAfter(error)) {
-              sim.clients.after(1, "again", () -> submit(call, key, position));
-            } else {
-              ended(call, error, outcomeUnknown);
-            }
+            ended(call, error, outcomeUnknown);
           }
         };
     ByteBuffer body =

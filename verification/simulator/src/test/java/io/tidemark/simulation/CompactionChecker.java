@@ -48,7 +48,7 @@ public final class CompactionChecker implements Workload {
   SimulatedLog newLog(PartitionId id) {
     return sim.mix.rewritesLogs()
         ? new SimulatedLog(
-            id, written.computeIfAbsent(id, it -> new UncompactedBatches()), sim.rules)
+            id, written.computeIfAbsent(id, it -> new UncompactedBatches()))
         : new SimulatedLog(id);
   }
 

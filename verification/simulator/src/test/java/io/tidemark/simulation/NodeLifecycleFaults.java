@@ -283,21 +283,14 @@ public final class NodeLifecycleFaults implements Workload {
     Voter voter =
         new Voter(survivor.id, survivor.directory(), image.brokers().get(survivor.id).address());
     QuorumLogSnapshot snapshot = ForcedQuorumRecovery.snapshot(log.state(), image, voter);
-    MetadataImage recovered = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
-    for (PartitionId id : image.partitions().keySet()) {
-      PartitionState state = sim.rules.afterRecovery(image.partition(id), recovered.partition(id));
-      recovered =
-          recovered.apply(recovered.nextOffset(), new MetadataRecord.PartitionChanged(id, state));
-    }
-    ByteBuffer content = MetadataSnapshotCodec.of(recovered);
+    
     survivor.generation = ForcedQuorumRecovery.nextGeneration(survivor.generation, sim.now / MS);
     log.begin(
         new LogEvent.SnapshotInstalled(
-            new QuorumLogSnapshot(
-                snapshot.endOffset(), snapshot.epoch(), snapshot.voters(), content)));
+            snapshot));
     log.complete();
     log.flush();
-    sim.invariants.recovered(log, MetadataSnapshotCodec.load(content, snapshot.endOffset()));
+    sim.invariants.recovered(log, MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset()));
     return true;
   }
 

@@ -76,7 +76,7 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
                   && !replica.isStopped()
                   && broker.core().failureOf(request.partition()) == null;
           if (to.node.sim == sim && isRunning) {
-            replica.core().logEnd().map(sim.rules::logEnd).ifPresent(this::reportLogEnd);
+            replica.core().logEnd().ifPresent(this::reportLogEnd);
           }
         });
   }
@@ -155,7 +155,7 @@ record QuorumNetwork(SimulatedQuorumMember shell, SimulatedNode node, Simulation
                 to.sim == from.node.sim
                     && to.quorum().gate().isOpen()
                     && sender.generation() > to.generation;
-            arrival.accept(to.quorum(), sim.rules.presented(sender, to));
+            arrival.accept(to.quorum(), sender);
           }
         });
   }

@@ -164,7 +164,7 @@ public final class SecondCluster {
   private Simulation begin(long seed, SimulationProfile profile, long at) {
     var second =
         new Simulation(
-            new Simulation.Setup(seed, profile, setup.mutant(), setup.faults(), null),
+            new Simulation.Setup(seed, profile,  setup.faults(), null),
             new CoverageCounters());
     second.now = at;
     second.begin();
@@ -266,7 +266,7 @@ public final class SecondCluster {
         () -> {
           SimulatedReplica replica = to.sim.replicaAt(to.id, request.partition());
           if (replica != null
-              && to.quorum().identity.check(sim.rules.presented(sender, to)).isEmpty()) {
+              && to.quorum().identity.check(sender).isEmpty()) {
             replica.asked(request, answer -> {});
           }
         });

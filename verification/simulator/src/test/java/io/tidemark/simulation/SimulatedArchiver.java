@@ -84,7 +84,7 @@ final class SimulatedArchiver {
     try {
       sim.archive.mayFail();
       Supplier<ArchiveProgress> work =
-          () -> sim.rules.archive(task, sourceOf(task), folder, wallClockMs());
+          () -> task.run( sourceOf(task), folder, wallClockMs());
       ArchiveProgress progress =
           sim.mix.has(SimulationFeature.BACKUP)
               ? new SimulatedObjectStoreHost(replica.node, replica.node.quorum().image())
@@ -97,8 +97,7 @@ final class SimulatedArchiver {
         sim.coverage.count("store-answer-lost");
         end(delay(), new ReplicaInput.ArchiveUsed(task, null, "no answer"));
       } else {
-        long answered = sim.rules.uploadIsAnswered(arrives + 1);
-        end(answered, new ReplicaInput.ArchiveUsed(task, progress, null));
+        end(arrives + 1, new ReplicaInput.ArchiveUsed(task, progress, null));
       }
     } catch (ObjectStoreException | IllegalStateException e) {
       sim.coverage.count(e instanceof ObjectStoreException ? "upload-failed" : "upload-overtaken");

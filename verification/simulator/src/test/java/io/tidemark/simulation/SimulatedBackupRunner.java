@@ -87,7 +87,7 @@ final class SimulatedBackupRunner implements BackupPort {
 
   @Override
   public long nowMs() {
-    return sim.rules.backupStopwatch(node.clock() / MS, wallClockMs());
+    return node.clock() / MS;
   }
 
   @Override
@@ -135,8 +135,8 @@ final class SimulatedBackupRunner implements BackupPort {
     sim.askReplica(
         node.id,
         broker,
-        sim.rules.backupRequest(request),
-        it -> run(() -> core.answered(requestId, sim.rules.backupAnswer(request, it))));
+        request,
+        it -> run(() -> core.answered(requestId, it)));
   }
 
   @Override
@@ -146,7 +146,7 @@ final class SimulatedBackupRunner implements BackupPort {
         "a decision for backups",
         () ->
             quorum.replica.decide(
-                sim.rules.backupDecision(decision), it -> later(1, it, () -> answer.accept(it))));
+                decision, it -> later(1, it, () -> answer.accept(it))));
   }
 
   @Override

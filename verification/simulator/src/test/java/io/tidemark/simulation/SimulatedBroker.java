@@ -88,7 +88,7 @@ public final class SimulatedBroker {
             new TokenBucket(0),
             new FetchRetryPacer());
     this.core =
-        sim.rules.broker(
+        new BrokerCore(
             new BrokerCore.Setup(
                 sim.asConfigured(
                     BrokerFixtures.running(
@@ -185,7 +185,7 @@ public final class SimulatedBroker {
       sessions.imageChanged(newer);
     }
     give(new BrokerInput.MetadataChanged(change));
-    coordinators.imageChanged(sim.rules.coordinated(newer));
+    coordinators.imageChanged(newer);
     StandbySet.Changes changes = standbySet.imageChanged(newer);
     changes.stopped().forEach(it -> standbys.remove(it).runtime.stop());
     for (PartitionId id : changes.told()) {

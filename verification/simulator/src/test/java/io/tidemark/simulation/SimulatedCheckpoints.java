@@ -43,21 +43,13 @@ public final class SimulatedCheckpoints implements CheckpointStore {
     try {
       StateCheckpoint found = StateCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
       sim.coverage.count("checkpoint-read");
-      return Optional.of(
-          withOrigin(
-              found,
-              sim.rules.checkpointOrigin(
-                  found.origin(), () -> fittingAt(found.origin().offset()))));
+      return Optional.of(found);
     } catch (IOException damaged) {
       return Optional.empty();
     }
   }
 
-  private StateCheckpoint.Origin fittingAt(long offset) {
-    StateCheckpoint.Origin own = standby.applier.origin();
-    return new StateCheckpoint.Origin(
-        own.log(), own.schema(), offset, log().state().epochs().epochAt(offset - 1));
-  }
+  
 
   @Override
   public boolean write(StateCheckpoint checkpoint) {

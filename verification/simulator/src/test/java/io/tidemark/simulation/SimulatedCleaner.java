@@ -74,7 +74,7 @@ final class SimulatedCleaner {
     try {
       BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
       return new ReplicaInput.Cleaned(
-          sim.rules.clean(cleaner, source, sim.now / MS), null, replica.node.space);
+          cleaner.step( source, sim.now / MS), null, replica.node.space);
     } catch (IllegalStateException e) {
       CompactionState.Running pass = replica.log.state().cleaning().running();
       if (pass != null && pass.began() == read.cleaning().running().began()) {

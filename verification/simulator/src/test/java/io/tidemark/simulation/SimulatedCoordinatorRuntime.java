@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import java.util.function.UnaryOperator;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.cluster.internal.node.CoordinatorKinds;
@@ -39,31 +40,28 @@ public final class SimulatedCoordinatorRuntime {
   private final SimulatedNode node;
   private final Simulation sim;
   private final CoordinatorCore core;
-  private final Interceptor requests;
+  /** Sees each request to a replica, and returns the request to send in its place. */
+  private final UnaryOperator<ReplicaRequest<?>> interceptor;
   private final CoreTimer alarm;
   private int tickMs;
   private long ticks;
   private boolean stopped;
 
-  /** Sees each request to a replica. */
-  @FunctionalInterface
-  interface Interceptor {
-    void ask(ReplicaRequest<?> request, Consumer<Response> answer, MutationPoints.Next next);
-  }
+  
 
   SimulatedCoordinatorRuntime(SimulatedBroker broker) {
     this(
         broker,
         new CoordinatorRuntime(broker.node().id, CoordinatorKinds.all(SETTINGS), 0),
-        (request, answer, next) -> next.send(request, answer));
+        UnaryOperator.identity());
   }
 
-  SimulatedCoordinatorRuntime(SimulatedBroker broker, CoordinatorCore core, Interceptor requests) {
+  SimulatedCoordinatorRuntime(SimulatedBroker broker, CoordinatorCore core, UnaryOperator<ReplicaRequest<?>> interceptor) {
     this.broker = broker;
     this.node = broker.node();
     this.sim = node.sim;
     this.core = core;
-    this.requests = requests;
+    this.interceptor = interceptor;
     this.alarm = new CoreTimer(node, "a round is due", this::deadlineReached);
   }
 
@@ -88,7 +86,7 @@ public final class SimulatedCoordinatorRuntime {
 
   /** Delivers the request in a later step, as an actor's mailbox would. */
   public void ask(Request<?> request, Consumer<Response> answer) {
-    node.after(1, Kind.LOCAL, request, () -> sim.rules.coordinate(this, request, answer));
+    node.after(1, Kind.LOCAL, request, () -> take( request, answer));
   }
 
   public void take(Request<?> request, Consumer<Response> answer) {
@@ -104,10 +102,7 @@ public final class SimulatedCoordinatorRuntime {
   private void perform(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
       if (effect instanceof CoordinatorRuntimeEffect.Send send) {
-        requests.ask(
-            send.request(),
-            response -> answered(send.requestId(), response),
-            (request, answer) -> send(send.broker(), request, answer));
+        send(send.broker(), interceptor.apply(send.request()), response -> answered(send.requestId(), response));
       } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
         launch
             .work()

@@ -37,7 +37,7 @@ final class SimulatedDiskReads {
       return;
     }
     var admission =
-        queue.add(node.sim.rules.queued(read), new Request(read, served, dropped), node.clock());
+        queue.add(read, new Request(read, served, dropped), node.clock());
     if (!admission.accepted()) {
       dropped.run();
     }

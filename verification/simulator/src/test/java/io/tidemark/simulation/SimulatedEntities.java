@@ -75,10 +75,9 @@ public final class SimulatedEntities {
     this.checker = sim.journal;
     this.name = name;
     this.port = new SimulatedJournalClient(sim, name, localBroker);
-    JournalPartitions streams = sim.rules.streams(sim, port);
-    this.events = new EventStore(streams);
-    this.snapshots = new SnapshotStore(streams);
-    this.states = new StateStore(streams);
+    this.events = new EventStore(port);
+    this.snapshots = new SnapshotStore(port);
+    this.states = new StateStore(port);
   }
 
   /** Recovers a random entity, works with it, and repeats that until fault injection ends. */

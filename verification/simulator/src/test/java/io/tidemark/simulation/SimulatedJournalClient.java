@@ -100,7 +100,7 @@ public final class SimulatedJournalClient
   @Override
   public CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId) {
     return deadlines(partition)
-        .readHeads(() -> askForHeads(OperationKind.READ_LEADER, partition, persistenceId))
+        .readHeads(() -> askForHeads( partition, persistenceId))
         .thenApply(
             heads -> {
               sim.coverage.count(
@@ -109,19 +109,14 @@ public final class SimulatedJournalClient
             });
   }
 
-  public CompletionStage<Optional<EntityHeads>> askForHeads(
-      OperationKind kind, int partition, String persistenceId) {
-    return call(kind, partition, EntityHeads.query(persistenceId), 0)
+  private CompletionStage<Optional<EntityHeads>> askForHeads(int partition, String persistenceId) {
+    return call(OperationKind.READ_LEADER, partition, EntityHeads.query(persistenceId), 0)
         .thenApply(EntityHeads::decode);
   }
 
   @Override
   public CompletionStage<StreamHead> head(int partition, String key) {
-    return head(OperationKind.READ, partition, key);
-  }
-
-  public CompletionStage<StreamHead> head(OperationKind kind, int partition, String key) {
-    return call(kind, partition, UTF_8.encode(key)).thenApply(JournalCommand.Result::head);
+    return call(OperationKind.READ, partition, UTF_8.encode(key)).thenApply(JournalCommand.Result::head);
   }
 
   @Override
@@ -205,7 +200,7 @@ public final class SimulatedJournalClient
         0,
         broker,
         request,
-        sim.rules.attempt(reads, id, it -> reads.answered(id, (ReadStreamResponse) it, sim.now)));
+        it -> reads.answered(id, (ReadStreamResponse) it, sim.now));
   }
 
   @Override

@@ -51,10 +51,11 @@ public final class SimulatedLeaseHolder {
     var setup =
         new FailoverCore.Setup(node.id, uid, ClusterTopology.address(node.id), session, STABLE);
     this.member = new SimulatedAkkaMember(node, uid);
-    this.lease = sim.rules.lease();
-    this.others = sim.rules.endedSessions(session);
-    KeepMajorityFallback fallback = sim.rules.keepMajority(setup, sim.shape.voterAddresses());
-    this.core = sim.rules.failover(setup, lease, others, fallback);
+    this.lease = new SessionLease();
+    this.others = new EndedSessions(session);
+    List<String> voters = sim.shape.voterAddresses();
+    var fallback = new KeepMajorityFallback(uid, setup.address(), () -> voters, STABLE);
+    this.core = new FailoverCore(setup, lease, others, fallback, /* now= */ 0);
     this.join = new ClusterJoinCore(new ClusterJoinCore.Setup(uid, setup.address(), STABLE, true));
   }
 

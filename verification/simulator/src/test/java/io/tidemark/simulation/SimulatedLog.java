@@ -52,7 +52,7 @@ public final class SimulatedLog {
    */
   private final UncompactedBatches originals;
 
-  private final MutationPoints rules;
+  
 
   /** The events as the journal stores them, as far as a read has needed them. */
   private final Map<LogEvent, ByteBuffer> encoded = new java.util.IdentityHashMap<>();
@@ -66,19 +66,18 @@ public final class SimulatedLog {
   int inspected;
 
   SimulatedLog(PartitionId partition) {
-    this(partition, null, new MutationPoints());
+    this(partition, null);
   }
 
-  SimulatedLog(PartitionId partition, UncompactedBatches originals, MutationPoints rules) {
+  SimulatedLog(PartitionId partition, UncompactedBatches originals) {
     this.originals = originals;
-    this.rules = rules;
     this.partition = partition;
     states.add(LogState.EMPTY);
   }
 
   /** Returns an independent, flushed copy of the written events. */
   SimulatedLog copy() {
-    SimulatedLog copy = new SimulatedLog(partition, originals, rules);
+    SimulatedLog copy = new SimulatedLog(partition, originals);
     for (LogEvent event : events.subList(0, written)) {
       copy.begin(event);
       copy.complete();
@@ -131,7 +130,7 @@ public final class SimulatedLog {
     if (originals != null && event instanceof BatchesAppended appended) {
       appended.content().list().forEach(originals::note);
     }
-    states.add(rules.applied(state(), event));
+    states.add(state().apply(event));
     events.add(event);
   }
 
@@ -146,9 +145,7 @@ public final class SimulatedLog {
     flushed = written;
   }
 
-  void flushNext() {
-    flushed = Math.min(flushed + 1, written);
-  }
+  
 
   /** Returns whether the batch would survive a power loss. */
   boolean holdsFlushed(SimulatedBatch batch) {
@@ -411,7 +408,7 @@ public final class SimulatedLog {
       for (long event = Math.min(written, search.until() - 1); event > search.from(); event--) {
         ByteBuffer batches = batchesOf(event);
         if (batches.hasRemaining()
-            && rules.canStartAt(search, event, batches.getLong(0), isCleaned(event))) {
+            && search.canStartAt( event, batches.getLong(0), isCleaned(event))) {
           return event;
         }
       }

@@ -267,12 +267,6 @@ public final class SimulatedNode {
   void persist(SimulatedLog log, LogEvent event, Consumer<LogState> done, Runnable failed) {
     LogEvent begun = event.at(sim.now / MS);
     log.begin(begun);
-    if (sim.rules.acknowledgesEarly(this, log, event)) {
-      LogState state = log.complete();
-      after(US, Kind.LOCAL, event, () -> done.accept(state));
-      after(diskDelay(), Kind.DISK, event, log::flushNext);
-      return;
-    }
     writingSince.put(log, sim.now);
     after(
         diskDelay(),
@@ -323,16 +317,13 @@ public final class SimulatedNode {
     build = sim.upgrades.installedOn(this);
     incarnation++;
     quorum = new SimulatedQuorumMember(this);
-    broker = new SimulatedBroker(this, !unclean, sim.rules.missing(this));
+    broker = new SimulatedBroker(this, !unclean, List.copyOf(removed()));
     sim.upgrades.started(this);
     quorum.start();
     broker.start();
   }
 
-  public void restartQuorum() {
-    quorum = new SimulatedQuorumMember(this);
-    quorum.start();
-  }
+  
 
   /** Kills the process. Its unflushed writes survive in the operating system's page cache. */
   public void crash() {
@@ -344,11 +335,7 @@ public final class SimulatedNode {
   }
 
   private void crashed(SimulatedLog log) {
-    if (sim.rules.acknowledgesEarly(this, log, null)) {
-      log.losePower(sim.random);
-    } else {
-      log.abandon(sim.random.happens(0.5));
-    }
+    log.abandon(sim.random.happens(0.5));
   }
 
   /** Kills the process, and drops a random suffix of each log's unflushed writes. */
@@ -358,8 +345,7 @@ public final class SimulatedNode {
       if (log.isWriting()) {
         sim.coverage.count("torn-tail");
       }
-      boolean lostHere = log.losePower(sim.random);
-      if (lostHere && !sim.rules.acknowledgesEarly(this, log, null)) {
+      if (log.losePower(sim.random)) {
         lost = true;
         sim.coverage.count("unflushed-tail-lost");
       }

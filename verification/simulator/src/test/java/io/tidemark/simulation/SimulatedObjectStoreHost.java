@@ -18,8 +18,7 @@ record SimulatedObjectStoreHost(SimulatedNode node, MetadataImage image)
 
   @Override
   public long process() {
-    return node.sim.rules.storeProcess(
-        node.broker().core().incarnation().getLeastSignificantBits(), image.backups().writer());
+    return node.broker().core().incarnation().getLeastSignificantBits();
   }
 
   @Override

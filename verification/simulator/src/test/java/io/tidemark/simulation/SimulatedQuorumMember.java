@@ -45,7 +45,6 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   private final Simulation sim;
   private final QuorumCore core;
   final ControllerReplicaCore replica;
-  private final ControllerCore controller;
   private final CoreTimer alarm;
   private final PendingRequests pending = new PendingRequests();
   private MetadataImage image = MetadataImage.EMPTY;
@@ -72,10 +71,10 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
             node.address,
             sim.faults.operations.listedVoters(node),
             QuorumMember.Bootstrap.TOGETHER);
-    this.core = sim.rules.quorum(member, sim.shape.quorum());
+    this.core = new QuorumCore(member, sim.shape.quorum());
     StaleDirectoryCheck check =
-        sim.rules.directoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
-    this.controller = new ControllerCore(sim.shape.controller(), node.build);
+        new StaleDirectoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
+    var controller = new ControllerCore(sim.shape.controller(), node.build);
     var network = new QuorumNetwork(this, node, sim);
     this.replica =
         new Watched(
@@ -85,7 +84,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   void start() {
-    LogState found = sim.rules.metadata(sim.rules.recovered(node.metadata().state()));
+    LogState found = node.metadata().state();
     node.after(
         1 + sim.random.below(3 * MS),
         Kind.LOCAL,
@@ -130,7 +129,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     if (changes && !sim.faults.voters().mayChangeVoters()) {
       answer.accept(new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));
     } else {
-      replica.requested(sim.rules.controllerRequest(this, request), answer::accept);
+      replica.requested(request, answer::accept);
     }
   }
 
@@ -159,14 +158,14 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     node.persist(
         node.metadata(),
         event,
-        state -> give(new QuorumInput.LogPersisted(sim.rules.metadata(state))),
+        state -> give(new QuorumInput.LogPersisted(state)),
         () -> give(new QuorumInput.LogFailed()));
   }
 
   @Override
   public void recoverLog() {
     node.recover(node.metadata());
-    sim.rules.recoverLog(this);
+    start();
   }
 
   @Override
@@ -282,10 +281,10 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   }
 
   /**
-   * The real core, with hooks for the invariant checks, precisely timed faults and deliberate bugs.
+   * The real core, with hooks for the invariant checks and for precisely timed faults.
    */
   private final class Watched extends ControllerReplicaCore {
-    private long ranAt = node.clock();
+    
 
     Watched(ControllerReplicaComponents parts) {
       super(parts, MetadataImage.EMPTY);
@@ -317,13 +316,9 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
 
     @Override
     public void control(ControllerInput input) {
-      sim.rules.controllerWaited(controller, ranAt, now());
-      ranAt = now();
-
-      if (input instanceof ControllerInput.Activated it) {
+      if (input instanceof ControllerInput.Activated) {
         sim.coverage.count("controller-activated");
-        MetadataImage inherited = sim.rules.inherited(it.committed());
-        super.control(new ControllerInput.Activated(it.epoch(), inherited, it.nextOffset()));
+        super.control(input);
       } else if (isAlive()) {
         super.control(input);
       }
@@ -331,9 +326,9 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
 
     @Override
     protected void carryOut(ControllerEffect effect) {
-      if (!(effect instanceof ControllerEffect.ChangeVoters it)) {
+      if (!(effect instanceof ControllerEffect.ChangeVoters)) {
         super.carryOut(effect);
-      } else if (sim.faults.voters().mayChangeVoters() && sim.rules.heals(it.change())) {
+      } else if (sim.faults.voters().mayChangeVoters() ) {
         sim.coverage.count("voter-healed");
         super.carryOut(effect);
       }

@@ -83,14 +83,13 @@ public final class SimulatedReplica {
     this.lookups = new SimulatedDiskReads(node, () -> !stopped);
     this.archive = new SimulatedArchiver(this);
     this.core =
-        sim.archive.settings() != null
-            ? new ReplicaCore(
+        new ReplicaCore(
                 node.id,
                 partition,
                 sim.shape.replication(),
                 broker.throttle(),
                 sim.archive.settings())
-            : sim.rules.replica(node.id, partition, sim.shape.replication(), broker.throttle());
+            ;
     core.watchDisk(() -> node.space);
     this.alarm = new CoreTimer(node, partition, () -> give(new ReplicaInput.TimePassed()));
   }
@@ -106,7 +105,7 @@ public final class SimulatedReplica {
       fail();
     } else if (!stopped) {
       broker.give(new ReplicaNotice.ReplicaRecovered(partition));
-      give(new ReplicaInput.LogRecovered(sim.rules.reported(log.state())));
+      give(new ReplicaInput.LogRecovered(log.state()));
     }
   }
 
@@ -165,12 +164,12 @@ public final class SimulatedReplica {
 
   void give(ReplicaInput input) {
     if (!stopped && broker.isAlive()) {
-      sim.rules.input(this, input);
+      step( input);
     }
   }
 
   /** Passes the input to the core, checks the invariants, and executes the effects. */
-  public void step(ReplicaInput input) {
+  private void step(ReplicaInput input) {
     long now = node.clock();
     sim.archive.receives(this, input);
     List<ReplicaEffect> effects = core.on(input, now);
@@ -179,7 +178,7 @@ public final class SimulatedReplica {
     sim.transactions.stepped(this);
     for (ReplicaEffect effect : effects) {
       sim.covering.replica(this, input, effect);
-      sim.rules.effect(this, effect);
+      perform( effect);
     }
     alarm.set(core.nextDeadline(now));
   }
@@ -191,7 +190,7 @@ public final class SimulatedReplica {
       if (standby == null) {
         requester.accept(call.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "no standby"));
       } else {
-        sim.rules.session(standby, call, it -> requester.accept((ReplicaResponse) it));
+        standby.runtime.ask( call, it -> requester.accept((ReplicaResponse) it));
       }
       return;
     }
@@ -208,7 +207,7 @@ public final class SimulatedReplica {
     give(new ReplicaInput.Asked(token, request, true, sim.clocks.agreed(broker).latestMs()));
   }
 
-  public void perform(ReplicaEffect effect) {
+  private void perform(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       persist(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
@@ -295,7 +294,7 @@ public final class SimulatedReplica {
     }
   }
 
-  public void verified(ReplicaEffect.Verify verify, ReplicaResponse response) {
+  private void verified(ReplicaEffect.Verify verify, ReplicaResponse response) {
     ReplicaInput answer = new ReplicaInput.Answered(verify.requestId(), response);
     if (!sim.network.holds(answer, () -> give(answer))) {
       node.after(1, Kind.LOCAL, response, () -> give(answer));
@@ -336,7 +335,7 @@ public final class SimulatedReplica {
         event,
         state -> {
           if (!stopped) {
-            give(new ReplicaInput.LogPersisted(sim.rules.reported(state)));
+            give(new ReplicaInput.LogPersisted(state));
           }
         },
         this::fail);

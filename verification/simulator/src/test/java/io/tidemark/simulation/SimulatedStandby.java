@@ -42,8 +42,7 @@ public final class SimulatedStandby {
   /** Whether the standby has read its log from the start, instead of using a checkpoint. */
   public boolean hasReadWholeLog;
 
-  CheckpointLoader.Target applier;
-  private ReplicatedState unmutated;
+  
   private boolean isCompared;
 
   SimulatedStandby(SimulatedBroker broker, PartitionId partition) {
@@ -65,12 +64,12 @@ public final class SimulatedStandby {
         new SimulatedCoordinatorRuntime(
             broker,
             new Standby(setup, 0, () -> sim.machines.work).pacedBy(sim.machines.pacing),
-            (request, answer, next) -> {
+            request -> {
               hasReadWholeLog |=
                   request instanceof FetchRequest it
                       && it.fetchOffset() == 0
                       && host.applied() == 0;
-              sim.rules.standbyAsks(this, sim.machines.limited(request), answer, next);
+              return sim.machines.limited(request);
             });
   }
 
@@ -79,10 +78,8 @@ public final class SimulatedStandby {
     if (newer.isReload()) {
       sim.coverage.count("standby-reloaded");
     }
-    host = sim.rules.host(newer);
-    applier = (CheckpointLoader.Target) newer;
-    unmutated = newState(host, sim.random.uuid());
-    state = sim.rules.state(unmutated);
+    host = newer;
+    state = newState(host, sim.random.uuid());
     return state;
   }
 
@@ -104,7 +101,7 @@ public final class SimulatedStandby {
     ticks++;
     if (!isCompared && !hasReadWholeLog && host.isCaughtUp()) {
       isCompared = true;
-      CheckpointChecker.compareWithFullLoad(this, unmutated);
+      CheckpointChecker.compareWithFullLoad(this, state);
     }
     if (newer.state() instanceof MachinesStatus) {
       broker.node().sim.machines.ticked(broker.node(), newer);

@@ -46,7 +46,7 @@ public final class SimulatedWallClocks {
    */
   AgreedTime agreed(SimulatedBroker broker) {
     long ownMs = ownMs(broker.node());
-    AgreedTime it = sim.rules.time(broker.core().clock().at(broker.node().clock(), ownMs), ownMs);
+    AgreedTime it = broker.core().clock().at(broker.node().clock(), ownMs);
     long jump = sim.wallClockJumpMs;
     return new AgreedTime(it.earliestMs() + jump, it.latestMs() + jump, it.isKnown());
   }

@@ -50,8 +50,7 @@ public final class Simulation {
 
   public final WorkloadAndFaultMix mix;
 
-  /** The hooks through which a deliberate bug, if any, changes the behaviour of the nodes. */
-  final MutationPoints rules;
+  
 
   public final ClusterTopology shape;
   public final SeededRandom random;
@@ -103,14 +102,13 @@ public final class Simulation {
   /**
    * The inputs that determine a simulation completely.
    *
-   * @param mutant supplies the deliberate bug, if any
    * @param faults which of the planned faults happen
    * @param live receives a line of text for each step; may be null
    */
   public record Setup(
       long seed,
       SimulationProfile profile,
-      Supplier<MutationPoints> mutant,
+      
       FaultFilter faults,
       Consumer<String> live) {
     WorkloadAndFaultMix mix() {
@@ -142,7 +140,6 @@ public final class Simulation {
     this.seed = setup.seed();
     this.mix = setup.mix();
     this.coverage = coverage;
-    this.rules = setup.mutant().get();
     ClusterTopology drawn = ClusterTopology.of(mix, new SeededRandom(seeds.next()));
     this.shape = restored == null ? drawn : drawn.with(restored.source().shape.topics());
     this.random = new SeededRandom(seeds.next());
@@ -390,9 +387,7 @@ public final class Simulation {
     }
   }
 
-  private boolean hasMutant() {
-    return rules.getClass() != MutationPoints.class;
-  }
+  
 
   public void step() {
     second.keepUp();
@@ -403,12 +398,7 @@ public final class Simulation {
     now = event.at();
     trace.add(event);
     try {
-      if (hasMutant()) {
-        // A mutant tests the simulator's checkers, so the nodes must not stop it first.
-        Invariant.suppressDuring(event.action());
-      } else {
-        event.action().run();
-      }
+      event.action().run();
       workloads.forEach(Workload::stepped);
     } catch (InvariantViolation | LostWritesFault.BeyondGuarantee outcome) {
       throw outcome;

@@ -14,7 +14,7 @@ class VoterRacksTest {
           new Simulation.Setup(
               1,
               SimulationProfile.SCRIPTED_OPERATIONS,
-              MutationPoints::new,
+              
               Simulation.FaultFilter.ALL,
               null),
           new CoverageCounters());

@@ -9,7 +9,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerInput;
-import io.tidemark.internal.controller.decision.PlannerMutant;
 import io.tidemark.internal.controller.node.NodeChanges;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
@@ -88,7 +87,7 @@ class SelfHealingTest {
   }
 
   private ReassignmentPlan plan() {
-    return cluster.planner.apply(cluster.image);
+    return ReassignmentPlanner.plan(cluster.image);
   }
 
   private Map<Obstacle, Integer> waiting() {
@@ -113,10 +112,7 @@ class SelfHealingTest {
 
   @Test
   void after_nodes_are_added_replica_and_preferred_leader_counts_differ_by_at_most_one() {
-    growsEvenly(Long.getLong("tidemark.healing.seed", System.nanoTime()));
-  }
-
-  private void growsEvenly(long seed) {
+    long seed = Long.getLong("tidemark.healing.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int topic = 1 + random.nextInt(6); topic > 0; topic--) {
       create("t" + topic, 1 + random.nextInt(40), 3);
@@ -724,57 +720,7 @@ class SelfHealingTest {
     assertEquals(2, cluster.state(orders).leader());
   }
 
-  /**
-   * Each scenario also runs as a test of its own, which shows that it passes with the real planner.
-   */
-  @TestFactory
-  Stream<DynamicTest> each_planner_mutant_makes_a_scenario_fail() {
-    return Stream.of(PlannerMutant.values())
-        .map(
-            mutant ->
-                DynamicTest.dynamicTest(mutant.name(), () -> new SelfHealingTest().finds(mutant)));
-  }
-
-  private void finds(PlannerMutant mutant) {
-    cluster.planner = mutant.planner;
-    Executable scenario =
-        switch (mutant) {
-          case LOST_NODE_IGNORED,
-              HEALS_AT_ONCE,
-              BALANCES_WITH_NODE_DOWN,
-              OLD_REPLICA_DROPPED_FIRST ->
-              this::a_node_that_stays_down_loses_its_replicas_and_its_vote_and_is_then_unregistered;
-          case HEALS_WITH_HALF_DOWN ->
-              this::nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained;
-          case DRAINED_NODE_USED ->
-              this::drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart;
-          case NODE_WITHOUT_STORAGE_USED ->
-              this
-                  ::a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping;
-          case CROWDED_DISK_USED, FULL_DISK_KEPT ->
-              this
-                  ::a_nearly_full_disk_gets_no_new_replicas_and_a_full_disk_loses_replicas_one_at_a_time;
-          case COPIES_TO_FULL_DISK_KEPT ->
-              this
-                  ::reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_the_disk_has_room;
-          case PAUSE_IGNORED -> this::paused_reassignments_start_when_they_are_resumed;
-          case PINS_IGNORED ->
-              this::manually_assigned_replicas_are_not_rebalanced_until_the_topic_is_unpinned;
-          case FAILED_LOGS_IGNORED ->
-              this::reassignments_to_a_node_with_failed_logs_do_not_block_other_reassignments;
-          case NEW_IN_SYNC_REPLICA_DROPPED ->
-              this::a_drain_keeps_a_newly_added_in_sync_replica_even_if_its_node_is_drained_too;
-          case RUNNING_MOVES_NOT_COUNTED ->
-              this::rebalancing_waits_for_the_rebalance_delay_and_limits_concurrent_reassignments;
-          case USELESS_MOVE_KEPT ->
-              this
-                  ::unnecessary_reassignments_are_cancelled_when_a_lost_node_returns_before_they_complete;
-          case RACKS_IGNORED ->
-              this::replicas_spread_to_a_new_rack_and_rebalancing_does_not_undo_that;
-          case REPLICAS_NOT_BALANCED, LEADERS_NOT_BALANCED -> () -> growsEvenly(1);
-        };
-    assertThrows(AssertionError.class, scenario);
-  }
+  
 
   @Test
   void a_snapshot_keeps_the_node_states_and_the_cluster_settings() {

@@ -114,13 +114,5 @@ final class CopyLedger {
             .allMatch(ClassicState::stable);
   }
 
-  /** The epoch of a consumer of KIP-848; {@code other} for other members. */
-  int epochOf(String memberId, int other) {
-    return group.members().stream()
-        .filter(it -> it.id().equals(memberId))
-        .flatMap(it -> it.consumer().stream())
-        .mapToInt(GroupRecord.ConsumerState::epoch)
-        .findAny()
-        .orElse(other);
-  }
+  
 }

@@ -54,9 +54,7 @@ final class GroupOracle {
     this.sim = sim;
   }
 
-  int generation() {
-    return generation;
-  }
+  
 
   void consumed(PartitionId partition, long offset, int epoch) {
     consumedIn(partition, epoch).set((int) offset);

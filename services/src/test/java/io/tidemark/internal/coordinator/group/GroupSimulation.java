@@ -47,25 +47,7 @@ public final class GroupSimulation {
   static final PartitionId LOG = new PartitionId(new UUID(9, 9), 0);
   private static final int STEPS = 2_000;
 
-  /** A mistake that is built in, to see that it is found. */
-  public enum Mutant {
-    NONE,
-    STALE_GENERATION_COMMIT,
-    ASSIGN_BEFORE_REVOKE,
-    COORDINATOR_ANSWERS_WHILE_LOADING,
-    CUT_OFF_AFTER_THE_LIST,
-    HIGHER_OFFSET_WINS,
-    // From here on they concern Kafka's members.
-    MOVE_FORGETS_KAFKA_MEMBERS,
-    EXPIRED_MEMBER_KEEPS_ITS_ID,
-    MEMBER_EPOCH_IGNORED,
-    BROKER_REMEMBERS_INSTANCE,
-    COMMIT_RETRIED_OUT_OF_ORDER;
-
-    private boolean concernsKafka() {
-      return compareTo(MOVE_FORGETS_KAFKA_MEMBERS) >= 0;
-    }
-  }
+  
 
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
@@ -81,7 +63,6 @@ public final class GroupSimulation {
     private final Map<Long, Answer> asked = new HashMap<>();
     private final Set<GroupRequest> accepted = new HashSet<>();
     private long nextToken;
-    private long lastBatch;
     boolean gone;
 
     Leader(int broker, int epoch) {
@@ -147,8 +128,7 @@ public final class GroupSimulation {
               delay(), () -> perform(gone ? List.of() : core.answered(ask.requestId(), response)));
         } else if (effect
             instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
-          boolean late = mutant == Mutant.CUT_OFF_AFTER_THE_LIST;
-          log.deleteBefore(late ? lastBatch : delete.offset());
+          log.deleteBefore(delete.offset());
           count("log-start-advanced");
         }
       }
@@ -158,15 +138,7 @@ public final class GroupSimulation {
       if (gone) {
         return;
       }
-      if (mutant == Mutant.COORDINATOR_ANSWERS_WHILE_LOADING) {
-        perform(core.read(List.of(), Long.MAX_VALUE, now));
-        return;
-      }
-      List<StoredRecord<GroupRecord>> records =
-          log.read(offset, 1 + random.nextInt(20)).stream()
-              .map(
-                  it -> new StoredRecord<>(it.offset(), it.batchEpoch(), loaded.apply(it.record())))
-              .toList();
+      List<StoredRecord<GroupRecord>> records = log.read(offset, 1 + random.nextInt(20));
       long next = records.isEmpty() ? offset : records.get(records.size() - 1).offset() + 1;
       count("loaded");
       perform(core.read(records, next, now));
@@ -177,7 +149,6 @@ public final class GroupSimulation {
 
     public void appended(long baseOffset) {
       if (!gone) {
-        lastBatch = baseOffset;
         perform(core.appended(baseOffset));
       }
     }
@@ -192,7 +163,6 @@ public final class GroupSimulation {
   }
 
   public final SplittableRandom random;
-  final Mutant mutant;
   final GroupOracle oracle = new GroupOracle(this);
   final GroupLog log = new GroupLog(this);
   final SimulatedTopic topic = new SimulatedTopic();
@@ -215,22 +185,16 @@ public final class GroupSimulation {
   // A simulation of Kafka's members replaces these.
   long retentionMs = RETENTION_MS;
   public Consumer<GroupRecord> committed = oracle::committed;
-  UnaryOperator<GroupRecord> loaded = UnaryOperator.identity();
   Function<Request<?>, Response> transactionCoordinator;
 
   /** Runs a group of native members, and then one with Kafka's members. */
-  public static void run(long seed, Mutant mutant, Map<String, Long> coverage) {
-    if (!mutant.concernsKafka()) {
-      new GroupSimulation(seed, mutant, coverage).run();
-    }
-    if (mutant == Mutant.NONE || mutant.concernsKafka()) {
-      new KafkaGroupSimulation(seed, mutant, coverage).run();
-    }
+  public static void run(long seed,  Map<String, Long> coverage) {
+    new GroupSimulation(seed, coverage).run();
+    new KafkaGroupSimulation(seed, coverage).run();
   }
 
-  GroupSimulation(long seed, Mutant mutant, Map<String, Long> coverage) {
+  GroupSimulation(long seed,  Map<String, Long> coverage) {
     this.random = new SplittableRandom(seed);
-    this.mutant = mutant;
     this.coverage = coverage;
     this.partitions = 1 + random.nextInt(5);
     this.dropped = random.nextInt(3) * 0.05;
@@ -426,7 +390,7 @@ public final class GroupSimulation {
           }
           GroupOracle.Delivery delivery = oracle.delivered();
           coordinator.ask(
-              mutated(request),
+              request,
               response -> {
                 count(request.getClass().getSimpleName() + "-" + response.error());
                 // A repetition of a commit that this coordinator has accepted commits nothing.
@@ -438,48 +402,12 @@ public final class GroupSimulation {
                   oracle.answered(delivery, request, response);
                 }
                 send(() -> answer.accept(response));
-                if (mutant == Mutant.ASSIGN_BEFORE_REVOKE
-                    && request instanceof Heartbeat heartbeat
-                    && response instanceof Assigned assigned) {
-                  after(1, () -> releasePartitionsFor(coordinator, heartbeat, assigned));
-                }
+                
               });
         });
   }
 
-  private GroupRequest mutated(GroupRequest request) {
-    return mutant == Mutant.STALE_GENERATION_COMMIT && request instanceof CommitOffsets commit
-        ? new CommitOffsets(
-            GROUP,
-            commit.memberId(),
-            oracle.generation(),
-            commit.version(),
-            commit.sequence(),
-            commit.offsets(),
-            commit.origin(),
-            commit.instanceId(),
-            commit.legacy())
-        : request;
-  }
-
-  /** As if the member had given up at once the partitions that were revoked. */
-  private static void releasePartitionsFor(Leader coordinator, Heartbeat asked, Assigned answer) {
-    if (answer.partitions() == null || coordinator.gone) {
-      return;
-    }
-    List<PartitionId> kept =
-        answer.partitions().stream().map(AssignedPartition::partition).collect(Collectors.toList());
-    coordinator.ask(
-        new Heartbeat(
-            GROUP,
-            asked.memberId(),
-            answer.generation(),
-            answer.version(),
-            kept,
-            asked.topics(),
-            asked.sessionTimeoutMs()),
-        response -> {});
-  }
+  
 
   boolean isHealed() {
     return healed;

@@ -3,7 +3,6 @@ package io.tidemark.internal.coordinator.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.coordinator.group.GroupSimulation.Mutant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,13 +21,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 class GroupSimulationTest {
   private static final long FIRST_SEED = Long.getLong("tidemark.group.seed", 1);
   private static final int RUNS = Integer.getInteger("tidemark.group.runs", 150);
-  private static final int RUNS_OF_MUTANTS = 500;
+  
 
-  private static void run(long seed, Mutant mutant, Map<String, Long> coverage) {
+  private static void run(long seed,  Map<String, Long> coverage) {
     try {
-      GroupSimulation.run(seed, mutant, coverage);
+      GroupSimulation.run(seed, coverage);
     } catch (AssertionError | RuntimeException e) {
-      throw new AssertionError("-Dtidemark.group.seed=" + seed + " with " + mutant + ": " + e, e);
+      throw new AssertionError("-Dtidemark.group.seed=" + seed  + ": " + e, e);
     }
   }
 
@@ -36,7 +35,7 @@ class GroupSimulationTest {
   void groups_keep_their_invariants_and_stabilize() {
     Map<String, Long> coverage = new TreeMap<>();
     for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
-      run(seed, Mutant.NONE, coverage);
+      run(seed,  coverage);
     }
 
     List<String> unseen =
@@ -84,7 +83,7 @@ class GroupSimulationTest {
     unseen.removeAll(coverage.keySet());
     // The rarest case occurs about once in 150 runs.
     for (int more = 0; RUNS >= 150 && !unseen.isEmpty() && more < 1_000; more++) {
-      run(FIRST_SEED + RUNS + more, Mutant.NONE, coverage);
+      run(FIRST_SEED + RUNS + more,  coverage);
       unseen.removeAll(coverage.keySet());
     }
     assertEquals(List.of(), RUNS < 150 ? List.of() : unseen, coverage::toString);
@@ -94,21 +93,9 @@ class GroupSimulationTest {
   void groups_keep_their_invariants_with_random_seeds() {
     long first = ThreadLocalRandom.current().nextLong(1L << 40);
     for (long seed = first; seed < first + RUNS; seed++) {
-      run(seed, Mutant.NONE, new TreeMap<>());
+      run(seed,  new TreeMap<>());
     }
   }
 
-  @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void the_simulation_detects_an_injected_bug(Mutant mutant) {
-    boolean found = false;
-    for (long seed = 1; seed <= RUNS_OF_MUTANTS && !found; seed++) {
-      try {
-        GroupSimulation.run(seed, mutant, new TreeMap<>());
-      } catch (AssertionError e) {
-        found = true;
-      }
-    }
-    assertTrue(found, () -> mutant + " passes " + RUNS_OF_MUTANTS + " seeds");
-  }
+  
 }

@@ -3,7 +3,6 @@ package io.tidemark.internal.coordinator.group;
 import static io.tidemark.internal.coordinator.group.GroupSimulation.MS;
 import static io.tidemark.internal.coordinator.group.GroupSimulation.check;
 
-import io.tidemark.internal.coordinator.group.GroupSimulation.Mutant;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +53,7 @@ final class KafkaGroupSimulation {
   final boolean usesTransactions;
   final CopyLedger ledger;
   final SimulatedTransactions transactions;
-  final KafkaMutants mutants;
+  
 
   /** The number of partitions that the last leader of the classic members has assigned. */
   int assignedPartitions;
@@ -67,8 +66,8 @@ final class KafkaGroupSimulation {
   private int nextName;
   private final long troubleEnds = TROUBLE_MS * MS;
 
-  KafkaGroupSimulation(long seed, Mutant mutant, Map<String, Long> coverage) {
-    sim = new GroupSimulation(seed, mutant, coverage);
+  KafkaGroupSimulation(long seed,  Map<String, Long> coverage) {
+    sim = new GroupSimulation(seed, coverage);
     isCalm = sim.random.nextInt(3) == 0;
     usesTransactions = sim.random.nextInt(3) > 0;
     kinds = MIXES.get(sim.random.nextInt(MIXES.size()));
@@ -78,10 +77,8 @@ final class KafkaGroupSimulation {
     }
     ledger = new CopyLedger(sim, isCalm || usesTransactions);
     transactions = new SimulatedTransactions(sim);
-    mutants = new KafkaMutants(sim, ledger);
     sim.retentionMs = Long.MAX_VALUE;
     sim.committed = ledger::committed;
-    sim.loaded = mutants::loaded;
     sim.transactionCoordinator = transactions::answer;
     sim.doubled = 0; // Kafka's clients use connections.
     if (isCalm) {

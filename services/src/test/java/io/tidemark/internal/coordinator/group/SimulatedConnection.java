@@ -29,15 +29,14 @@ final class SimulatedConnection {
   }
 
   private final GroupSimulation sim;
-  private final KafkaMutants mutants;
   private final List<Call> calls = new ArrayList<>();
   private GroupSimulation.Leader coordinator;
   private long lastArrival;
   private long lastAnswer;
 
-  SimulatedConnection(GroupSimulation sim, KafkaMutants mutants) {
+  SimulatedConnection(GroupSimulation sim) {
     this.sim = sim;
-    this.mutants = mutants;
+    
   }
 
   /** Returns whether requests can be sent. The client calls it regularly. */
@@ -65,7 +64,7 @@ final class SimulatedConnection {
     calls.add(call);
     lastArrival = Math.max(lastArrival, sim.now + sim.delay());
     sim.after(
-        lastArrival - sim.now + mutants.delayOf(request),
+        lastArrival - sim.now ,
         () -> {
           if (!calls.contains(call)) {
             return;
@@ -73,7 +72,7 @@ final class SimulatedConnection {
           if (to == null || to.gone || isLost()) {
             close();
           } else {
-            mutants.ask(to, request, response -> answered(call, request, response));
+            to.ask( request, response -> answered(call, request, response));
           }
         });
   }

@@ -61,7 +61,7 @@ abstract class SimulatedCopier {
     this.sim = world.sim;
     this.name = name;
     this.instanceId = instanceId;
-    this.connection = new SimulatedConnection(sim, world.mutants);
+    this.connection = new SimulatedConnection(sim);
     tick();
   }
 

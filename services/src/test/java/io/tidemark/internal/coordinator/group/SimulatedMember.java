@@ -24,8 +24,7 @@ final class SimulatedMember {
   private final Set<Long> commits = new HashSet<>();
   private Map<PartitionId, CommittedOffset> asked = Map.of();
 
-  /** For a mistake: the highest offsets that it knows to be committed. */
-  private final Map<PartitionId, Long> highest = new HashMap<>();
+  
 
   private long nextToken;
   private boolean gone;
@@ -109,13 +108,6 @@ final class SimulatedMember {
   }
 
   private void commit(CommittedOffset offset) {
-    if (sim.mutant == GroupSimulation.Mutant.HIGHER_OFFSET_WINS) {
-      long before = highest.getOrDefault(offset.partition(), -1L);
-      if (offset.offset() <= before) {
-        return;
-      }
-      highest.put(offset.partition(), offset.offset());
-    }
     long token = nextToken++;
     commits.add(token);
     perform(core.commit(token, List.of(offset), sim.now));
@@ -153,7 +145,6 @@ final class SimulatedMember {
       PartitionId partition = start.partition().partition();
       sim.count("started");
       sim.oracle.started(this, start.partition(), asked);
-      highest.put(partition, start.partition().offset());
       positions.put(
           partition,
           new CommittedOffset(

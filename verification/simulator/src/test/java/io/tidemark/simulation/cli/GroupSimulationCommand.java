@@ -1,7 +1,6 @@
 package io.tidemark.simulation.cli;
 
 import io.tidemark.internal.coordinator.group.GroupSimulation;
-import io.tidemark.internal.coordinator.group.GroupSimulation.Mutant;
 import io.tidemark.simulation.cli.SimulatorOptions.UsageException;
 import io.tidemark.simulation.engine.CoverageCounters;
 import java.io.PrintStream;
@@ -15,65 +14,43 @@ import java.util.stream.Collectors;
 /**
  * Implements {@code bin/tidemark simulate groups}, which runs {@link GroupSimulation} for a range
  * of seeds and prints the first violation and the coverage. That simulation tests consumer groups
- * on a simplified log instead of a whole cluster, and has its own deliberate bugs (mutants).
+ * on a simplified log instead of a whole cluster.
  */
 final class GroupSimulationCommand {
   static final String USAGE =
-      "usage: tidemark simulate groups [--seeds A-B] [--mutant NAME] [--json]; mutants: "
-          + Arrays.stream(Mutant.values())
-              .map(CoverageCounters::title)
-              .collect(Collectors.joining(", "));
+      "usage: tidemark simulate groups [--seeds A-B] [--json]";
 
   private GroupSimulationCommand() {}
 
   static int run(List<String> args, PrintStream out, PrintStream err) {
-    List<String> rest = new ArrayList<>(args);
     try {
-      Mutant mutant = takeMutant(rest);
-      for (String arg : rest) {
+      for (String arg : args) {
         if (arg.startsWith("--") && !List.of("--seeds", "--json").contains(arg)) {
           throw new UsageException("unknown option '" + arg + "'; " + USAGE);
         }
       }
-      return seeds(SimulatorOptions.parse(rest), mutant, out, err);
+      return seeds(SimulatorOptions.parse(args), out, err);
     } catch (UsageException e) {
       err.println("tidemark simulate groups: " + e.getMessage());
       return 2;
     }
   }
 
-  private static Mutant takeMutant(List<String> args) throws UsageException {
-    int at = args.indexOf("--mutant");
-    if (at < 0) {
-      return Mutant.NONE;
-    }
-    if (at + 1 == args.size()) {
-      throw new UsageException("--mutant needs a value; " + USAGE);
-    }
-    args.remove(at);
-    String name = args.remove(at);
-    return Arrays.stream(Mutant.values())
-        .filter(mutant -> CoverageCounters.title(mutant).equals(name))
-        .findFirst()
-        .orElseThrow(() -> new UsageException("--mutant " + name + " is unknown; " + USAGE));
-  }
+  
 
   /** Runs the seeds until the first violation, and returns the exit code. */
   private static int seeds(
-      SimulatorOptions options, Mutant mutant, PrintStream out, PrintStream err) {
+      SimulatorOptions options,  PrintStream out, PrintStream err) {
     Map<String, Long> coverage = new TreeMap<>();
     String violation = null;
     long seeds = 0;
     for (long seed = options.first(); violation == null; seed++) {
       try {
-        GroupSimulation.run(seed, mutant, coverage);
+        GroupSimulation.run(seed, coverage);
       } catch (AssertionError | RuntimeException e) {
         violation = e.toString();
         err.printf("VIOLATION in seed %s: %s%n", Long.toUnsignedString(seed), violation);
-        err.printf(
-            "again: bin/tidemark simulate groups --seeds %1$s-%1$s%2$s%n",
-            Long.toUnsignedString(seed),
-            mutant == Mutant.NONE ? "" : " --mutant " + CoverageCounters.title(mutant));
+        err.printf("again: bin/tidemark simulate groups --seeds %1$s-%1$s%n", Long.toUnsignedString(seed));
       }
       seeds++;
       if (seed == options.last()) {
@@ -87,8 +64,8 @@ final class GroupSimulationCommand {
               .map(entry -> "\"" + entry.getKey() + "\":" + entry.getValue())
               .collect(Collectors.joining(","));
       out.printf(
-          "{\"seeds\":%s,\"violations\":%s,\"mutant\":\"%s\",\"coverage\":{%s}}%n",
-          seeds, violations, CoverageCounters.title(mutant), counts);
+          "{\"seeds\":%s,\"violations\":%s,\"coverage\":{%s}}%n",
+          seeds, violations,  counts);
     } else {
       coverage.forEach((name, count) -> out.printf("%12s %s%n", count, name));
       out.printf("%s seeds, %s violations%n", seeds, violations);

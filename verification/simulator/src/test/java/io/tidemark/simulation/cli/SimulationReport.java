@@ -2,7 +2,6 @@ package io.tidemark.simulation.cli;
 
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.PlannedFault;
 import java.io.PrintStream;
 import java.util.List;
@@ -67,14 +66,11 @@ final class SimulationReport {
   }
 
   private String command(String task, long seed) {
-    return "bin/tidemark simulate %s %s --profile %s%s"
+    return "bin/tidemark simulate %s %s --profile %s"
         .formatted(
             task,
             Long.toUnsignedString(seed),
-            CoverageCounters.title(options.profile()),
-            options.mutant() == Mutant.NONE
-                ? ""
-                : " --mutant " + CoverageCounters.title(options.mutant()));
+            CoverageCounters.title(options.profile()));
   }
 
   void text(Totals totals, CoverageCounters coverage) {
@@ -97,7 +93,6 @@ final class SimulationReport {
     json.append(",\"steps\":").append(totals.steps());
     json.append(",\"violations\":").append(totals.violations());
     json.append(",\"profile\":\"").append(CoverageCounters.title(options.profile())).append('"');
-    json.append(",\"mutant\":\"").append(CoverageCounters.title(options.mutant())).append('"');
     json.append(",\"hash\":\"").append("%016x".formatted(totals.hash())).append('"');
     json.append(",\"seconds\":").append(String.format(Locale.ROOT, "%.3f", totals.seconds()));
     json.append(",\"seedsPerSecond\":")

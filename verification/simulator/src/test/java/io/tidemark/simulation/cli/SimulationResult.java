@@ -41,7 +41,7 @@ record SimulationResult(
       FaultFilter faults,
       Consumer<String> live,
       CoverageCounters coverage) {
-    Setup setup = new Setup(seed, options.profile(), options.mutant(), faults, live);
+    Setup setup = new Setup(seed, options.profile(),  faults, live);
     Simulation simulation = new Simulation(setup, coverage);
     InvariantViolation violation = null;
     try {

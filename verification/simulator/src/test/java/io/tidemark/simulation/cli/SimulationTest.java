@@ -11,7 +11,6 @@ import io.tidemark.simulation.RollingUpgradeWorkload;
 import io.tidemark.simulation.Simulation.FaultFilter;
 import io.tidemark.simulation.cli.SimulatorOptions.Task;
 import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -26,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Runs the simulator as part of the build. Correct code must violate no invariant, deliberate bugs
- * must be detected, and a seed must give the same run in another process.
+ * Runs the simulator as part of the build. Correct code must violate no invariant, and a seed
+ * must give the same run in another process. {@code ProtocolBugsTest} covers the runs that fail.
  */
 @Tag("long")
 class SimulationTest {
@@ -38,7 +37,7 @@ class SimulationTest {
     CoverageCounters coverage = new CoverageCounters();
     coverage.expect(ExpectedCoverage.of(SimulationProfile.HOSTILE));
     for (long seed = 1; seed <= HOSTILE_SEEDS; seed++) {
-      isWell(run(seed, SimulationProfile.HOSTILE, Mutant.NONE, coverage));
+      isWell(run(seed, SimulationProfile.HOSTILE,  coverage));
     }
 
     coverage
@@ -78,7 +77,7 @@ class SimulationTest {
     for (long seed = 1;
         seed <= 15 || seed <= 500 && coverage.counts().values().stream().anyMatch(it -> it == 0);
         seed++) {
-      isWell(run(seed, profile, Mutant.NONE, coverage));
+      isWell(run(seed, profile,  coverage));
     }
     counters.forEach(
         it -> assertThat(coverage.counts().get(it)).as("never came: " + it).isGreaterThan(0));
@@ -109,46 +108,12 @@ class SimulationTest {
                     CoverageCounters.title(profile),
                     () -> {
                       for (long seed = 1; seed <= 5; seed++) {
-                        isWell(run(seed, profile, Mutant.NONE, new CoverageCounters()));
+                        isWell(run(seed, profile,  new CoverageCounters()));
                       }
                     }));
   }
 
-  @TestFactory
-  @Tag("share-planted-bugs")
-  Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
-    return MutantSeeds.mutants().stream()
-        .map(it -> DynamicTest.dynamicTest(CoverageCounters.title(it), () -> firstViolation(it)));
-  }
-
-  @Test
-  void a_violation_is_reproducible_from_its_seed() {
-    SimulationResult found = firstViolation(Mutant.HW_TRUNCATION);
-
-    SimulationResult again =
-        run(found.seed(), SimulationProfile.HOSTILE, Mutant.HW_TRUNCATION, new CoverageCounters());
-
-    assertEquals(found.steps(), again.steps());
-    assertEquals(found.hash(), again.hash());
-    assertEquals(found.violation().getMessage(), again.violation().getMessage());
-    assertEquals(found.last(), again.last());
-  }
-
-  @Test
-  void shrinking_a_failing_run_reproduces_the_violation_with_fewer_faults() {
-    SimulationResult found = firstViolation(Mutant.HW_TRUNCATION);
-    SimulatorOptions options = options(SimulationProfile.HOSTILE, Mutant.HW_TRUNCATION);
-
-    FaultShrinker.Shrunk shrunk = new FaultShrinker(options, found.seed()).shrink();
-
-    assertThat(shrunk.faults().size())
-        .as(shrunk.faults().toString())
-        .isLessThan(found.plan().size());
-    SimulationResult replayed =
-        SimulationResult.of(found.seed(), options, new TreeSet<>(shrunk.faults())::contains, null);
-    assertEquals(found.violation().invariant(), replayed.violation().invariant());
-    assertEquals(shrunk.outcome().hash(), replayed.hash());
-  }
+  
 
   @Test
   void another_process_gets_the_same_results_for_the_same_seeds()
@@ -176,20 +141,6 @@ class SimulationTest {
     assertTrue(json.startsWith("{\"seeds\":2,"), json);
   }
 
-  @Test
-  void a_violation_exits_with_1_and_prints_how_to_reproduce_it() {
-    String seed = Long.toString(firstViolation(Mutant.DUPLICATE_ACKED_BEFORE_HW).seed());
-    String range = seed + "-" + seed;
-
-    String text = output(1, "--seeds", range, "--mutant", "duplicate-acked-before-hw");
-
-    assertTrue(text.startsWith("VIOLATION of invariant 3 in seed " + seed), text);
-    assertTrue(
-        text.contains(
-            "replay: bin/tidemark simulate --replay %s --profile hostile --mutant".formatted(seed)),
-        text);
-  }
-
   @TestFactory
   Stream<DynamicTest> invalid_arguments_exit_with_2_and_print_one_line() {
     return Stream.of(
@@ -199,9 +150,9 @@ class SimulationTest {
             "--seeds 1-2 --replay 3",
             "--seeds",
             "--profile mild",
-            "--mutant none-such",
+            
             "--faults 1",
-            "mutants none-such",
+            
             "--replay 1 --faults x",
             "--replay -1",
             "--shrink 1 --json",
@@ -213,19 +164,9 @@ class SimulationTest {
                     () -> assertEquals(1, output(2, arguments.split(" ")).lines().count())));
   }
 
-  private static SimulationResult firstViolation(Mutant mutant) {
-    SimulationResult found = new MutantSeeds().find(mutant);
-    assertNotNull(found, "not found in " + MutantSeeds.LIMIT + " seeds: " + mutant);
-    return found;
-  }
-
-  private static SimulationResult run(
-      long seed, SimulationProfile profile, Mutant mutant, CoverageCounters coverage) {
-    return SimulationResult.of(seed, options(profile, mutant), FaultFilter.ALL, null, coverage);
-  }
-
-  private static SimulatorOptions options(SimulationProfile profile, Mutant mutant) {
-    return new SimulatorOptions(Task.RUN, 1, 1, profile, mutant, null, false);
+  private static SimulationResult run(long seed, SimulationProfile profile, CoverageCounters coverage) {
+    var options = new SimulatorOptions(Task.RUN, seed, seed, profile, /* faults= */ null, /* json= */ false);
+    return SimulationResult.of(seed, options, FaultFilter.ALL, null, coverage);
   }
 
   private static void isWell(SimulationResult outcome) {
@@ -244,13 +185,11 @@ class SimulationTest {
 
   @Test
   void
-      the_groups_subcommand_passes_correct_code_detects_an_injected_bug_and_rejects_invalid_options() {
+      the_groups_subcommand_passes_correct_code_and_rejects_invalid_options() {
     String well = output(0, "groups", "--seeds", "1-20", "--json");
-    String found = output(1, "groups", "--seeds", "1-500", "--mutant", "stale-generation-commit");
+    
 
     assertTrue(well.startsWith("{\"seeds\":20,\"violations\":0,"), well);
-    assertTrue(found.contains("VIOLATION in seed"), found);
-    assertThat(output(2, "groups", "--mutant", "none-such")).contains("assign-before-revoke");
     assertThat(output(2, "groups", "--replay", "1")).contains("--replay");
   }
 

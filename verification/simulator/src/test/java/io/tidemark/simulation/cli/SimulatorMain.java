@@ -30,9 +30,6 @@ public final class SimulatorMain {
     }
     SimulatorOptions options;
     try {
-      if (!args.isEmpty() && args.get(0).equals("mutants")) {
-        return MutantSeeds.rewrite(args.subList(1, args.size()), out);
-      }
       options = SimulatorOptions.parse(args);
     } catch (UsageException e) {
       err.println("tidemark simulate: " + e.getMessage());

@@ -1,7 +1,6 @@
 package io.tidemark.simulation.cli;
 
 import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.math.BigInteger;
 import java.util.Arrays;
@@ -22,7 +21,7 @@ record SimulatorOptions(
     long first,
     long last,
     SimulationProfile profile,
-    Mutant mutant,
+    
     Set<Integer> faults,
     boolean json) {
 
@@ -34,7 +33,7 @@ record SimulatorOptions(
 
   static final String USAGE =
       "usage: tidemark simulate [--seeds A-B | --replay SEED | --shrink SEED] [--profile NAME]"
-          + " [--mutant NAME] [--faults none|I,J,…] [--json]";
+          + " [--faults none|I,J,…] [--json]";
 
   private static final BigInteger LARGEST = BigInteger.ONE.shiftLeft(63);
 
@@ -47,7 +46,7 @@ record SimulatorOptions(
 
   static SimulatorOptions parse(List<String> args) throws UsageException {
     SimulatorOptions options =
-        new SimulatorOptions(Task.RUN, 1, 100, null, Mutant.NONE, null, false);
+        new SimulatorOptions(Task.RUN, 1, 100, SimulationProfile.MIXED, null, false);
     boolean tasked = false;
     for (int i = 0; i < args.size(); i++) {
       String name = args.get(i);
@@ -55,7 +54,7 @@ record SimulatorOptions(
         options = options.withJson();
         continue;
       }
-      if (!Set.of("--seeds", "--replay", "--shrink", "--profile", "--mutant", "--faults")
+      if (!Set.of("--seeds", "--replay", "--shrink", "--profile",  "--faults")
           .contains(name)) {
         throw new UsageException("unknown option '" + name + "'; " + USAGE);
       }
@@ -75,9 +74,7 @@ record SimulatorOptions(
     if (options.json && options.task != Task.RUN) {
       throw new UsageException("--json goes with --seeds only");
     }
-    return options.profile == null
-        ? options.with("--profile", CoverageCounters.title(options.mutant.profile))
-        : options;
+    return options;
   }
 
   static String help() {
@@ -90,11 +87,11 @@ record SimulatorOptions(
         "  --shrink SEED   which of its faults a violation needs",
         "  --profile NAME  "
             + titles(SimulationProfile.values())
-            + " (default: mixed, or the mutant's)",
-        "  --mutant NAME   a mistake that is built in: " + titles(Mutant.values()),
+            + " (default: mixed)",
+        
         "  --json          ends with one line of JSON",
         GroupSimulationCommand.USAGE,
-        MutantSeeds.USAGE,
+        
         "Ends with 0, with 1 on a violation, with 2 on wrong arguments.");
   }
 
@@ -109,22 +106,19 @@ record SimulatorOptions(
               first,
               last,
               named(name, value, SimulationProfile.values()),
-              mutant,
+              
               faults,
               json);
-      case "--mutant" ->
-          new SimulatorOptions(
-              task, first, last, profile, named(name, value, Mutant.values()), faults, json);
-      default -> new SimulatorOptions(task, first, last, profile, mutant, indices(value), json);
+      default -> new SimulatorOptions(task, first, last, profile,  indices(value), json);
     };
   }
 
   private SimulatorOptions of(Task newTask, long from, long to) {
-    return new SimulatorOptions(newTask, from, to, profile, mutant, faults, json);
+    return new SimulatorOptions(newTask, from, to, profile,  faults, json);
   }
 
   private SimulatorOptions withJson() {
-    return new SimulatorOptions(task, first, last, profile, mutant, faults, true);
+    return new SimulatorOptions(task, first, last, profile,  faults, true);
   }
 
   private SimulatorOptions range(String value) throws UsageException {
@@ -148,7 +142,7 @@ record SimulatorOptions(
         "%s %s: a seed is a whole number from 0 to 2^63".formatted(name, value));
   }
 
-  static <E extends Enum<E>> E named(String name, String value, E[] all) throws UsageException {
+  private static <E extends Enum<E>> E named(String name, String value, E[] all) throws UsageException {
     for (E one : all) {
       if (CoverageCounters.title(one).equals(value)) {
         return one;

@@ -157,7 +157,5 @@ public enum SimulationProfile {
     return fixed == null ? WorkloadAndFaultMix.draw(random) : fixed;
   }
 
-  public boolean isScripted() {
-    return fixed != null && fixed.has(SimulationFeature.SCRIPTED);
-  }
+  
 }

@@ -18,7 +18,6 @@ import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.simulation.SimulatedCoordinatorRuntime;
 import io.tidemark.simulation.SimulatedNode;
-import io.tidemark.simulation.mutant.Mutant;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -38,7 +37,7 @@ class CoordinatedTransactionsTest {
 
   @BeforeEach
   void aHasAnOpenTransactionInPartitionZero() {
-    s = new TransactionScenario(Mutant.NONE);
+    s = new TransactionScenario();
     a = s.init("a");
     s.write(a, 0, "a1");
   }

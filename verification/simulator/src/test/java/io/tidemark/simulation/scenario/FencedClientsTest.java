@@ -14,7 +14,6 @@ import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse.Accepted;
-import io.tidemark.simulation.mutant.Mutant;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -27,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * timeouts are a minute here, so the tests cannot pass merely through a timeout.
  */
 class FencedClientsTest {
-  private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
+  private final TransactionScenario s = new TransactionScenario();
 
   private RegisteredBroker broker(int node) {
     return s.sim.invariants.image().brokers().get(node);

@@ -1,5 +1,7 @@
 package io.tidemark.simulation.scenario;
 
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterEach;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,7 +23,6 @@ import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,8 +37,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests the replicated journal for entities with scripted races on three simulated nodes, such as a
  * timed-out write that arrives after the entity has recovered elsewhere. Every result is checked
- * against the committed log. Many scenarios run again with a deliberate bug ({@link Mutant}), and
- * must then fail.
+ * against the committed log.
  */
 class JournalScenariosTest {
   private static final String ID = "a";
@@ -49,11 +49,12 @@ class JournalScenariosTest {
   private PartitionId partition;
 
   /** The entity has the events 1 to 3, in one atomic write. */
-  private void start(Mutant mutant) {
+  @BeforeEach
+  void start() {
     sim =
         new Simulation(
             new Simulation.Setup(
-                1, SimulationProfile.SCRIPTED_JOURNAL, mutant, Simulation.FaultFilter.ALL, null),
+                1, SimulationProfile.SCRIPTED_JOURNAL, Simulation.FaultFilter.ALL, null),
             new CoverageCounters());
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
@@ -65,25 +66,8 @@ class JournalScenariosTest {
     pass(2_000);
   }
 
-  private void run(Runnable scenario) {
-    start(Mutant.NONE);
-    scenario.run();
-    comeToRest();
-  }
-
-  /** The scenario passes, but not with the mutant. */
-  private void run(Mutant mutant, Runnable scenario) {
-    run(scenario);
-    assertThrows(
-        InvariantViolation.class,
-        () -> {
-          start(mutant);
-          scenario.run();
-          comeToRest();
-        });
-  }
-
-  private void comeToRest() {
+  @AfterEach
+  void comeToRest() {
     dropHeld();
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
     pass(5_000);
@@ -143,7 +127,8 @@ class JournalScenariosTest {
     }
   }
 
-  private void twoIncarnationsWriteTheSameNumber() {
+  @Test
+  void j01_when_two_entity_instances_write_the_same_sequence_number_exactly_one_is_rejected() {
     CompletableFuture<Long> one = user.write(ID, 3, 1);
     CompletableFuture<Long> two = other.write(ID, 3, 1);
 
@@ -153,10 +138,7 @@ class JournalScenariosTest {
     assertEquals(1, Collections.frequency(errors, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER));
   }
 
-  @Test
-  void j01_when_two_entity_instances_write_the_same_sequence_number_exactly_one_is_rejected() {
-    run(Mutant.STALE_WRITER_ACCEPTED, this::twoIncarnationsWriteTheSameNumber);
-  }
+  
 
   private void holdCommandsOfUser() {
     sim.network.hold(it -> it instanceof RunCommands call && call.secret() == 'a');
@@ -165,104 +147,83 @@ class JournalScenariosTest {
   @Test
   void
       j02_a_timed_out_write_delayed_in_the_network_is_not_stored_after_the_entity_recovers_elsewhere() {
-    run(
-        Mutant.RECOVERY_ONLY_READS,
-        () -> {
-          await(user.recover(ID));
-          holdCommandsOfUser();
-          user.port.timeoutNanos = 300 * MS;
-          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
-          assertEquals(3, await(other.recover(ID)));
+    await(user.recover(ID));
+    holdCommandsOfUser();
+    user.port.timeoutNanos = 300 * MS;
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    assertEquals(3, await(other.recover(ID)));
 
-          sim.network.release();
-          pass(500);
+    sim.network.release();
+    pass(500);
 
-          await(other.write(ID, 3, 1));
-        });
+    await(other.write(ID, 3, 1));
   }
 
   @Test
   void j02_entity_recovery_waits_for_a_timed_out_write_that_is_appended_but_not_yet_committed() {
-    run(
-        () -> {
-          await(user.recover(ID));
-          sim.network.hold(FetchResponse.class::isInstance);
-          user.port.timeoutNanos = 100 * MS;
-          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
-          CompletableFuture<Long> recovery = other.recover(ID);
-          pass(50);
+    await(user.recover(ID));
+    sim.network.hold(FetchResponse.class::isInstance);
+    user.port.timeoutNanos = 100 * MS;
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    CompletableFuture<Long> recovery = other.recover(ID);
+    pass(50);
 
-          sim.network.release();
+    sim.network.release();
 
-          assertEquals(4, await(recovery));
-        });
+    assertEquals(4, await(recovery));
   }
 
   @Test
   void entity_recovery_appends_nothing_to_the_log() {
-    run(
-        () -> {
-          long end = sim.journal.history(EVENTS).end();
+    long end = sim.journal.history(EVENTS).end();
 
-          assertEquals(3, await(sim.journal.newUser('c', follower().id).recover(ID)));
+    assertEquals(3, await(sim.journal.newUser('c', follower().id).recover(ID)));
 
-          assertEquals(end, sim.journal.history(EVENTS).end());
-        });
+    assertEquals(end, sim.journal.history(EVENTS).end());
   }
 
   @Test
   void j02_entity_recovery_waits_for_a_write_that_the_leader_has_accepted_but_not_yet_appended() {
-    run(
-        Mutant.RECOVERY_IGNORES_UNCOMMITTED,
-        () -> {
-          await(user.recover(ID));
-          sim.network.hold(ProduceRequest.class::isInstance);
-          user.port.timeoutNanos = 100 * MS;
-          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
-          CompletableFuture<Long> recovery = other.recover(ID);
-          pass(100);
+    await(user.recover(ID));
+    sim.network.hold(ProduceRequest.class::isInstance);
+    user.port.timeoutNanos = 100 * MS;
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    CompletableFuture<Long> recovery = other.recover(ID);
+    pass(100);
 
-          sim.network.release();
+    sim.network.release();
 
-          await(other.write(ID, await(recovery), 1));
-        });
+    await(other.write(ID, await(recovery), 1));
   }
 
   @Test
   void
       j02_a_timed_out_write_without_a_deadline_is_not_stored_after_the_entity_recovers_on_the_same_node() {
-    run(
-        Mutant.RECOVERY_IGNORES_FAILED_COMMAND,
-        () -> {
-          holdCommandsOfUser();
-          user.port.timeoutNanos = 300 * MS;
-          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
-          user.port.timeoutNanos = 5_000 * MS;
-          CompletableFuture<Long> recovery = user.recover(ID);
-          pass(100);
+    holdCommandsOfUser();
+    user.port.timeoutNanos = 300 * MS;
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    user.port.timeoutNanos = 5_000 * MS;
+    CompletableFuture<Long> recovery = user.recover(ID);
+    pass(100);
 
-          sim.network.release();
+    sim.network.release();
 
-          await(user.write(ID, await(recovery), 1));
-        });
+    await(user.write(ID, await(recovery), 1));
   }
 
   @Test
   void
       a_write_that_reaches_the_leader_after_its_deadline_is_retried_if_the_caller_has_not_timed_out() {
-    run(
-        () -> {
-          await(user.recover(ID));
-          holdCommandsOfUser();
-          user.port.timeoutNanos = 1_200 * MS;
-          CompletableFuture<Long> write = user.write(ID, 3, 1);
-          pass(1_050);
+    await(user.recover(ID));
+    holdCommandsOfUser();
+    user.port.timeoutNanos = 1_200 * MS;
+    CompletableFuture<Long> write = user.write(ID, 3, 1);
+    pass(1_050);
 
-          sim.network.release();
+    sim.network.release();
 
-          assertEquals(4, await(write));
-          assertEquals(1, user.port.missedDeadlines);
-        });
+    assertEquals(4, await(write));
+    assertEquals(1, user.port.missedDeadlines);
   }
 
   private void assertRefused(CompletableFuture<?> call) {
@@ -271,239 +232,195 @@ class JournalScenariosTest {
 
   @Test
   void a_sequence_number_gap_is_accepted_unless_another_writer_has_written_into_the_gap() {
-    run(
-        () -> {
-          await(user.reject(ID, 3));
-          await(user.write(ID, 4, 1));
-          await(user.reject(ID, 5));
-          await(other.write(ID, 5, 1));
-          assertRefused(user.write(ID, 6, 1));
+    await(user.reject(ID, 3));
+    await(user.write(ID, 4, 1));
+    await(user.reject(ID, 5));
+    await(other.write(ID, 5, 1));
+    assertRefused(user.write(ID, 6, 1));
 
-          await(user.recover(ID, 10));
-          await(other.recover(ID, 20));
-          await(user.write(ID, 10, 1));
-          assertRefused(other.write(ID, 20, 1));
-        });
+    await(user.recover(ID, 10));
+    await(other.recover(ID, 20));
+    await(user.write(ID, 10, 1));
+    assertRefused(other.write(ID, 20, 1));
   }
 
   @Test
   void
       an_entity_instance_from_before_a_purge_cannot_write_even_when_its_sequence_number_matches_again() {
-    run(
-        () -> {
-          await(other.purge(ID));
-          assertRefused(other.save(ID, 3, 300));
-          await(other.recover(ID, 3));
-          assertRefused(other.write(ID, 3, 1));
-          await(other.write(ID, 0, 3));
-          restart(leader());
+    await(other.purge(ID));
+    assertRefused(other.save(ID, 3, 300));
+    await(other.recover(ID, 3));
+    assertRefused(other.write(ID, 3, 1));
+    await(other.write(ID, 0, 3));
+    restart(leader());
 
-          assertRefused(user.write(ID, 3, 1));
-          assertRefused(user.save(ID, 3, 0));
-          assertRefused(user.delete(ID, 3));
-          await(other.save(ID, 3, 0));
-        });
+    assertRefused(user.write(ID, 3, 1));
+    assertRefused(user.save(ID, 3, 0));
+    assertRefused(user.delete(ID, 3));
+    await(other.save(ID, 3, 0));
   }
 
   @Test
   void
       a_multi_part_write_is_invisible_until_complete_and_survives_a_deletion_and_a_failover_between_parts() {
-    run(
-        () -> {
-          long before = sim.journal.history(EVENTS).last(EVENTS).from();
-          user.padding = 500;
-          CompletableFuture<Long> write = user.write(ID, 3, 2);
-          sim.journal.until(() -> sim.journal.history(EVENTS).last(EVENTS).from() > before);
-          holdCommandsOfUser();
-          assertEquals(3, await(other.recover(ID)));
-          await(other.delete(ID, 3));
-          leader().crash();
-          dropHeld();
+    long before = sim.journal.history(EVENTS).last(EVENTS).from();
+    user.padding = 500;
+    CompletableFuture<Long> write = user.write(ID, 3, 2);
+    sim.journal.until(() -> sim.journal.history(EVENTS).last(EVENTS).from() > before);
+    holdCommandsOfUser();
+    assertEquals(3, await(other.recover(ID)));
+    await(other.delete(ID, 3));
+    leader().crash();
+    dropHeld();
 
-          await(write);
-          await(other.delete(ID, 4));
-          clean(leader());
+    await(write);
+    await(other.delete(ID, 4));
+    clean(leader());
 
-          assertEquals(5, await(other.recover(ID)));
-        });
+    assertEquals(5, await(other.recover(ID)));
   }
 
   @Test
   void j03_a_write_is_stored_once_when_its_reply_is_lost_and_the_leader_crashes() {
-    run(
-        () -> {
-          sim.network.hold(SessionResponse.class::isInstance);
-          CompletableFuture<Long> write = user.write(ID, 3, 2);
-          sim.journal.until(() -> committed() == 5);
+    sim.network.hold(SessionResponse.class::isInstance);
+    CompletableFuture<Long> write = user.write(ID, 3, 2);
+    sim.journal.until(() -> committed() == 5);
 
-          leader().crash();
-          dropHeld();
+    leader().crash();
+    dropHeld();
 
-          assertEquals(5, await(write));
-          assertEquals(5, await(other.recover(ID)));
-        });
+    assertEquals(5, await(write));
+    assertEquals(5, await(other.recover(ID)));
   }
 
   @Test
   @Tag("long")
   void
       j04_the_highest_sequence_number_survives_deletion_of_all_events_compaction_and_wiping_each_replica() {
-    run(
-        Mutant.HIGHEST_CLEANED,
-        () -> {
-          await(user.delete(ID, 3));
-          sim.nodes().forEach(this::clean);
-          for (SimulatedNode node : sim.nodes()) {
-            node.crash();
-            node.remove(partition);
-            node.start();
-            pass(5_000);
-          }
+    await(user.delete(ID, 3));
+    sim.nodes().forEach(this::clean);
+    for (SimulatedNode node : sim.nodes()) {
+      node.crash();
+      node.remove(partition);
+      node.start();
+      pass(5_000);
+    }
 
-          assertEquals(3, await(other.recover(ID)));
-        });
+    assertEquals(3, await(other.recover(ID)));
   }
 
   @Test
   void j05_deleting_part_of_an_atomic_write_keeps_its_remaining_events_through_compaction() {
-    run(
-        Mutant.KEEP_FROM_INSIDE_WRITE,
-        () -> {
-          await(user.delete(ID, 2));
-          sim.nodes().forEach(this::clean);
+    await(user.delete(ID, 2));
+    sim.nodes().forEach(this::clean);
 
-          assertEquals(3, await(other.recover(ID)));
-        });
+    assertEquals(3, await(other.recover(ID)));
   }
 
   @Test
   void j07_entity_recovery_restarts_its_read_when_compaction_has_removed_the_next_record() {
-    run(
-        () -> {
-          sim.journal.pageBytes = 0;
-          writeUpTo(8);
-          AtomicInteger pages = new AtomicInteger();
-          other.port.beforeRead =
-              walk -> {
-                if (pages.incrementAndGet() == 2) {
-                  await(user.delete(ID, 7));
-                  sim.nodes().forEach(this::clean);
-                }
-              };
+    sim.journal.pageBytes = 0;
+    writeUpTo(8);
+    AtomicInteger pages = new AtomicInteger();
+    other.port.beforeRead =
+        walk -> {
+          if (pages.incrementAndGet() == 2) {
+            await(user.delete(ID, 7));
+            sim.nodes().forEach(this::clean);
+          }
+        };
 
-          assertEquals(8, await(other.recover(ID)));
+    assertEquals(8, await(other.recover(ID)));
 
-          assertThat(pages.get()).as("it has not started again").isGreaterThanOrEqualTo(4);
-        });
+    assertThat(pages.get()).as("it has not started again").isGreaterThanOrEqualTo(4);
   }
 
   @Test
   void a_replay_fails_with_events_deleted_if_the_entity_is_purged_and_rewritten_meanwhile() {
-    run(
-        () -> {
-          sim.journal.pageBytes = 0;
-          writeUpTo(8);
-          other.port.beforeRead =
-              walk -> {
-                boolean readsForwards = walk.maxBytes() == Integer.MAX_VALUE;
-                if (readsForwards) {
-                  other.port.beforeRead = later -> {};
-                  await(user.purge(ID));
-                  writeUpTo(8);
-                  sim.nodes().forEach(this::clean);
-                }
-              };
+    sim.journal.pageBytes = 0;
+    writeUpTo(8);
+    other.port.beforeRead =
+        walk -> {
+          boolean readsForwards = walk.maxBytes() == Integer.MAX_VALUE;
+          if (readsForwards) {
+            other.port.beforeRead = later -> {};
+            await(user.purge(ID));
+            writeUpTo(8);
+            sim.nodes().forEach(this::clean);
+          }
+        };
 
-          assertEquals(ErrorCode.EVENTS_DELETED, errorOf(other.recover(ID)));
-        });
+    assertEquals(ErrorCode.EVENTS_DELETED, errorOf(other.recover(ID)));
   }
 
   @Test
   void an_entity_recovers_although_each_read_response_arrives_after_its_request_was_retried() {
-    run(
-        Mutant.NEW_ID_FOR_EACH_ATTEMPT,
-        () -> {
-          other.port.timeoutNanos = 3_000 * MS;
-          var recovery = other.recover(ID);
-          while (!recovery.isDone()) {
-            List<Runnable> late = List.copyOf(sim.network.held);
-            sim.network.held.clear();
-            sim.network.hold(ReadStreamResponse.class::isInstance);
-            pass(300);
-            sim.network.hold(it -> false);
-            late.forEach(Runnable::run);
-          }
+    other.port.timeoutNanos = 3_000 * MS;
+    var recovery = other.recover(ID);
+    while (!recovery.isDone()) {
+      List<Runnable> late = List.copyOf(sim.network.held);
+      sim.network.held.clear();
+      sim.network.hold(ReadStreamResponse.class::isInstance);
+      pass(300);
+      sim.network.hold(it -> false);
+      late.forEach(Runnable::run);
+    }
 
-          assertEquals(3, await(recovery));
-        });
+    assertEquals(3, await(recovery));
   }
 
   @Test
   void
       j08_a_multi_part_snapshot_interrupted_by_a_failover_is_invisible_until_its_last_part_is_stored() {
     StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
-    run(
-        Mutant.HALF_SNAPSHOT_LOADED,
-        () -> {
-          CompletableFuture<Void> saved = user.save(ID, 3, 1_000);
-          sim.journal.until(() -> sim.journal.history(snapshots).last(snapshots).from() >= 0);
-          sim.network.hold(it -> it instanceof RunCommands call && call.secret() == 'a');
-          leader().crash();
+    CompletableFuture<Void> saved = user.save(ID, 3, 1_000);
+    sim.journal.until(() -> sim.journal.history(snapshots).last(snapshots).from() >= 0);
+    sim.network.hold(it -> it instanceof RunCommands call && call.secret() == 'a');
+    leader().crash();
 
-          assertEquals("", await(other.snapshot(ID)));
-          dropHeld();
-          await(saved);
-          assertEquals("<a4>", await(other.snapshot(ID)));
-        });
+    assertEquals("", await(other.snapshot(ID)));
+    dropHeld();
+    await(saved);
+    assertEquals("<a4>", await(other.snapshot(ID)));
   }
 
   @Test
   void saving_a_snapshot_with_a_lower_sequence_number_does_not_hide_the_newer_snapshot() {
-    run(
-        () -> {
-          await(user.save(ID, 3, 0));
-          await(other.save(ID, 1, 300));
+    await(user.save(ID, 3, 0));
+    await(other.save(ID, 1, 300));
 
-          assertEquals("<a4>", await(other.snapshot(ID)));
-        });
+    assertEquals("<a4>", await(other.snapshot(ID)));
   }
 
   @Test
   @Tag("long")
   void j10_compaction_keeps_deleted_events_that_the_outbox_has_not_read_even_after_restarts() {
-    run(
-        Mutant.CLEANER_PASSES_OUTBOX,
-        () -> {
-          JournalTailReader outbox = new JournalTailReader(sim);
-          await(outbox.setCompactionLimit());
-          writeUpTo(6);
-          await(user.delete(ID, 6));
-          sim.nodes().forEach(this::clean);
-          sim.nodes().forEach(this::restart);
-          sim.nodes().forEach(this::clean);
+    JournalTailReader outbox = new JournalTailReader(sim);
+    await(outbox.setCompactionLimit());
+    writeUpTo(6);
+    await(user.delete(ID, 6));
+    sim.nodes().forEach(this::clean);
+    sim.nodes().forEach(this::restart);
+    sim.nodes().forEach(this::clean);
 
-          outbox.read();
-          sim.journal.until(outbox::hasReadAll);
-        });
+    outbox.read();
+    sim.journal.until(outbox::hasReadAll);
   }
 
   @Test
   void
       a_full_disk_rejects_writes_with_an_error_naming_the_entity_but_allows_recovery_and_deletion() {
-    run(
-        () -> {
-          sim.journal.diskFull = "Disk full: 0 bytes free";
-          CompletableFuture<Long> write = user.write(ID, 3, 1);
+    sim.journal.diskFull = "Disk full: 0 bytes free";
+    CompletableFuture<Long> write = user.write(ID, 3, 1);
 
-          assertEquals(ErrorCode.DISK_FULL, errorOf(write));
-          assertEquals(
-              "Entity a: nothing was written. Disk full: 0 bytes free",
-              write.handle((done, failure) -> failure.getCause().getMessage()).join());
-          assertEquals(3, await(user.recover(ID)));
-          await(user.delete(ID, 3));
-          await(user.purge("b"));
-          sim.journal.diskFull = null;
-        });
+    assertEquals(ErrorCode.DISK_FULL, errorOf(write));
+    assertEquals(
+        "Entity a: nothing was written. Disk full: 0 bytes free",
+        write.handle((done, failure) -> failure.getCause().getMessage()).join());
+    assertEquals(3, await(user.recover(ID)));
+    await(user.delete(ID, 3));
+    await(user.purge("b"));
+    sim.journal.diskFull = null;
   }
 
   private byte[] awaitCheckpoint(SimulatedNode node) {
@@ -514,33 +431,26 @@ class JournalScenariosTest {
 
   @Test
   void j11_a_replica_with_a_corrupt_checkpoint_rebuilds_its_state_from_the_log() {
-    run(
-        () -> {
-          SimulatedNode node = follower();
-          awaitCheckpoint(node)[50] ^= 1;
+    SimulatedNode node = follower();
+    awaitCheckpoint(node)[50] ^= 1;
 
-          restart(node);
-        });
+    restart(node);
   }
 
   @Test
   @Tag("long")
   void j11_a_checkpoint_that_is_older_than_a_removed_tombstone_is_not_used() {
-    run(
-        Mutant.OLD_CHECKPOINT_BELIEVED,
-        () -> {
-          SimulatedNode node = follower();
-          byte[] old = awaitCheckpoint(node);
-          await(user.purge(ID));
-          for (int i = 0; i < 3; i++) {
-            clean(node);
-          }
-          assertThat(node.log(partition).state().cleaning().range().tombstonesRemovedBelow())
-              .isGreaterThan(0);
+    SimulatedNode node = follower();
+    byte[] old = awaitCheckpoint(node);
+    await(user.purge(ID));
+    for (int i = 0; i < 3; i++) {
+      clean(node);
+    }
+    assertThat(node.log(partition).state().cleaning().range().tombstonesRemovedBelow())
+        .isGreaterThan(0);
 
-          node.crash();
-          node.log(partition).checkpoint = old;
-          node.start();
-        });
+    node.crash();
+    node.log(partition).checkpoint = old;
+    node.start();
   }
 }

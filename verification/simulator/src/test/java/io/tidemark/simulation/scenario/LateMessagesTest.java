@@ -13,7 +13,6 @@ import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import io.tidemark.simulation.SimulatedCoordinatorRuntime;
-import io.tidemark.simulation.mutant.Mutant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 class LateMessagesTest {
-  private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
+  private final TransactionScenario s = new TransactionScenario();
 
   private TransactionalProducer begin(TransactionalProducer producer, int sequence, String value) {
     s.ask(new AddPartitions(producer, List.of(s.partition(0), s.partition(1)), false));

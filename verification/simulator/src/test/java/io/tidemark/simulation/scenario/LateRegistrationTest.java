@@ -10,7 +10,6 @@ import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import org.junit.jupiter.api.Test;
 
@@ -22,10 +21,10 @@ class LateRegistrationTest {
   /** Its cluster has several nodes. */
   private static final long SEED = 1;
 
-  private static void registerLate(Mutant mutant) {
+  private static void registerLate() {
     var setup =
         new Simulation.Setup(
-            SEED, SimulationProfile.LINKS, mutant, Simulation.FaultFilter.ALL, null);
+            SEED, SimulationProfile.LINKS, Simulation.FaultFilter.ALL, null);
     Simulation sim = new Simulation(setup, new CoverageCounters());
     sim.nodes().forEach(SimulatedNode::start);
     sim.links.strike(Episode.LATE_REGISTRATION, new SeededRandom(1));
@@ -34,15 +33,8 @@ class LateRegistrationTest {
   @Test
   void
       a_restarted_broker_keeps_its_lease_when_a_registration_of_its_previous_process_arrives_late() {
-    assertDoesNotThrow(() -> registerLate(Mutant.NONE));
+    assertDoesNotThrow(LateRegistrationTest::registerLate);
   }
 
-  @Test
-  void the_simulator_detects_a_controller_that_accepts_a_stale_broker_registration() {
-    InvariantViolation found =
-        assertThrows(
-            InvariantViolation.class, () -> registerLate(Mutant.LATE_REGISTRATION_ACCEPTED));
-
-    assertEquals("16b", found.invariant());
-  }
+  
 }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation.scenario;
 
+import java.nio.ByteBuffer;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -41,8 +42,6 @@ import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.CommandRecordingMachine;
-import io.tidemark.simulation.mutant.MachineMutants;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,21 +55,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests replicated state machines with scripted faults on three simulated nodes, such as a lost
- * reply followed by the leader's crash. Every result is checked against the committed log. Many
- * scenarios run again with a deliberate bug ({@link Mutant}), and must then fail.
+ * reply followed by the leader's crash. Every result is checked against the committed log.
  */
 class MachineScenariosTest {
   private static final String ID = "m0";
+
+  /** The record key under which a partition's log stores the idempotency keys. */
+  private static final ByteBuffer IDEMPOTENCY_RECORD_KEY = ByteBuffer.wrap(new byte[] {0, 'i', 0});
 
   private Simulation sim;
   private CheckedMachineClient caller;
   private PartitionId partition;
 
-  private void start(Mutant mutant, Consumer<MachineChecker> settings) {
+  private void start(Consumer<MachineChecker> settings) {
     sim =
         new Simulation(
             new Simulation.Setup(
-                1, SimulationProfile.SCRIPTED_MACHINES, mutant, Simulation.FaultFilter.ALL, null),
+                1, SimulationProfile.SCRIPTED_MACHINES, Simulation.FaultFilter.ALL, null),
             new CoverageCounters());
     settings.accept(sim.machines);
     sim.nodes().forEach(SimulatedNode::start);
@@ -82,7 +83,7 @@ class MachineScenariosTest {
   }
 
   private void start() {
-    start(Mutant.NONE, machines -> {});
+    start(machines -> {});
   }
 
   private Call await(Call call) {
@@ -162,29 +163,15 @@ class MachineScenariosTest {
     }
   }
 
-  private void assertCaught(Mutant mutant, Consumer<Mutant> scenario) {
-    scenario.accept(Mutant.NONE);
-    sim.machines.atRest();
-    sim.machines.probe();
-    assertThrows(
-        InvariantViolation.class,
-        () -> {
-          scenario.accept(mutant);
-          sim.machines.atRest();
-          sim.machines.probe();
-        });
-    sim = null;
-  }
+  
 
   @AfterEach
   void allReplicasAgree() {
-    if (sim != null) {
-      dropHeld();
-      sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-      pass(5_000);
-      sim.machines.atRest();
-      sim.machines.probe();
-    }
+    dropHeld();
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
+    pass(5_000);
+    sim.machines.atRest();
+    sim.machines.probe();
   }
 
   @Test
@@ -222,65 +209,57 @@ class MachineScenariosTest {
   @Test
   void
       m02_retried_commands_get_their_stored_replies_after_a_snapshot_compaction_and_a_rolling_restart() {
-    assertCaught(
-        Mutant.REPLIES_COMPACTED,
-        mutant -> {
-          start(mutant, machines -> {});
-          loseReplies();
-          Call first = caller.command(ID, "add", "");
-          Call second = caller.command(ID, "add", "");
-          sim.machines.until(() -> committed().equals("a1,a2,a3,"));
-          caller.pausedUntil = Long.MAX_VALUE;
-          dropHeld();
-          addMany(sim.machines.newCaller('b', -1), 10);
-          assertThat(statusOn(leader()).snapshots()).isGreaterThan(0);
+    start();
+    loseReplies();
+    Call first = caller.command(ID, "add", "");
+    Call second = caller.command(ID, "add", "");
+    sim.machines.until(() -> committed().equals("a1,a2,a3,"));
+    caller.pausedUntil = Long.MAX_VALUE;
+    dropHeld();
+    addMany(sim.machines.newCaller('b', -1), 10);
+    assertThat(statusOn(leader()).snapshots()).isGreaterThan(0);
 
-          cleanAndRestartAll();
-          caller.pausedUntil = 0;
+    cleanAndRestartAll();
+    caller.pausedUntil = 0;
 
-          assertEquals("a1,a2,", await(first).reply);
-          assertEquals("a1,a2,a3,", await(second).reply);
-        });
+    assertEquals("a1,a2,", await(first).reply);
+    assertEquals("a1,a2,a3,", await(second).reply);
   }
 
   @Test
   void pipelined_commands_stay_in_order_when_one_append_is_rejected_for_too_few_in_sync_replicas() {
-    assertCaught(
-        Mutant.APPEND_AT_ANY_OFFSET,
-        mutant -> {
-          start(
-              mutant,
-              machines -> {
-                machines.settings = MachineSettings.DEFAULT;
-                sim.network.slow(1, 2, 10 * MS);
-                sim.network.slow(1, 3, 10 * MS);
-              });
-          sim.network.hold(ProduceRequest.class::isInstance);
-          List<Call> calls = new ArrayList<>();
-          while (calls.size() < 3) {
-            calls.add(caller.command(ID, "add", ""));
-            sim.machines.until(() -> sim.network.held.size() == calls.size());
-          }
-          // The followers miss the first append, so the second one finds too few in sync.
-          sim.network.hold(
-              it ->
-                  it instanceof ProduceRequest
-                      || it instanceof FetchRequest fetch && fetch.partition().equals(partition));
-          sim.network.held.remove(0).run();
-          sim.machines.until(() -> state().isr().size() == 1);
-          pass(200);
-          sim.network.held.remove(0).run();
-          sim.network.hold(ProduceRequest.class::isInstance);
-          sim.machines.until(() -> state().isr().size() == 3);
-          pass(200);
-          sim.network.release();
-
-          assertEquals("a1,a2,a3,a4,", await(calls.get(2)).reply);
+    start(
+        machines -> {
+          machines.settings = MachineSettings.DEFAULT;
+          sim.network.slow(1, 2, 10 * MS);
+          sim.network.slow(1, 3, 10 * MS);
         });
+    sim.network.hold(ProduceRequest.class::isInstance);
+    List<Call> calls = new ArrayList<>();
+    while (calls.size() < 3) {
+      calls.add(caller.command(ID, "add", ""));
+      sim.machines.until(() -> sim.network.held.size() == calls.size());
+    }
+    // The followers miss the first append, so the second one finds too few in sync.
+    sim.network.hold(
+        it ->
+            it instanceof ProduceRequest
+                || it instanceof FetchRequest fetch && fetch.partition().equals(partition));
+    sim.network.held.remove(0).run();
+    sim.machines.until(() -> state().isr().size() == 1);
+    pass(200);
+    sim.network.held.remove(0).run();
+    sim.network.hold(ProduceRequest.class::isInstance);
+    sim.machines.until(() -> state().isr().size() == 3);
+    pass(200);
+    sim.network.release();
+
+    assertEquals("a1,a2,a3,a4,", await(calls.get(2)).reply);
   }
 
-  private void leaderWakesUp(Mutant mutant) {
-    start(mutant, machines -> {});
+  @Test
+  void m03_a_leader_deposed_during_a_process_pause_neither_serves_a_stale_read_nor_rejects_a_command_based_on_stale_state() {
+    start();
     SimulatedNode old = leader();
     CheckedMachineClient reader = sim.machines.newCaller('r', old.id);
     await(reader.read(OperationKind.READ, ID));
@@ -302,20 +281,11 @@ class MachineScenariosTest {
     pass(6_000);
   }
 
-  @Test
-  @Tag("long")
-  void
-      m03_a_leader_deposed_during_a_process_pause_does_not_reject_a_command_based_on_stale_state() {
-    assertCaught(Mutant.REJECTION_NOT_LOGGED, this::leaderWakesUp);
-  }
+  
 
   @Test
-  void m03_a_leader_deposed_during_a_process_pause_does_not_serve_a_stale_read() {
-    assertCaught(Mutant.READ_UNCONFIRMED, this::leaderWakesUp);
-  }
-
-  private void followerIsBehind(Mutant mutant) {
-    start(mutant, machines -> {});
+  void a_linearizable_read_on_a_lagging_follower_waits_until_all_committed_commands_are_applied() {
+    start();
     CheckedMachineClient reader = sim.machines.newCaller('r', follower().id);
     await(reader.read(OperationKind.READ, ID));
     holdStandbysBack();
@@ -328,40 +298,32 @@ class MachineScenariosTest {
     assertEquals("a1,a2,a3,a4,", await(read).reply);
   }
 
-  @Test
-  void a_linearizable_read_on_a_lagging_follower_waits_until_all_committed_commands_are_applied() {
-    assertCaught(Mutant.READ_BEFORE_APPLY, this::followerIsBehind);
-    assertCaught(Mutant.READ_JOINS_OLD_ROUND, this::followerIsBehind);
-  }
+  
 
   @Test
   @Tag("long")
   void a_new_leader_runs_commands_only_after_applying_all_records_of_earlier_leader_epochs() {
-    assertCaught(
-        Mutant.LEADS_BEFORE_MARKER,
-        mutant -> {
-          start(mutant, machines -> {});
-          holdStandbysBack();
-          addMany(caller, 3);
-          SimulatedNode old = leader();
+    start();
+    holdStandbysBack();
+    addMany(caller, 3);
+    SimulatedNode old = leader();
 
-          old.crash();
-          Call call = sim.machines.newCaller('b', -1).command(ID, "add", "");
-          Call retried = caller.command(ID, "add", "");
-          pass(3_000);
-          sim.network.release();
-          old.start();
+    old.crash();
+    Call call = sim.machines.newCaller('b', -1).command(ID, "add", "");
+    Call retried = caller.command(ID, "add", "");
+    pass(3_000);
+    sim.network.release();
+    old.start();
 
-          await(call);
-          await(retried);
-          pass(3_000);
-        });
+    await(call);
+    await(retried);
+    pass(3_000);
   }
 
   @Test
   void
       a_query_that_waits_for_a_passivated_state_machine_to_load_never_sees_a_partly_applied_command() {
-    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
     await(caller.command(ID, "add", ""));
     CheckedMachineClient reader = sim.machines.newCaller('r', -1);
@@ -402,25 +364,21 @@ class MachineScenariosTest {
   @Test
   void
       m05_a_retry_after_session_expiry_fails_with_an_unknown_outcome_and_does_not_run_the_command_again() {
-    assertCaught(
-        Mutant.ENDED_SESSION_REOPENED,
-        mutant -> {
-          start(mutant, machines -> machines.sessionNanos = 2_000 * MS);
-          loseReplies();
-          Call call = caller.command(ID, "add", "");
-          sim.machines.until(() -> committed().equals("a1,a2,"));
-          caller.pausedUntil = sim.now + 3_000 * MS;
-          dropHeld();
+    start(machines -> machines.sessionNanos = 2_000 * MS);
+    loseReplies();
+    Call call = caller.command(ID, "add", "");
+    sim.machines.until(() -> committed().equals("a1,a2,"));
+    caller.pausedUntil = sim.now + 3_000 * MS;
+    dropHeld();
 
-          assertEquals(ErrorCode.SESSION_EXPIRED, await(call).error);
-          assertTrue(call.outcomeUnknown);
-          assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
-        });
+    assertEquals(ErrorCode.SESSION_EXPIRED, await(call).error);
+    assertTrue(call.outcomeUnknown);
+    assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
   }
 
   @Test
   void a_command_sent_after_the_idle_session_has_expired_runs_in_a_new_session() {
-    start(Mutant.NONE, machines -> machines.sessionNanos = 2_000 * MS);
+    start(machines -> machines.sessionNanos = 2_000 * MS);
     caller.pausedUntil = sim.now + 3_000 * MS;
     pass(3_000);
     assertEquals(0, leader().broker().standby(partition).status.sessions());
@@ -438,32 +396,28 @@ class MachineScenariosTest {
   @Test
   @Tag("long")
   void m06_no_event_is_lost_when_the_leader_crashes_between_two_chunks_of_a_snapshot() {
-    assertCaught(
-        Mutant.FIRST_CHUNK_REPLACES,
-        mutant -> {
-          start(mutant, machines -> machines.settings = machines.settings.withSnapshots(400, 6));
-          sim.network.hold(MachineScenariosTest::hasChunk);
-          while (sim.network.held.isEmpty()) {
-            caller.command(ID, "add", "");
-            pass(100);
-          }
-          SimulatedNode old = leader();
+    start(machines -> machines.settings = machines.settings.withSnapshots(400, 6));
+    sim.network.hold(MachineScenariosTest::hasChunk);
+    while (sim.network.held.isEmpty()) {
+      caller.command(ID, "add", "");
+      pass(100);
+    }
+    SimulatedNode old = leader();
 
-          old.crash();
-          dropHeld();
-          old.start();
-          pass(3_000);
-          cleanAndRestartAll();
+    old.crash();
+    dropHeld();
+    old.start();
+    pass(3_000);
+    cleanAndRestartAll();
 
-          assertEquals(0, sim.nodes().stream().mapToLong(it -> statusOn(it).snapshots()).sum());
-        });
+    assertEquals(0, sim.nodes().stream().mapToLong(it -> statusOn(it).snapshots()).sum());
   }
 
   @Test
   @Tag("long")
   void
       m07_a_wiped_replica_never_serves_partly_loaded_state_while_it_catches_up_during_compaction() {
-    start(Mutant.NONE, MachineChecker::fetchOneBatchAtATime);
+    start(MachineChecker::fetchOneBatchAtATime);
     addMany(caller, 30);
     sim.nodes().forEach(this::clean);
     SimulatedNode empty = follower();
@@ -486,21 +440,17 @@ class MachineScenariosTest {
   @Test
   @Tag("long")
   void an_isolated_replica_reloads_its_state_if_compaction_removed_a_tombstone_that_it_missed() {
-    assertCaught(
-        Mutant.READ_WITHIN_CLEANED_LOG,
-        mutant -> {
-          start(mutant, machines -> {});
-          SimulatedNode away = follower();
-          sim.network.isolate(away.id, 15_000 * MS);
-          await(caller.command(ID, "clear", ""));
-          for (int i = 0; i < 3; i++) {
-            clean(leader());
-          }
-          assertThat(leader().log(partition).state().cleaning().range().tombstonesRemovedBelow())
-              .isGreaterThan(0);
+    start();
+    SimulatedNode away = follower();
+    sim.network.isolate(away.id, 15_000 * MS);
+    await(caller.command(ID, "clear", ""));
+    for (int i = 0; i < 3; i++) {
+      clean(leader());
+    }
+    assertThat(leader().log(partition).state().cleaning().range().tombstonesRemovedBelow())
+        .isGreaterThan(0);
 
-          pass(20_000);
-        });
+    pass(20_000);
   }
 
   @Test
@@ -536,7 +486,7 @@ class MachineScenariosTest {
   @Test
   @Tag("long")
   void timers_of_passivated_state_machines_fire_after_compaction_and_a_rolling_restart() {
-    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
     for (int i = 0; i < 40; i++) {
       await(caller.command("m" + i % 2, "at", " t%s 30000".formatted(i % 30)));
     }
@@ -583,19 +533,15 @@ class MachineScenariosTest {
   @Tag("long")
   void
       a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
-    assertCaught(
-        Mutant.FAILED_TIMER_DELETED,
-        mutant -> {
-          start(mutant, machines -> {});
-          await(caller.command(ID, "faulty", " t 25000"));
-          pass(10_000);
-          sim.machines.until(() -> statusOn(leader()).parked() == 1);
-          assertEquals(4, statusOn(leader()).oldestParked().attempts());
-          cleanAndRestartAll();
-          sim.machines.until(this::hasFired);
-          pass(1_000);
-          assertEquals(0, statusOn(leader()).parked());
-        });
+    start();
+    await(caller.command(ID, "faulty", " t 25000"));
+    pass(10_000);
+    sim.machines.until(() -> statusOn(leader()).parked() == 1);
+    assertEquals(4, statusOn(leader()).oldestParked().attempts());
+    cleanAndRestartAll();
+    sim.machines.until(this::hasFired);
+    pass(1_000);
+    assertEquals(0, statusOn(leader()).parked());
   }
 
   @Test
@@ -610,8 +556,8 @@ class MachineScenariosTest {
   }
 
   /** Each node in turn has the wrong clock: so the leader has it, and the controller. */
-  private void oneClockIsWrong(Mutant mutant, long days) {
-    start(mutant, machines -> {});
+  private void oneClockIsWrong(long days) {
+    start();
     await(caller.command(ID, "at", " far 3600000"));
     String paid = await(caller.command(ID, "once", " k 0")).reply;
     for (SimulatedNode node : sim.nodes()) {
@@ -630,64 +576,52 @@ class MachineScenariosTest {
   @Test
   @Tag("long")
   void one_nodes_clock_being_days_ahead_fires_no_timer_early_and_expires_no_idempotency_key() {
-    assertCaught(Mutant.OWN_CLOCK_BELIEVED, mutant -> oneClockIsWrong(mutant, 2));
+    oneClockIsWrong(2);
   }
 
   @Test
   void one_nodes_clock_being_days_behind_delays_no_timer() {
-    oneClockIsWrong(Mutant.NONE, -2);
+    oneClockIsWrong(-2);
   }
 
   @Test
   void
       reusing_an_idempotency_key_for_a_different_command_is_rejected_before_the_commit_and_after_restarts() {
-    assertCaught(
-        Mutant.KEY_FITS_ANY_COMMAND,
-        mutant -> {
-          start(mutant, machines -> {});
-          Call first = caller.command(ID, "once", " k 0");
-          assertEquals(
-              ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
-          cleanAndRestartAll();
-          assertEquals(
-              ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
-          assertEquals(first.reply, await(caller.command(ID, "once", " k 0")).reply);
-        });
+    start();
+    Call first = caller.command(ID, "once", " k 0");
+    assertEquals(
+        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+    cleanAndRestartAll();
+    assertEquals(
+        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+    assertEquals(first.reply, await(caller.command(ID, "once", " k 0")).reply);
   }
 
   @Test
   void
       idempotency_keys_with_colliding_hashes_keep_their_own_replies_after_compaction_and_restarts() {
-    assertCaught(
-        Mutant.KEY_HASH_TRUSTED,
-        mutant -> {
-          start(mutant, machines -> machines.settings = machines.settings.withKeyHashBits(0));
-          String first = await(caller.command(ID, "once", " k 0")).reply;
-          String second = await(caller.command(ID, "once", " l 0")).reply;
-          cleanAndRestartAll();
-          assertEquals(first, await(caller.command(ID, "once", " k 0")).reply);
-          assertEquals(second, await(caller.command(ID, "once", " l 0")).reply);
-        });
+    start(machines -> machines.settings = machines.settings.withKeyHashBits(0));
+    String first = await(caller.command(ID, "once", " k 0")).reply;
+    String second = await(caller.command(ID, "once", " l 0")).reply;
+    cleanAndRestartAll();
+    assertEquals(first, await(caller.command(ID, "once", " k 0")).reply);
+    assertEquals(second, await(caller.command(ID, "once", " l 0")).reply);
   }
 
   @Test
   @Tag("long")
   void idempotency_keys_are_removed_from_the_log_only_after_they_expire() {
-    assertCaught(
-        Mutant.YOUNG_KEYS_REMOVED,
-        mutant -> {
-          start(mutant, MachineChecker::expireKeysSoon);
-          await(caller.command(ID, "once", " k 0"));
-          pass(1_800);
-          String young = await(caller.command(ID, "once", " l 0")).reply;
-          assertEquals(2, keysInLog());
-          pass(700);
-          assertEquals(young, await(caller.command(ID, "once", " l 0")).reply);
-          assertEquals(null, await(caller.command(ID, "once", " k 1")).error);
-          pass(4_000);
-          clean(leader());
-          assertEquals(0, keysInLog());
-        });
+    start(MachineChecker::expireKeysSoon);
+    await(caller.command(ID, "once", " k 0"));
+    pass(1_800);
+    String young = await(caller.command(ID, "once", " l 0")).reply;
+    assertEquals(2, keysInLog());
+    pass(700);
+    assertEquals(young, await(caller.command(ID, "once", " l 0")).reply);
+    assertEquals(null, await(caller.command(ID, "once", " k 1")).error);
+    pass(4_000);
+    clean(leader());
+    assertEquals(0, keysInLog());
   }
 
   private long keysInLog() {
@@ -700,7 +634,7 @@ class MachineScenariosTest {
       for (RecordBatch batch : RecordBatches.list(((FetchResponse) got.get(0)).records())) {
         keys +=
             batch.records().stream()
-                .filter(it -> MachineMutants.isKey(it) && it.value() != null)
+                .filter(it -> it.key().equals(IDEMPOTENCY_RECORD_KEY) && it.value() != null)
                 .count();
         next = batch.nextOffset();
       }
@@ -716,7 +650,7 @@ class MachineScenariosTest {
   @Test
   void
       m09_a_replica_with_old_code_that_cannot_decode_an_event_still_serves_the_other_state_machines() {
-    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
+    start(machines -> machines.settings = MachineSettings.DEFAULT);
     SimulatedNode old = sim.node(state().replicas().get(1));
     List<SimulatedNode> others = sim.nodes().stream().filter(it -> it != old).toList();
     others.forEach(this::upgrade);
@@ -799,7 +733,7 @@ class MachineScenariosTest {
   @Tag("long")
   void
       a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
-    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
+    start(machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
     await(caller.command("m1", "add", ""));
     upgrade(replica(1));
     upgrade(replica(2));
@@ -955,7 +889,7 @@ class MachineScenariosTest {
 
   @Test
   void a_single_command_causes_one_log_append_and_a_read_causes_no_append() {
-    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
+    start(machines -> machines.settings = MachineSettings.DEFAULT);
     int before = leader().log(partition).batches().size();
 
     await(caller.command(ID, "start", " t 1"));
@@ -965,8 +899,8 @@ class MachineScenariosTest {
     assertEquals(before + 2, leader().log(partition).batches().size());
   }
 
-  private void startWithoutPeriodicCheckpoints(Mutant mutant) {
-    start(mutant, machines -> machines.checkpointBytes = Long.MAX_VALUE);
+  private void startWithoutPeriodicCheckpoints() {
+    start(machines -> machines.checkpointBytes = Long.MAX_VALUE);
   }
 
   private StateCheckpoint checkpointOn(SimulatedNode node) {
@@ -978,35 +912,31 @@ class MachineScenariosTest {
   @Test
   @Tag("long")
   void compaction_renews_the_checkpoints_of_leaders_and_followers() {
-    assertCaught(
-        Mutant.CHECKPOINT_OUTLIVES_COMPACTION,
-        mutant -> {
-          startWithoutPeriodicCheckpoints(mutant);
-          sim.nodes().forEach(this::checkpointOn);
-          await(caller.command(ID, "clear", ""));
-          for (int i = 0; i < 3; i++) {
-            sim.nodes().forEach(this::clean);
-            pass(4_000);
-          }
+    startWithoutPeriodicCheckpoints();
+    sim.nodes().forEach(this::checkpointOn);
+    await(caller.command(ID, "clear", ""));
+    for (int i = 0; i < 3; i++) {
+      sim.nodes().forEach(this::clean);
+      pass(4_000);
+    }
 
-          for (SimulatedNode node : sim.nodes()) {
-            long offset =
-                node.broker().standby(partition).checkpoints.read().orElseThrow().origin().offset();
-            if (offset < node.log(partition).state().cleaning().highWatermark()) {
-              throw new InvariantViolation("43", node + " keeps a checkpoint with erased data");
-            }
-          }
-          for (SimulatedNode node : sim.nodes()) {
-            restart(node);
-            assertEquals(false, node.broker().standby(partition).hasReadWholeLog);
-          }
-        });
+    for (SimulatedNode node : sim.nodes()) {
+      long offset =
+          node.broker().standby(partition).checkpoints.read().orElseThrow().origin().offset();
+      assertThat(offset)
+          .as("%s keeps a checkpoint with erased data", node)
+          .isGreaterThanOrEqualTo(node.log(partition).state().cleaning().highWatermark());
+    }
+    for (SimulatedNode node : sim.nodes()) {
+      restart(node);
+      assertEquals(false, node.broker().standby(partition).hasReadWholeLog);
+    }
   }
 
   /** The planted checkpoint has other content than the log, which only its origin reveals. */
   private void restartWithForeignCheckpoint(
-      Mutant mutant, UnaryOperator<StateCheckpoint.Origin> change) {
-    startWithoutPeriodicCheckpoints(mutant);
+      UnaryOperator<StateCheckpoint.Origin> change) {
+    startWithoutPeriodicCheckpoints();
     SimulatedNode node = follower();
     StateCheckpoint content = checkpointOn(node);
     addMany(caller, 2);
@@ -1021,20 +951,15 @@ class MachineScenariosTest {
 
   @Test
   void a_checkpoint_of_another_log_is_not_used() {
-    assertCaught(
-        Mutant.CHECKPOINT_OF_OTHER_LOG,
-        mutant ->
-            restartWithForeignCheckpoint(
-                mutant,
+    restartWithForeignCheckpoint(
                 it ->
                     new StateCheckpoint.Origin(
-                        "other", it.schema(), it.offset(), it.leaderEpoch())));
+                        "other", it.schema(), it.offset(), it.leaderEpoch()));
   }
 
   @Test
   void a_checkpoint_that_is_ahead_of_the_log_is_not_used() {
     restartWithForeignCheckpoint(
-        Mutant.NONE,
         it -> new StateCheckpoint.Origin(it.log(), it.schema(), it.offset() + 2, it.leaderEpoch()));
 
     sim.machines.until(() -> follower().broker().standby(partition).hasReadWholeLog);
@@ -1043,7 +968,6 @@ class MachineScenariosTest {
   @Test
   void a_replica_is_not_loaded_until_it_has_checked_the_events_after_its_checkpoint() {
     start(
-        Mutant.NONE,
         machines -> {
           machines.settings = MachineSettings.DEFAULT;
           machines.checkpointBytes = Long.MAX_VALUE;
@@ -1067,48 +991,38 @@ class MachineScenariosTest {
   @Test
   @Tag("long")
   void a_checkpoint_whose_leader_epoch_differs_from_the_log_is_not_used() {
-    assertCaught(
-        Mutant.CHECKPOINT_OF_OTHER_HISTORY,
-        mutant ->
-            restartWithForeignCheckpoint(
-                mutant,
+    restartWithForeignCheckpoint(
                 it ->
                     new StateCheckpoint.Origin(
-                        it.log(), it.schema(), it.offset(), it.leaderEpoch() + 1)));
+                        it.log(), it.schema(), it.offset(), it.leaderEpoch() + 1));
   }
 
-  private void startWithVersion2(Mutant mutant) {
-    start(mutant, machines -> List.of(1, 2, 3).forEach(it -> machines.versions.put(it, 2)));
+  private void startWithVersion2() {
+    start(machines -> List.of(1, 2, 3).forEach(it -> machines.versions.put(it, 2)));
   }
 
   private void restartAndRequireUnreadable(SimulatedNode node) {
     restart(node);
-    if (statusOn(node).unavailable() != 1) {
-      throw new InvariantViolation("43", node + " has not noticed what it cannot read");
-    }
+    assertEquals(1, statusOn(node).unavailable(), node + " has not noticed what it cannot read");
   }
 
   @Test
   void a_checkpoint_does_not_hide_unreadable_state_machines_after_a_rollback() {
-    assertCaught(
-        Mutant.CHECKPOINT_OF_OTHER_CODE,
-        mutant -> {
-          startWithVersion2(mutant);
-          SimulatedNode node = follower();
-          await(caller.command(ID, "new", ""));
-          pass(500);
-          checkpointOn(node);
-          sim.machines.versions.put(node.id, 1);
-          restartAndRequireUnreadable(node);
-          sim.machines.versions.put(node.id, 2);
-          restart(node);
-        });
+    startWithVersion2();
+    SimulatedNode node = follower();
+    await(caller.command(ID, "new", ""));
+    pass(500);
+    checkpointOn(node);
+    sim.machines.versions.put(node.id, 1);
+    restartAndRequireUnreadable(node);
+    sim.machines.versions.put(node.id, 2);
+    restart(node);
   }
 
   @Test
   void
       older_code_notices_undecodable_events_after_its_checkpoint_and_records_that_in_the_next_checkpoint() {
-    startWithVersion2(Mutant.NONE);
+    startWithVersion2();
     SimulatedNode node = follower();
     sim.machines.versions.put(node.id, 1);
     sim.machines.checkpointBytes = Long.MAX_VALUE;

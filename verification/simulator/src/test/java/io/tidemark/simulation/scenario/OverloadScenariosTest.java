@@ -14,7 +14,6 @@ import io.tidemark.simulation.CheckedMachineClient.Call;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +44,6 @@ class OverloadScenariosTest {
           new Simulation.Setup(
               1,
               SimulationProfile.SCRIPTED_MACHINES,
-              Mutant.NONE,
               Simulation.FaultFilter.ALL,
               null),
           new CoverageCounters());

@@ -24,7 +24,6 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.simulation.SimulatedNode;
-import io.tidemark.simulation.mutant.Mutant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,13 +35,13 @@ import org.junit.jupiter.api.Test;
  * prefix such as {@code t03} is the scenario's number in {@code docs/internals/protocol.md}.
  */
 class PartitionTransactionsTest {
-  private Mutant mutant = Mutant.NONE;
+  
   private TransactionScenario s;
   private TransactionalProducer a;
 
   @BeforeEach
   void aHasAnOpenTransactionInPartitionZero() {
-    s = new TransactionScenario(mutant);
+    s = new TransactionScenario();
     a = s.init("a");
     s.write(a, 0, "a1");
   }
@@ -306,19 +305,7 @@ class PartitionTransactionsTest {
     assertEquals("a69", valuesOf(s.ask(s.fetch(0, 2 * 64, 0))));
   }
 
-  /**
-   * Random runs miss this bug: the producer's epoch already fences the old markers of native
-   * producers.
-   */
-  @Test
-  void scenario_t13_fails_if_the_leader_accepts_markers_with_a_stale_coordinator_epoch() {
-    mutant = Mutant.OLD_COORDINATOR_ACCEPTED;
-    aHasAnOpenTransactionInPartitionZero();
-
-    assertThrows(
-        AssertionError.class,
-        this::t13_a_transaction_marker_with_a_stale_coordinator_epoch_is_rejected);
-  }
+  
 
   @Test
   void

@@ -20,7 +20,6 @@ import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.model.CommandRecordingMachine;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -144,7 +143,6 @@ class RoundTripCountTest {
               new Simulation.Setup(
                   shape,
                   SimulationProfile.SCRIPTED_MACHINES,
-                  Mutant.NONE,
                   Simulation.FaultFilter.ALL,
                   null),
               new CoverageCounters());

@@ -10,7 +10,6 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.simulation.engine.VirtualTimeScheduler;
-import io.tidemark.simulation.mutant.Mutant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -20,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * which must not prevent progress.
  */
 class SlowCommitTest {
-  private final TransactionScenario s = new TransactionScenario(Mutant.NONE);
+  private final TransactionScenario s = new TransactionScenario();
 
   private void eachWriteTakes(int ms) {
     s.sim.network.hold(

@@ -40,7 +40,6 @@ import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.TransactionChecker;
 import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -59,11 +58,11 @@ final class TransactionScenario {
 
   final Simulation sim;
 
-  TransactionScenario(Mutant mutant) {
+  TransactionScenario() {
     sim =
         new Simulation(
             new Simulation.Setup(
-                1, SimulationProfile.SCRIPTED, mutant, Simulation.FaultFilter.ALL, null),
+                1, SimulationProfile.SCRIPTED, Simulation.FaultFilter.ALL, null),
             new CoverageCounters());
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();

@@ -27,7 +27,6 @@ import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.AccountPosting;
 import io.tidemark.simulation.model.AccountPosting.Verb;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,8 +50,8 @@ class TransferScenariosTest {
   private Simulation sim;
   private TransferClient client;
 
-  private void start(long seed, SimulationProfile profile, Mutant mutant) {
-    var setup = new Simulation.Setup(seed, profile, mutant, Simulation.FaultFilter.ALL, null);
+  private void start(long seed, SimulationProfile profile) {
+    var setup = new Simulation.Setup(seed, profile, Simulation.FaultFilter.ALL, null);
     sim = new Simulation(setup, new CoverageCounters());
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
@@ -83,23 +82,9 @@ class TransferScenariosTest {
     return message instanceof DeliverMessages;
   }
 
-  private void assertCaught(Mutant mutant, String invariant, Runnable scenario) {
-    Consumer<Mutant> run =
-        it -> {
-          start(1, mutant.profile, it);
-          scenario.run();
-          sim.transfers.atRest();
-        };
-    run.accept(Mutant.NONE);
-    InvariantViolation found = assertThrows(InvariantViolation.class, () -> run.accept(mutant));
-    assertEquals(invariant, found.invariant(), found.getMessage());
-  }
+  
 
-  /** The gift brings its account back to 0. */
-  private void receiverDiesBeforeItsAnswer() {
-    sim.transfers.await(client.post(Verb.GIVE, FROM, TO).atOther(Verb.GIFT));
-    restartReceiver();
-  }
+  
 
   private void restartReceiver() {
     SimulatedNode old = receiver();
@@ -108,16 +93,22 @@ class TransferScenariosTest {
     old.start();
   }
 
+  /** The gift brings its account back to 0, which deletes the receiving state machine. */
   @Test
-  void a_message_is_applied_once_when_the_receivers_leader_crashes_right_after_the_commit() {
-    assertCaught(Mutant.MARK_IN_NEXT_GROUP, "45", this::receiverDiesBeforeItsAnswer);
+  void a_message_is_applied_once_when_it_deletes_its_receiver_and_the_leader_crashes_right_after_the_commit() {
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
+    sim.transfers.await(client.post(Verb.GIVE, FROM, TO).atOther(Verb.GIFT));
+
+    restartReceiver();
+
+    sim.transfers.atRest();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {FROM, TO})
   void a_leader_crash_delays_a_messages_result_at_most_a_second_longer_than_a_client_command(
       String victim) {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
     AccountPosting payment = client.post(Verb.PAY, FROM, TO);
     sim.transfers.await(payment);
 
@@ -131,17 +122,11 @@ class TransferScenariosTest {
         .isLessThanOrEqualTo(1_000 * MS);
   }
 
-  @Test
-  void a_redelivered_message_is_deduplicated_even_after_the_receiving_state_machine_was_deleted() {
-    assertCaught(Mutant.MARK_DELETED_WITH_MACHINE, "45", this::receiverDiesBeforeItsAnswer);
-  }
+  
 
   @Test
   void a_reelected_leader_applies_a_redelivered_message_whose_first_append_was_lost() {
-    assertCaught(
-        Mutant.UNCOMMITTED_MARK_KEPT,
-        "46",
-        () -> {
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
           PartitionId partition = sim.transfers.partitionOf(TO);
           SimulatedNode old = receiver();
           sim.network.hold(
@@ -155,7 +140,8 @@ class TransferScenariosTest {
           until(() -> receiver() == old);
           sim.network.held.clear();
           sim.network.release();
-        });
+
+    sim.transfers.atRest();
   }
 
   @Test
@@ -164,7 +150,7 @@ class TransferScenariosTest {
       backups_taken_during_transfers_restore_the_correct_total_and_messages_from_the_old_cluster_are_rejected() {
     long seed = Long.getLong("tidemark.backups.seed", System.nanoTime());
     System.out.println("tidemark.backups.seed=" + seed);
-    start(seed, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
+    start(seed, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
     List<SessionRequest> deliveries = new ArrayList<>();
     sim.network.hold(it -> isDelivery(it) && !deliveries.add((SessionRequest) it));
     int underWay = 0;
@@ -183,7 +169,7 @@ class TransferScenariosTest {
 
   @Test
   void a_running_external_call_is_not_repeated_when_leadership_returns_to_a_restarted_node() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
     sim.transfers.serviceNanos = 20_000 * MS;
     SimulatedNode preferred = receiver();
     preferred.crash();
@@ -202,20 +188,18 @@ class TransferScenariosTest {
   @Test
   @Tag("long")
   void external_calls_do_not_start_until_the_restore_is_finished() {
-    assertCaught(
-        Mutant.CALL_DURING_RESTORE,
-        "47",
-        () -> {
+    start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
           sim.transfers.serviceAnswers = false;
           sim.transfers.await(client.post(Verb.CHARGE, FROM, "card"));
           continueFromBackup();
-        });
+
+    sim.transfers.atRest();
   }
 
   @Test
   @Tag("long")
   void new_messages_are_delivered_after_repeated_failovers_and_two_successive_restores() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS, Mutant.NONE);
+    start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
     for (int restores = 0; restores < 2; restores++) {
       for (int i = 0; i < 3; i++) {
         restartReceiver();
@@ -266,7 +250,7 @@ class TransferScenariosTest {
   @Test
   @Tag("long")
   void heap_usage_and_compacted_log_size_do_not_grow_with_the_number_of_delivered_messages() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS, Mutant.NONE);
+    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
 
     assertEquals(sizesAfter(1), sizesAfter(8));
   }

@@ -8,7 +8,6 @@ import io.tidemark.internal.protocol.controller.QuorumMessage.Expectation;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.engine.CoverageCounters;
-import io.tidemark.simulation.mutant.Mutant;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,7 +22,7 @@ class UnnecessaryForcedRecoveryTest {
   private final Simulation sim =
       new Simulation(
           new Simulation.Setup(
-              1, SimulationProfile.SCRIPTED, Mutant.NONE, Simulation.FaultFilter.ALL, null),
+              1, SimulationProfile.SCRIPTED, Simulation.FaultFilter.ALL, null),
           new CoverageCounters());
   private final SimulatedNode voter = sim.node(2);
 

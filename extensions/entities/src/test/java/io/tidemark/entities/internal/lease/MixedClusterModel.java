@@ -60,12 +60,12 @@ final class MixedClusterModel {
 
   private long now;
 
-  MixedClusterModel(Scenario scenario, Function<FailoverCore.Setup, FailoverCore> newCore) {
+  MixedClusterModel(Scenario scenario) {
     this.scenario = scenario;
     for (int id = 1; id <= scenario.nodes(); id++) {
-      cores.put(
-          (long) id,
-          newCore.apply(new FailoverCore.Setup(id, id, "h:" + id, SESSION, STABLE_AFTER)));
+      var node = new FailoverCore.Setup(id, id, "h:" + id, SESSION, STABLE_AFTER);
+      var fallback = new KeepMajorityFallback(node.uid(), node.address(), () -> List.of("h:1", "h:2", "h:3"), 4 * SECOND);
+      cores.put(node.uid(), new FailoverCore(node, new SessionLease(), new EndedSessions(SESSION), fallback, /* now= */ 0));
     }
   }
 

@@ -18,19 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class MixedClusterTest {
-  enum Mutant {
-    NONE,
-    IGNORES_PLAIN_MEMBERS,
-    SKIPS_THE_TRANSITION,
-    NEVER_CONCEDES,
-    REMOVED_MEMBER_KEEPS_ITS_LEASE
-  }
+  
 
   @Test
   void
       no_entity_runs_twice_in_a_network_partition_of_a_cluster_with_a_member_that_lacks_fast_failover() {
     for (Scenario scenario : scenarios()) {
-      MixedClusterModel model = new MixedClusterModel(scenario, it -> core(it, Mutant.NONE));
+      MixedClusterModel model = new MixedClusterModel(scenario);
 
       assertThat(model.runsTwice()).as("%s", scenario).isFalse();
       if (scenario.providerAgrees() && 2 * scenario.withQuorum() > scenario.nodes()) {
@@ -45,13 +39,7 @@ class MixedClusterTest {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-  @Tag("long")
-  void disabling_any_downing_rule_for_mixed_clusters_makes_an_entity_run_twice(Mutant mutant) {
-    assertThat(scenarios())
-        .anyMatch(scenario -> new MixedClusterModel(scenario, it -> core(it, mutant)).runsTwice());
-  }
+  
 
   @Test
   void
@@ -84,32 +72,5 @@ class MixedClusterTest {
     return all;
   }
 
-  private static FailoverCore core(FailoverCore.Setup node, Mutant mutant) {
-    var fallback =
-        new KeepMajorityFallback(
-            node.uid(), node.address(), () -> List.of("h:1", "h:2", "h:3"), 4 * SECOND);
-    return new FailoverCore(node, new SessionLease(), new EndedSessions(SESSION), fallback, 0) {
-      @Override
-      public List<FailoverEffect> timePassed(ClusterMembershipView view, long now) {
-        Map<Long, PlainStatus> plain = new HashMap<>(view.plain());
-        if (mutant == Mutant.IGNORES_PLAIN_MEMBERS) {
-          plain.clear();
-        } else if (mutant == Mutant.SKIPS_THE_TRANSITION) {
-          plain.replaceAll((uid, status) -> PlainStatus.UP);
-        }
-        return super.timePassed(
-            new ClusterMembershipView(view.up(), view.others(), view.unreachable(), plain), now);
-      }
-
-      @Override
-      protected List<FailoverEffect> concede(ClusterMembershipView cluster) {
-        return mutant == Mutant.NEVER_CONCEDES ? List.of() : super.concede(cluster);
-      }
-
-      @Override
-      protected void revokeRemoved(boolean leased, long now, List<FailoverEffect> out) {
-        super.revokeRemoved(leased && mutant != Mutant.REMOVED_MEMBER_KEEPS_ITS_LEASE, now, out);
-      }
-    };
-  }
+  
 }

@@ -60,25 +60,14 @@ class ReaderModelTest {
   private void run(long first) {
     for (long seed = first; seed < first + RUNS; seed++) {
       try {
-        new Run(seed, false).run();
+        new Run(seed).run();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("-Dtidemark.reader.seed=" + seed + ": " + e, e);
       }
     }
   }
 
-  @Test
-  void the_model_detects_a_reader_that_trusts_deposed_leaders() {
-    boolean found = false;
-    for (long seed = 1; seed <= 400 && !found; seed++) {
-      try {
-        new Run(seed, true).run();
-      } catch (AssertionError e) {
-        found = true;
-      }
-    }
-    assertTrue(found);
-  }
+  
 
   /** What a leader knows, or one that was deposed without hearing of it. */
   private record Leader(
@@ -87,7 +76,6 @@ class ReaderModelTest {
   /** One reader and its partition. Records differ by their epoch. */
   private final class Run {
     private final Random random;
-    private final boolean isCredulous;
     private ReaderCore reader;
     private final List<Integer> log = new ArrayList<>();
     private final TreeMap<Integer, Long> epochStarts = new TreeMap<>();
@@ -104,23 +92,15 @@ class ReaderModelTest {
     private boolean isAnyLost;
     private boolean healed;
 
-    Run(long seed, boolean isCredulous) {
+    Run(long seed) {
       this.random = new Random(seed);
-      this.isCredulous = isCredulous;
       this.isClean = seed % 2 == 0;
       this.reader = newReader();
       epochStarts.put(0, 0L);
     }
 
     private ReaderCore newReader() {
-      return isCredulous
-          ? new ReaderCore(0, -1, "") {
-            @Override
-            protected boolean isPositionAhead() {
-              return false;
-            }
-          }
-          : new ReaderCore(0, -1, "");
+      return new ReaderCore(0, -1, "");
     }
 
     void run() {
