@@ -27,7 +27,7 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Assertions;
 
-/** Invariants 2, 3 and 9 to 11 after each of many random steps. */
+/** Checks after each of many random steps that epochs never decrease, that the ISR and the ELR are well formed, and that their members have all committed records. */
 class ControllerInvariantsTest {
   private static final int BROKERS = 5;
   private static final int STEPS = 150;

@@ -32,7 +32,7 @@ final class ReplicaLogOracle {
     ends.put(broker, LOST);
   }
 
-  /** Invariants 2, 3 and 11; an unclean election starts another history. */
+  /** Checks that the members of the ISR and the ELR have all committed records. An unclean election starts another history. */
   void check(PartitionState state) {
     boolean leads = state.leader() != PartitionState.NO_LEADER;
     if (leads && state.recovering() && end(state.leader()) < trueHighWatermark) {

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** Invariant 13 and what it rests on, judged by an onlooker who sees all disks at once. */
+/** Checks, with a view of all disks, that the controller quorum has at most one leader in each epoch and never loses a committed record. */
 public final class QuorumInvariants {
   private final QuorumSimulation simulation;
   private final Map<Integer, UUID> leaders = new HashMap<>();

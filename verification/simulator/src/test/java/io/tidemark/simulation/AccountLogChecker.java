@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.LISTS_MATCH_STATE;
+import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LOST;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -25,9 +27,9 @@ import java.util.function.Predicate;
  * accounts, to compute the balances that every replica must have.
  *
  * <p>A backup or a failover can happen between any two batches, so each batch must be consistent by
- * itself. It must contain the outgoing messages of its events (invariant 46). Afterwards, each
+ * itself. It must contain the outgoing messages of its events. Afterwards, each
  * fully built list, which is an index such as "rich", must name exactly the accounts that meet its
- * condition (invariant 48).
+ * condition.
  */
 public final class AccountLogChecker {
   public final PartitionId partition;
@@ -60,7 +62,7 @@ public final class AccountLogChecker {
       read = batch.nextOffset();
       if (unwritten != 0) {
         throw new InvariantViolation(
-            "46", "%s lacks %s messages at %s".formatted(partition, unwritten, read));
+            MESSAGES_ARE_NOT_LOST, "%s lacks %s messages at %s".formatted(partition, unwritten, read));
       }
       filled.keySet().forEach(it -> checkList(it, List.copyOf(entriesOf(it)), "the log"));
     }
@@ -105,7 +107,7 @@ public final class AccountLogChecker {
             .toList();
     if (!expected.equals(found)) {
       throw new InvariantViolation(
-          "48",
+          LISTS_MATCH_STATE,
           "%s lists %s as '%s', but %s is committed at %s"
               .formatted(holder, found, list, balances, read));
     }

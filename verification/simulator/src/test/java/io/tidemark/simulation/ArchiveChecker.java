@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.archive.ArchiveListing;
@@ -44,7 +45,7 @@ import java.util.UUID;
 
 /**
  * Provides a simulation's object store, and checks that tiered storage and backups never lose
- * records that are still needed (invariant 26). Uploads may contain only committed records of
+ * records that are still needed. Uploads may contain only committed records of
  * finished transactions, and a replica normally must not delete or compact records before they are
  * uploaded.
  *
@@ -178,7 +179,7 @@ public final class ArchiveChecker implements Workload {
                               && it.firstSequence() < 0);
       if (batch.nextOffset() > checker.oracle().end() || !hasEnded) {
         throw new InvariantViolation(
-            "26",
+            ARCHIVE_KEEPS_NEEDED_RECORDS,
             "%s uploads offset %s, which is not stable".formatted(by.node, batch.baseOffset()));
       }
     }
@@ -239,7 +240,7 @@ public final class ArchiveChecker implements Workload {
     for (long offset = from; offset < end; offset++) {
       if (!partition.uploaded.contains(offset << 24 | log.epochs().epochAt(offset))) {
         throw new InvariantViolation(
-            "26",
+            ARCHIVE_KEEPS_NEEDED_RECORDS,
             "%s gives up offset %s of %s, which is not uploaded"
                 .formatted(replica.node, offset, replica.log));
       }
@@ -293,7 +294,7 @@ public final class ArchiveChecker implements Workload {
           new ObjectMergePolicy(2 + sim.random.below(3), 4_000, Long.MAX_VALUE));
     } catch (ObjectStoreException e) {
       if (e.isLost()) {
-        throw new InvariantViolation("26", "a merge fails: " + e.getMessage());
+        throw new InvariantViolation(ARCHIVE_KEEPS_NEEDED_RECORDS, "a merge fails: " + e.getMessage());
       }
     }
     for (ObjectName name : ArchiveListing.list(folderOf(id)).names()) {
@@ -390,7 +391,7 @@ public final class ArchiveChecker implements Workload {
       for (Noted noted : kept) {
         if (noted.isComplete && !restores(id, after, noted) && noted.mustStay()) {
           throw new InvariantViolation(
-              "26", "the backup %s is no longer in %s".formatted(noted.range, after));
+              ARCHIVE_KEEPS_NEEDED_RECORDS, "the backup %s is no longer in %s".formatted(noted.range, after));
         }
       }
     }
@@ -404,7 +405,7 @@ public final class ArchiveChecker implements Workload {
     }
     if (cover.start() > Math.max(noted.range.start(), of(id).deletedTo)) {
       throw new InvariantViolation(
-          "26", "the backup %s begins at %s".formatted(noted.range, cover.start()));
+          ARCHIVE_KEEPS_NEEDED_RECORDS, "the backup %s begins at %s".formatted(noted.range, cover.start()));
     }
     LogState log = LogState.EMPTY.apply(cover.firstEvent(folderOf(id)));
     List<RecordBatch> restored = new ArrayList<>();
@@ -422,7 +423,7 @@ public final class ArchiveChecker implements Workload {
         if (!next.isEmpty() && from < cover.end()) {
           var checked = FollowerLogRules.check(log, RecordBatches.join(next), Integer.MAX_VALUE);
           if (checked.problem() != null) {
-            throw new InvariantViolation("26", "%s in %s".formatted(checked.problem(), cover));
+            throw new InvariantViolation(ARCHIVE_KEEPS_NEEDED_RECORDS, "%s in %s".formatted(checked.problem(), cover));
           }
           log = log.apply(new LogEvent.BatchesAppended(checked.good(), 0));
           restored.addAll(next);
@@ -440,7 +441,7 @@ public final class ArchiveChecker implements Workload {
                 .equals(CompactedTopicModel.live(restored, cover.start()));
     if (!isSame || log.endOffset() != cover.end()) {
       throw new InvariantViolation(
-          "26", "%s gives another log than %s was".formatted(cover, noted.range));
+          ARCHIVE_KEEPS_NEEDED_RECORDS, "%s gives another log than %s was".formatted(cover, noted.range));
     }
     sim.coverage.count(cover.cleanedHighWatermark() == 0 ? "log-restored" : "base-restored");
     return true;
@@ -458,7 +459,7 @@ public final class ArchiveChecker implements Workload {
       while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {
         if (sim.now > end) {
           throw new InvariantViolation(
-              "26",
+              ARCHIVE_KEEPS_NEEDED_RECORDS,
               "the store never gets %s, but has %s"
                   .formatted(leaderOf(id).log, ArchiveListing.list(folderOf(id))));
         }

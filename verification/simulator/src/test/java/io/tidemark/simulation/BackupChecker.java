@@ -1,5 +1,8 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
+import static io.tidemark.simulation.engine.ClusterInvariant.BACKUP_SHOWS_ONE_INSTANT;
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Backup;
@@ -31,9 +34,8 @@ import java.util.UUID;
  *
  * <p>A backup must show all partitions at the same instant. To achieve this, the controller briefly
  * pauses commits on all leaders. This class records what is really committed when that pause ends,
- * and compares each backup manifest with it (invariant 25). It also checks that backups do not
- * expire early when wall clocks jump, and that every retained backup still has its objects
- * (invariant 26).
+ * and compares each backup manifest with it. It also checks that backups do not
+ * expire early when wall clocks jump, and that every retained backup still has its objects.
  */
 public final class BackupChecker implements Workload {
 
@@ -209,7 +211,7 @@ public final class BackupChecker implements Workload {
                 .orElseThrow(
                     () ->
                         new InvariantViolation(
-                            "25",
+                            BACKUP_SHOWS_ONE_INSTANT,
                             "%s has %s, but committed was %s"
                                 .formatted(
                                     backup,
@@ -231,7 +233,7 @@ public final class BackupChecker implements Workload {
                                       .get(id)
                                       .equals(it.partitions().get(id)))) {
                     throw new InvariantViolation(
-                        "25", "%s has %s as no earlier backup".formatted(backup, id));
+                        BACKUP_SHOWS_ONE_INSTANT, "%s has %s as no earlier backup".formatted(backup, id));
                   }
                 });
         sim.coverage.count("cut-written");
@@ -242,7 +244,7 @@ public final class BackupChecker implements Workload {
     long horizonMs = sim.now / MS - settings().retentionMs() * 8 / 10;
     if (written.size() > kept.size() && trueTimeOf(kept.get(0)) > horizonMs) {
       throw new InvariantViolation(
-          "26", "the backups before %s have expired early".formatted(kept.get(0)));
+          ARCHIVE_KEEPS_NEEDED_RECORDS, "the backups before %s have expired early".formatted(kept.get(0)));
     }
     kept.stream()
         .findFirst()
@@ -287,7 +289,7 @@ public final class BackupChecker implements Workload {
     }
     List<String> problems = await(new BackupTask(BackupTask.Kind.VERIFY, "")).check().problems();
     if (!problems.isEmpty()) {
-      throw new InvariantViolation("26", "a backup that is kept cannot be restored: " + problems);
+      throw new InvariantViolation(ARCHIVE_KEEPS_NEEDED_RECORDS, "a backup that is kept cannot be restored: " + problems);
     }
     if (written.size() > kept().size()) {
       sim.coverage.count("cut-expired");
@@ -340,7 +342,7 @@ public final class BackupChecker implements Workload {
       if (sim.faults.isHealed()
           && sim.now > Math.max(began, sim.faults.healedAt()) + sim.timeout()) {
         throw new InvariantViolation(
-            "15",
+            CLUSTER_RECOVERS,
             "%s never ends: %s in %s"
                 .formatted(task.kind(), last[0], sim.invariants.image().partitions()));
       }

@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.QUERIES_ARE_CONSISTENT;
+import static io.tidemark.simulation.engine.ClusterInvariant.REPLIES_MATCH_LOG;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
@@ -24,8 +26,8 @@ import java.util.TreeMap;
  * machines, and compares every result with the committed log ({@link MachineHistory}).
  *
  * <p>A command's reply must match what was committed, and a command that is reported as not
- * executed must never appear in the log (invariant 41). A read must return a committed state that
- * is recent enough for its consistency level (invariant 42).
+ * executed must never appear in the log. A read must return a committed state that
+ * is recent enough for its consistency level.
  */
 public final class CheckedMachineClient extends SimulatedMachineSession {
   /** A command, read or watch request, and its result once that has arrived. */
@@ -188,7 +190,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   private void checkRevision(Call call, long revision) {
     if (revision <= call.earlierRevision) {
       throw new InvariantViolation(
-          "41", "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
+          REPLIES_MATCH_LOG, "%s got revision %s after %s".formatted(call, revision, call.earlierRevision));
     }
     checker.revisions.merge(call.id, revision, Math::max);
   }
@@ -209,7 +211,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
         && (isRefused || error == null)
         && !checker.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
       throw new InvariantViolation(
-          "41",
+          REPLIES_MATCH_LOG,
           call
               + (isRefused ? " was refused, but is a retry" : " got the reply of another command"));
     }
@@ -235,7 +237,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     }
     if (!isRight || call.position > history.end()) {
       throw new InvariantViolation(
-          call.kind == OperationKind.COMMAND ? "41" : "42",
+          call.kind == OperationKind.COMMAND ? REPLIES_MATCH_LOG : QUERIES_ARE_CONSISTENT,
           "%s got '%s' at %s; it began at %s, and '%s' is committed at %s"
               .formatted(
                   call,
@@ -253,7 +255,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   void checkFailedCommandsDidNotRun() {
     for (Call call : notRun) {
       if (checker.history(call.id).stateAfter(call.text.split(" ")[1]) != null) {
-        throw new InvariantViolation("41", call + " has run, although its result says otherwise");
+        throw new InvariantViolation(REPLIES_MATCH_LOG, call + " has run, although its result says otherwise");
       }
     }
   }

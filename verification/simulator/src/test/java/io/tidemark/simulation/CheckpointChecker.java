@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_INDEX_MATCHES_LOG;
+import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
@@ -28,7 +30,7 @@ import java.util.UUID;
 
 /**
  * Checks that a replica which starts from a checkpoint has the same state as if it had replayed its
- * whole, uncompacted log (invariants 43 and 63). A checkpoint is a local file with the in-memory
+ * whole, uncompacted log. A checkpoint is a local file with the in-memory
  * indexes of a partition of state machines or of the entity journal.
  *
  * <p>The check reads the indexes by reflection, because comparing two checkpoints would miss
@@ -66,7 +68,7 @@ final class CheckpointChecker {
             (name, expected) -> {
               if (!Objects.equals(expected, found.get(name))) {
                 throw new InvariantViolation(
-                    full instanceof MachineHost ? "43" : "63",
+                    full instanceof MachineHost ? STATE_MACHINE_REPLICAS_AGREE : JOURNAL_INDEX_MATCHES_LOG,
                     "%s has %s for %s after its checkpoint, but a full load has %s"
                         .formatted(standby.broker.node(), found.get(name), name, expected));
               }

@@ -1,5 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_ALTERS_NO_RECORD;
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_FINISHES;
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_KEEPS_LATEST_VALUES;
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_KEEPS_PRODUCER_STATE;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.producer.SimProducer;
@@ -34,8 +38,7 @@ import java.util.function.LongFunction;
  * batches that a replica serves.
  *
  * <p>The latest values, the offsets and leader epochs, and the producers' sequence numbers must
- * survive (invariants 21 to 23). After the faults end, every compaction pass must finish (invariant
- * 24). The class also requests passes at random times.
+ * survive. After the faults end, every compaction pass must finish. The class also requests passes at random times.
  */
 public final class CompactionChecker implements Workload {
   private final Simulation sim;
@@ -156,14 +159,14 @@ public final class CompactionChecker implements Workload {
     }
     if (next != state.endOffset()) {
       throw new InvariantViolation(
-          "22", "%s serves no batch for offset %s of %s".formatted(holder, next, log));
+          COMPACTION_ALTERS_NO_RECORD, "%s serves no batch for offset %s of %s".formatted(holder, next, log));
     }
     List<RecordBatch> originals = log.batches().stream().map(SimulatedBatch::batch).toList();
     List<Long> expected = CompactedTopicModel.live(originals, start);
     List<Long> found = CompactedTopicModel.live(served, start);
     if (!expected.equals(found)) {
       throw new InvariantViolation(
-          "21",
+          COMPACTION_KEEPS_LATEST_VALUES,
           "%s has the values at %s, but those at %s were written last: %s"
               .formatted(holder, found, expected, log));
     }
@@ -188,7 +191,7 @@ public final class CompactionChecker implements Workload {
       SimulatedBatch original = written.apply(offset);
       if (original == null || original.epoch() != batch.leaderEpoch()) {
         throw new InvariantViolation(
-            "22",
+            COMPACTION_ALTERS_NO_RECORD,
             "%s has epoch %s at offset %s, where %s was written"
                 .formatted(holder, batch.leaderEpoch(), offset, original));
       }
@@ -200,7 +203,7 @@ public final class CompactionChecker implements Workload {
       if (record.offset() >= from
           && !written.apply(record.offset()).batch().records().contains(record)) {
         throw new InvariantViolation(
-            "22", "%s has another record at offset %s".formatted(holder, record.offset()));
+            COMPACTION_ALTERS_NO_RECORD, "%s has another record at offset %s".formatted(holder, record.offset()));
       }
     }
   }
@@ -214,7 +217,7 @@ public final class CompactionChecker implements Workload {
     List<Object> known = summaryOf(log.state().producers());
     if (!summaryOf(all).equals(known)) {
       throw new InvariantViolation(
-          "23",
+          COMPACTION_KEEPS_PRODUCER_STATE,
           "%s knows the producers %s, but %s was written: %s"
               .formatted(holder, known, summaryOf(all), log));
     }
@@ -235,7 +238,7 @@ public final class CompactionChecker implements Workload {
         last, new TreeMap<>(transactions.markers()), new TreeMap<>(transactions.open()).keySet());
   }
 
-  /** Invariant 24: every pass ends, and with a maximum lag every log loses all dead records. */
+  /** Checks that every pass ends, and that with a maximum lag every log loses all dead records. */
   @Override
   public void atRest() {
     long end = sim.now + sim.timeout();
@@ -254,7 +257,7 @@ public final class CompactionChecker implements Workload {
           reached = Math.max(reached, firstDirty);
           if (sim.now > end) {
             throw new InvariantViolation(
-                "24", "%s never finishes cleaning %s".formatted(node, node.log(id)));
+                COMPACTION_FINISHES, "%s never finishes cleaning %s".formatted(node, node.log(id)));
           }
           for (long until = sim.now + 100 * MS; sim.now < until; ) {
             sim.step();

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_END;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.consumer.GroupMemberCore;
@@ -310,7 +311,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
         "transaction-" + result.getClass().getSimpleName() + (error == null ? "" : "-" + error));
     if ((error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.INVALID_PRODUCER_ID_MAPPING)
         && !sim.transactions.mayHaveLostState()) {
-      throw new InvariantViolation("19", "a producer that keeps the rules was ended: " + result);
+      throw new InvariantViolation(TRANSACTIONS_END, "a producer that keeps the rules was ended: " + result);
     }
     if (attempt != null) {
       attempt.ended(result);

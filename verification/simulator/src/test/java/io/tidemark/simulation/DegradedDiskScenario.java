@@ -1,5 +1,8 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.DEGRADED_DISK_DELAY_IS_BOUNDED;
+import static io.tidemark.simulation.engine.ClusterInvariant.DEGRADED_DISK_KEEPS_MIN_ISR;
+import static io.tidemark.simulation.engine.ClusterInvariant.ISR_DOES_NOT_FLAP;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.metadata.MetadataImage;
@@ -20,9 +23,9 @@ import java.util.function.BooleanSupplier;
  * hang or fill up, or when nodes pause. It injects a single fault into a healthy cluster, because
  * the time limits do not hold for combinations of faults.
  *
- * <p>The in-sync replicas (ISR) must not needlessly fall below their minimum (invariant 31), writes
- * may wait only for a limited time (32), and the ISR may shrink only as often as the fault
- * justifies (33).
+ * <p>The in-sync replicas (ISR) must not needlessly fall below their minimum, writes
+ * may wait only for a limited time, and the ISR may shrink only as often as the fault
+ * justifies.
  */
 final class DegradedDiskScenario {
   static final long FOLLOWER_WAIT = 1_000 * MS;
@@ -201,7 +204,7 @@ final class DegradedDiskScenario {
           && hasSpareReplica()
           && image().partition(partition).leader() == sick.id) {
         throw new InvariantViolation(
-            "32", "%s still leads %s with a slow disk".formatted(sick, partition));
+            DEGRADED_DISK_DELAY_IS_BOUNDED, "%s still leads %s with a slow disk".formatted(sick, partition));
       }
     }
   }
@@ -214,7 +217,7 @@ final class DegradedDiskScenario {
     long end = sim.now + Simulation.TIMEOUT;
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation("32", what + " does not end");
+        throw new InvariantViolation(DEGRADED_DISK_DELAY_IS_BOUNDED, what + " does not end");
       }
       step();
     }
@@ -242,7 +245,7 @@ final class DegradedDiskScenario {
     for (WriteLatencyProbe writer : writers) {
       if (writer.longestWait() > boundFor(writer.partition)) {
         throw new InvariantViolation(
-            "32",
+            DEGRADED_DISK_DELAY_IS_BOUNDED,
             "a write to %s has waited for %s ms (%s: %s)"
                 .formatted(writer.partition, writer.longestWait() / MS, sick, kind));
       }
@@ -263,7 +266,7 @@ final class DegradedDiskScenario {
   private void noNodeIsFenced() {
     for (SimulatedNode node : sim.nodes()) {
       if (image().brokers().get(node.id).fenced() && !(kind == Kind.SUSPENDED && node == sick)) {
-        throw new InvariantViolation("32", "%s is fenced (%s: %s)".formatted(node, sick, kind));
+        throw new InvariantViolation(DEGRADED_DISK_DELAY_IS_BOUNDED, "%s is fenced (%s: %s)".formatted(node, sick, kind));
       }
     }
   }
@@ -282,7 +285,7 @@ final class DegradedDiskScenario {
             || (kind == Kind.HANGS && was.leader() == sick.id);
     if (now.isr().size() < sim.shape.topics().get(0).minInsync() && !mustLeave) {
       throw new InvariantViolation(
-          "31", "%s went below min ISR: %s (%s: %s)".formatted(partition, now, sick, kind));
+          DEGRADED_DISK_KEEPS_MIN_ISR, "%s went below min ISR: %s (%s: %s)".formatted(partition, now, sick, kind));
     }
     boolean followsPausedNode = kind == Kind.LEADER_PAUSES && was.leader() != sick.id;
     sim.coverage.count(
@@ -296,7 +299,7 @@ final class DegradedDiskScenario {
     int allowed = (followsPausedNode ? Kind.LONG_PAUSES : kind).shrinks;
     if (!isRetried && count > allowed) {
       throw new InvariantViolation(
-          "33",
+          ISR_DOES_NOT_FLAP,
           "the ISR of %s has shrunk %s times (%s: %s)".formatted(partition, count, sick, kind));
     }
   }
@@ -305,7 +308,7 @@ final class DegradedDiskScenario {
     boolean works = kind != Kind.SUSPENDED && kind != Kind.FULL && kind != Kind.ALL_FULL;
     if (works && image().partition(partition).leader() == PartitionState.NO_LEADER) {
       throw new InvariantViolation(
-          "31", "the last replica of %s is offline (%s: %s)".formatted(partition, sick, kind));
+          DEGRADED_DISK_KEEPS_MIN_ISR, "the last replica of %s is offline (%s: %s)".formatted(partition, sick, kind));
     }
   }
 }

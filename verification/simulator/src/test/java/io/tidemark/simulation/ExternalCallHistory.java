@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.EXTERNAL_CALLS_HAVE_ONE_OUTCOME;
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
@@ -20,12 +21,12 @@ import java.util.UUID;
 
 /**
  * Checks that every call from the simulator's bank accounts ({@link AccountMachine}) to an external
- * service ends in exactly one result, failure or explicit cancellation (invariant 47).
+ * service ends in exactly one result, failure or explicit cancellation.
  *
  * <p>The committed log has two views of a call. The account's events show what the state machine
  * has requested and learned, and the call's own records show what Tidemark has done. Both must
  * agree after every batch. A call that never ends remains in {@link #open}, and is reported at the
- * end of the run (invariant 49).
+ * end of the run.
  */
 final class ExternalCallHistory {
   private record Stored(AccountPosting call, TimerRecord record) {}
@@ -161,7 +162,7 @@ final class ExternalCallHistory {
 
   private static void require(boolean holds, String message, Object... arguments) {
     if (!holds) {
-      throw new InvariantViolation("47", message.formatted(arguments));
+      throw new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, message.formatted(arguments));
     }
   }
 }

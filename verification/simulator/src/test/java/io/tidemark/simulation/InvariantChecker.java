@@ -1,5 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.ONE_LEADER_PER_EPOCH;
+import static io.tidemark.simulation.engine.ClusterInvariant.ONLY_ACTIVE_NODES_GET_REPLICAS;
+import static io.tidemark.simulation.engine.ClusterInvariant.REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE;
+import static io.tidemark.simulation.engine.ClusterInvariant.STALE_DIRECTORY_IS_DETECTED;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -12,7 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Checks the safety of replication and metadata in a simulation, against the numbered invariants in
+ * Checks the safety of replication and metadata in a simulation, against the invariants in
  * {@code docs/internals/protocol.md}. Unlike any node, it sees all disks and processes at once, and
  * so always knows what is committed.
  *
@@ -82,7 +86,7 @@ public final class InvariantChecker {
       NodeState.Mode mode = image.nodes().of(node).mode();
       if (mode != NodeState.Mode.ACTIVE && (before == null || !before.replicas().contains(node))) {
         throw new InvariantViolation(
-            "51", "node %s is %s, and gets a replica: %s".formatted(node, mode, after));
+            ONLY_ACTIVE_NODES_GET_REPLICAS, "node %s is %s, and gets a replica: %s".formatted(node, mode, after));
       }
     }
   }
@@ -122,13 +126,13 @@ public final class InvariantChecker {
 
   private void brokerChanged(SimulatedNode node, RegisteredBroker before, RegisteredBroker broker) {
     if (before != null && broker.epoch() < before.epoch()) {
-      throw new InvariantViolation("9", "the epoch of broker %s went back".formatted(node.id));
+      throw new InvariantViolation(ONE_LEADER_PER_EPOCH, "the epoch of broker %s went back".formatted(node.id));
     }
     if (node.isOldCopy
         && node.isUp()
         && broker.eligible()
         && broker.incarnation().equals(node.broker().core().incarnation())) {
-      throw new InvariantViolation("50", node + " is in service on an old copy of its directory");
+      throw new InvariantViolation(STALE_DIRECTORY_IS_DETECTED, node + " is in service on an old copy of its directory");
     }
     sim.coverage.count(broker.fenced() ? "broker-fenced" : "broker-unfenced");
     if (before != null && before.epoch() == broker.epoch()) {
@@ -150,7 +154,7 @@ public final class InvariantChecker {
     PartitionState state = image.partition(id);
     if (state.isr().contains(node.id) || state.elr().contains(node.id)) {
       throw new InvariantViolation(
-          "11", "%s may have lost records and is in sync in %s".formatted(node, state));
+          REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE, "%s may have lost records and is in sync in %s".formatted(node, state));
     }
   }
 

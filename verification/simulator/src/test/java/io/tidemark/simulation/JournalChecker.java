@@ -1,5 +1,8 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_INDEX_MATCHES_LOG;
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_RECOVERS;
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_RESPONSES_MATCH_LOG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
@@ -28,8 +31,8 @@ import java.util.stream.Stream;
  * three {@link SimulatedEntities} that compete for the same persistence IDs, and provides the
  * {@link JournalHistory} against which they check their results.
  *
- * <p>After the faults end, it checks that no rejected write was committed (invariant 61), that
- * every replica's index matches the log (63), and that entities can recover and write again (65).
+ * <p>After the faults end, it checks that no rejected write was committed, that
+ * every replica's index matches the log, and that entities can recover and write again.
  */
 public final class JournalChecker implements Workload {
   /** The last one is in another partition, if the topic has two. */
@@ -112,7 +115,7 @@ public final class JournalChecker implements Workload {
     return sim.invariants.image().partition(partition(journalPartition));
   }
 
-  /** Invariant 65: after healing all calls end, and all replicas and the outbox catch up. */
+  /** Describes what still has to recover: a request, a replica or the outbox. Null if nothing does. */
   @Override
   public String missing() {
     for (int i = 0; i < sim.shape.topic(TopicName.JOURNAL).partitions(); i++) {
@@ -155,7 +158,7 @@ public final class JournalChecker implements Workload {
     }
   }
 
-  /** Each index equals the log (invariant 63). */
+  /** Checks that each replica's index matches the log. */
   @Override
   public void atRest() {
     until(() -> missing() == null);
@@ -166,7 +169,7 @@ public final class JournalChecker implements Workload {
         (text, id) -> {
           if (history(id).offsetOf(text) != null) {
             throw new InvariantViolation(
-                "61", text + " was refused or missed by a recovery, but is committed");
+                JOURNAL_RESPONSES_MATCH_LOG, text + " was refused or missed by a recovery, but is committed");
           }
         });
   }
@@ -201,7 +204,7 @@ public final class JournalChecker implements Workload {
                 StreamHead found = JournalCommand.Result.decode(answer).head();
                 if (!found.equals(expected)) {
                   throw new InvariantViolation(
-                      "63",
+                      JOURNAL_INDEX_MATCHES_LOG,
                       "broker %s has %s for %s, not %s"
                           .formatted(replica, found, id.key(), expected));
                 }
@@ -216,7 +219,7 @@ public final class JournalChecker implements Workload {
     try {
       return call.join();
     } catch (CompletionException e) {
-      throw new InvariantViolation("65", "a call failed without a fault: " + e.getCause(), e);
+      throw new InvariantViolation(JOURNAL_RECOVERS, "a call failed without a fault: " + e.getCause(), e);
     }
   }
 
@@ -224,7 +227,7 @@ public final class JournalChecker implements Workload {
     long end = sim.now + sim.timeout();
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation("65", "the journal does not get there: " + missing());
+        throw new InvariantViolation(JOURNAL_RECOVERS, "the journal does not get there: " + missing());
       }
       sim.step();
     }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_WRITES_ONCE_IN_ORDER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -31,7 +32,7 @@ import java.util.TreeSet;
  *
  * <p>It replays the uncompacted records in order and ignores the journal's indexes and compaction
  * headers, so that it does not share their bugs. It also checks that no write is stored twice and
- * that sequence numbers have no unexplained gaps (invariant 60).
+ * that sequence numbers have no unexplained gaps.
  */
 public final class JournalHistory {
   /**
@@ -173,7 +174,7 @@ public final class JournalHistory {
       Map<Long, String> items) {
     if (number != expected || !text.isEmpty() && offsetsByText.put(text, record.offset()) != null) {
       throw new InvariantViolation(
-          "60",
+          JOURNAL_WRITES_ONCE_IN_ORDER,
           "%s has '%s' as number %s at offset %s: it is repeated, or %s was next"
               .formatted(id.key(), text, number, record.offset(), expected));
     }

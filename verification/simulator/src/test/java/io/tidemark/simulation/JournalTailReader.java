@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.OUTBOX_MISSES_NO_WRITE;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.entityjournal.IndexKey;
@@ -20,8 +21,7 @@ import java.util.concurrent.CompletableFuture;
  * position, so that unread events are kept.
  *
  * <p>It must see every write after its first limit, even if the entity has since deleted those
- * events, except for the writes of entities that were purged, that is, completely erased (invariant
- * 64).
+ * events, except for the writes of entities that were purged, that is, completely erased.
  */
 public final class JournalTailReader {
   private final Simulation sim;
@@ -83,14 +83,14 @@ public final class JournalTailReader {
 
   private void take(ScanPage page) {
     if (page.diverges()) {
-      throw new InvariantViolation("64", "a replica denies the position " + position);
+      throw new InvariantViolation(OUTBOX_MISSES_NO_WRITE, "a replica denies the position " + position);
     }
     for (long write :
         history().writesIn(Math.max(position.offset(), heldSince), page.next().offset())) {
       boolean isFound = page.entries().stream().anyMatch(it -> it.offset() == write);
       if (isFound == history().isPurged(write, page.end().offset())) {
         throw new InvariantViolation(
-            "64",
+            OUTBOX_MISSES_NO_WRITE,
             "the outbox has %s write at %s"
                 .formatted(isFound ? "got the purged" : "missed the", write));
       }

@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
+import static io.tidemark.simulation.engine.ClusterInvariant.HEALTHY_NODES_STAY_UP;
 import static io.tidemark.simulation.SimulatedLeaseHolder.STABLE;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -24,7 +26,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>This class injects one {@link Episode} at a time, such as a broken link between two nodes, so
  * it knows which nodes are affected. No other node may shut down, and a broken link may cost only
- * one of its two nodes (invariant 16b).
+ * one of its two nodes.
  */
 public final class LinkFaults {
   /**
@@ -106,7 +108,7 @@ public final class LinkFaults {
   void ends(SimulatedNode node) {
     if (!sick.contains(node) || mayEnd-- <= 0) {
       throw new InvariantViolation(
-          "16b", "%s is healthy, and ends after %s".formatted(node, episode));
+          HEALTHY_NODES_STAY_UP, "%s is healthy, and ends after %s".formatted(node, episode));
     }
     sim.faults.crash(node, false, random);
   }
@@ -158,7 +160,7 @@ public final class LinkFaults {
     while (sim.now < until + STABLE) {
       sim.step();
       if (sim.invariants.image().brokers().values().stream().anyMatch(RegisteredBroker::fenced)) {
-        throw new InvariantViolation("16b", "a healthy node is fenced after a pause of all nodes");
+        throw new InvariantViolation(HEALTHY_NODES_STAY_UP, "a healthy node is fenced after a pause of all nodes");
       }
     }
   }
@@ -254,7 +256,7 @@ public final class LinkFaults {
     long end = sim.now + 10 * STABLE;
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation("15", "not true after %s: %s".formatted(episode, what));
+        throw new InvariantViolation(CLUSTER_RECOVERS, "not true after %s: %s".formatted(episode, what));
       }
       pass(100 * MS);
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Decides whether a simulated cluster has recovered after fault injection has ended (invariant 15).
+ * Decides whether a simulated cluster has recovered after fault injection has ended.
  * The safety checks alone would accept a cluster that is stuck forever.
  *
  * <p>Recovery means that there is an active controller, all surviving brokers are in service with

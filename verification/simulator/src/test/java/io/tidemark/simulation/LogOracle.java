@@ -1,5 +1,12 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.COMMITTED_ON_ALL_IN_SYNC_REPLICAS;
+import static io.tidemark.simulation.engine.ClusterInvariant.HIGH_WATERMARK_IS_VALID;
+import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_EPOCHS_MATCH_BATCHES;
+import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
+import static io.tidemark.simulation.engine.ClusterInvariant.LOGS_MATCH;
+import static io.tidemark.simulation.engine.ClusterInvariant.PRODUCERS_ARE_IDEMPOTENT;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.SimulatedBatch;
@@ -93,7 +100,7 @@ final class LogOracle {
 
   /** Records the log's batches below the high watermark as committed. */
   void commit(SimulatedLog log, long highWatermark) {
-    verify(log, end, "1", log.partition());
+    verify(log, end, COMMITTED_ON_ALL_IN_SYNC_REPLICAS, log.partition());
     for (int index = log.indexOf(end); index < log.batches().size(); index++) {
       SimulatedBatch batch = log.batches().get(index);
       if (batch.end() > highWatermark) {
@@ -101,7 +108,7 @@ final class LogOracle {
       }
       if (batch.base() > end) {
         throw new InvariantViolation(
-            "3", "nothing is at offset " + end + ", and it is committed: " + log);
+            LEADER_IS_COMPLETE, "nothing is at offset " + end + ", and it is committed: " + log);
       }
       inOrder(batch);
       committed.add(batch);
@@ -109,7 +116,7 @@ final class LogOracle {
     }
     if (end < highWatermark) {
       throw new InvariantViolation(
-          "7", "committed up to %s, but the log is %s".formatted(highWatermark, log));
+          HIGH_WATERMARK_IS_VALID, "committed up to %s, but the log is %s".formatted(highWatermark, log));
     }
     log.verified = end;
   }
@@ -127,7 +134,7 @@ final class LogOracle {
     long expected = last.lastSequence() + 1;
     if (batch.firstSequence() != expected) {
       throw new InvariantViolation(
-          "14",
+          PRODUCERS_ARE_IDEMPOTENT,
           "producer %s wrote sequence %s at offset %s, where %s is next"
               .formatted(batch.producerId(), batch.firstSequence(), batch.base(), expected));
     }
@@ -165,7 +172,7 @@ final class LogOracle {
   }
 
   /** Checks that the log contains all committed batches between its start offset and the limit. */
-  void verify(SimulatedLog log, long limit, String invariant, Object holder) {
+  void verify(SimulatedLog log, long limit, ClusterInvariant invariant, Object holder) {
     long to = Math.min(limit, end);
     long from = Math.max(log.verified, log.state().startOffset());
     if (from >= to) {
@@ -209,7 +216,7 @@ final class LogOracle {
       int known = log.state().epochs().epochAt(Math.max(batch.base(), log.state().startOffset()));
       if (known != batch.epoch()) {
         throw new InvariantViolation(
-            "12", "%s has %s, its epochs say %s: %s".formatted(holder, batch, known, log));
+            LEADER_EPOCHS_MATCH_BATCHES, "%s has %s, its epochs say %s: %s".formatted(holder, batch, known, log));
       }
       if (batch.chain() == 0) {
         continue;
@@ -217,7 +224,7 @@ final class LogOracle {
       Long before = chains.putIfAbsent(batch.base() << 32 | batch.epoch(), batch.chain());
       if (before != null && before != batch.chain()) {
         throw new InvariantViolation(
-            "4", "%s has another log up to %s than others have".formatted(holder, batch));
+            LOGS_MATCH, "%s has another log up to %s than others have".formatted(holder, batch));
       }
     }
   }

@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINES_RECOVER;
+import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
@@ -35,8 +37,8 @@ import java.util.stream.Stream;
  * their results.
  *
  * <p>The class itself checks that every replica has the committed state and respects its limit of
- * state machines in memory (invariant 43). After the faults end, all requests must complete, all
- * timers must fire, and new commands must succeed (invariant 44).
+ * state machines in memory. After the faults end, all requests must complete, all
+ * timers must fire, and new commands must succeed.
  */
 public final class MachineChecker implements Workload {
   public static final String TOPIC = TopicName.MACHINES + "tags";
@@ -164,18 +166,17 @@ public final class MachineChecker implements Workload {
   }
 
   /**
-   * Checks that a replica has neither diverged nor too many state machines in memory (invariant
-   * 43).
+   * Checks that a replica has neither diverged nor too many state machines in memory.
    */
   void ticked(SimulatedNode node, StandbyStatus status) {
     MachinesStatus machines = (MachinesStatus) status.state();
     if (machines.divergences() > 0) {
       throw new InvariantViolation(
-          "43", "%s has diverged: %s".formatted(node, machines.problems()));
+          STATE_MACHINE_REPLICAS_AGREE, "%s has diverged: %s".formatted(node, machines.problems()));
     }
     if (machines.inMemory() > settings.maxInMemory()) {
       throw new InvariantViolation(
-          "43", "%s has %s machines in its heap".formatted(node, machines.inMemory()));
+          STATE_MACHINE_REPLICAS_AGREE, "%s has %s machines in its heap".formatted(node, machines.inMemory()));
     }
     if (machines.parked() > 0) {
       sim.coverage.count("timer-parked");
@@ -192,7 +193,7 @@ public final class MachineChecker implements Workload {
     return IntStream.range(0, MACHINES).mapToObj(it -> "m" + it);
   }
 
-  /** Invariant 44: after healing all calls end, all timers fire, and all standbys are loaded. */
+  /** Describes what still has to finish: a request, a timer or a standby's load. Null if nothing does. */
   @Override
   public String missing() {
     for (String id : ids().filter(this::hasLeader).toList()) {
@@ -251,7 +252,7 @@ public final class MachineChecker implements Workload {
         Payload state = answers.get(0) == null ? null : MachineReply.decode(answers.get(0)).value();
         if (state == null || !CommandRecordingMachine.text(state).equals(history(id).stateOf(id))) {
           throw new InvariantViolation(
-              "43",
+              STATE_MACHINE_REPLICAS_AGREE,
               "%s has '%s' for %s, but '%s' is committed"
                   .formatted(
                       sim.node(replica),
@@ -275,7 +276,7 @@ public final class MachineChecker implements Workload {
       until(probe::hasEnded);
       if (probe.error != null) {
         throw new InvariantViolation(
-            "44", "%s failed after healing: %s".formatted(probe, probe.error));
+            STATE_MACHINES_RECOVER, "%s failed after healing: %s".formatted(probe, probe.error));
       }
     }
   }
@@ -284,7 +285,7 @@ public final class MachineChecker implements Workload {
     long end = sim.now + sim.timeout();
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
-        throw new InvariantViolation("44", "the machines do not get there: " + missing());
+        throw new InvariantViolation(STATE_MACHINES_RECOVER, "the machines do not get there: " + missing());
       }
       sim.step();
     }

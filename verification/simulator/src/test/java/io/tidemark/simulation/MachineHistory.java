@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.COMMANDS_RUN_ONCE_IN_ORDER;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -19,7 +20,7 @@ import java.util.TreeMap;
  * code with Tidemark's state machine runtime, so that it cannot share its bugs.
  *
  * <p>While replaying, it checks that no command or timer runs twice, and that each client's
- * commands run in the order in which they were sent (invariant 40).
+ * commands run in the order in which they were sent.
  */
 public final class MachineHistory {
   /** A machine's state from an offset on. */
@@ -96,7 +97,7 @@ public final class MachineHistory {
 
   private static void require(boolean holds, String event, String otherwise) {
     if (!holds) {
-      throw new InvariantViolation("40", "'%s' %s".formatted(event, otherwise));
+      throw new InvariantViolation(COMMANDS_RUN_ONCE_IN_ORDER, "'%s' %s".formatted(event, otherwise));
     }
   }
 

@@ -1,5 +1,15 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.COMMITTED_ON_ALL_IN_SYNC_REPLICAS;
+import static io.tidemark.simulation.engine.ClusterInvariant.ELECTABLE_REPLICAS_ARE_COMPLETE;
+import static io.tidemark.simulation.engine.ClusterInvariant.HIGH_WATERMARK_IS_VALID;
+import static io.tidemark.simulation.engine.ClusterInvariant.ISR_IS_WELL_FORMED;
+import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_EPOCHS_MATCH_BATCHES;
+import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
+import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_WAITS_FOR_CONTROLLERS_ISR;
+import static io.tidemark.simulation.engine.ClusterInvariant.LOGS_MATCH;
+import static io.tidemark.simulation.engine.ClusterInvariant.ONE_LEADER_PER_EPOCH;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
@@ -107,7 +117,7 @@ final class PartitionChecker {
         beginsToLead(replica, epoch);
       } else if (leads && highWatermark < seen.highWatermark) {
         throw new InvariantViolation(
-            "7",
+            HIGH_WATERMARK_IS_VALID,
             "%s leads epoch %s, and its high watermark went back from %s to %s"
                 .formatted(replica.node, epoch, seen.highWatermark, highWatermark));
       }
@@ -137,7 +147,7 @@ final class PartitionChecker {
               || (epochs.get(i - 1).epoch() < entry.epoch()
                   && epochs.get(i - 1).startOffset() < entry.startOffset());
       if (!inLog || !increasing) {
-        throw new InvariantViolation("12", "%s has epochs %s".formatted(replica.node, replica.log));
+        throw new InvariantViolation(LEADER_EPOCHS_MATCH_BATCHES, "%s has epochs %s".formatted(replica.node, replica.log));
       }
     }
   }
@@ -146,7 +156,7 @@ final class PartitionChecker {
     SimulatedReplica other = leaders.putIfAbsent(epoch, replica);
     if (other != null && other != replica) {
       throw new InvariantViolation(
-          "9",
+          ONE_LEADER_PER_EPOCH,
           "%s leads epoch %s, which %s led%s"
               .formatted(
                   replica.node,
@@ -170,7 +180,7 @@ final class PartitionChecker {
     long hw = core.highWatermark();
     if (hw < core.log().startOffset() || hw > core.log().endOffset()) {
       throw new InvariantViolation(
-          "7",
+          HIGH_WATERMARK_IS_VALID,
           "%s has high watermark %s and a log of [%s, %s)"
               .formatted(replica.node, hw, core.log().startOffset(), core.log().endOffset()));
     }
@@ -180,9 +190,9 @@ final class PartitionChecker {
     if (isJoined(replica)) {
       if (leads && highWatermark > oracle.end()) {
         oracle.commit(replica.log, highWatermark);
-        membersHoldAll("1");
+        membersHoldAll(COMMITTED_ON_ALL_IN_SYNC_REPLICAS);
       } else {
-        oracle.verify(replica.log, highWatermark, "4", replica.node);
+        oracle.verify(replica.log, highWatermark, LOGS_MATCH, replica.node);
       }
     }
     if (state == null) {
@@ -190,20 +200,20 @@ final class PartitionChecker {
     }
     int node = replica.node.id;
     if (leads && state.leader() == node && replica.core().leaderEpoch() == state.leaderEpoch()) {
-      holdsAll(replica.node, "3");
+      holdsAll(replica.node, LEADER_IS_COMPLETE);
     } else if (state.isr().contains(node) || state.elr().contains(node)) {
-      holdsAll(replica.node, "2");
+      holdsAll(replica.node, ELECTABLE_REPLICAS_ARE_COMPLETE);
     }
   }
 
-  private void membersHoldAll(String invariant) {
+  private void membersHoldAll(ClusterInvariant invariant) {
     if (state != null && !undecided) {
       state.isr().forEach(member -> holdsAll(sim.node(member), invariant));
       state.elr().forEach(member -> holdsAll(sim.node(member), invariant));
     }
   }
 
-  private void holdsAll(SimulatedNode node, String invariant) {
+  private void holdsAll(SimulatedNode node, ClusterInvariant invariant) {
     boolean isKnownToLack =
         node.hasLost()
             || node.removed().contains(id)
@@ -215,14 +225,14 @@ final class PartitionChecker {
 
   boolean hasCommittedRecords(SimulatedNode node) {
     try {
-      verifyCommittedRecords(node, "3");
+      verifyCommittedRecords(node, LEADER_IS_COMPLETE);
       return true;
     } catch (InvariantViolation missing) {
       return false;
     }
   }
 
-  private void verifyCommittedRecords(SimulatedNode node, String invariant) {
+  private void verifyCommittedRecords(SimulatedNode node, ClusterInvariant invariant) {
     SimulatedLog log = node.log(id);
     long end = log == null ? 0 : log.state().endOffset();
     if (end < oracle.end()) {
@@ -253,7 +263,7 @@ final class PartitionChecker {
     for (int member : state.isr()) {
       if (!SimReplica.isInMaximalIsr(core, member)) {
         throw new InvariantViolation(
-            "5", "%s leads and does not wait for %s: %s".formatted(replica.node, member, state));
+            LEADER_WAITS_FOR_CONTROLLERS_ISR, "%s leads and does not wait for %s: %s".formatted(replica.node, member, state));
       }
     }
     if (!SimReplica.isIsrPending(core)
@@ -261,7 +271,7 @@ final class PartitionChecker {
       for (int id : state.replicas()) {
         if (SimReplica.isInMaximalIsr(core, id) && !state.isr().contains(id)) {
           throw new InvariantViolation(
-              "5", "%s leads and waits for %s: %s".formatted(replica.node, id, state));
+              LEADER_WAITS_FOR_CONTROLLERS_ISR, "%s leads and waits for %s: %s".formatted(replica.node, id, state));
         }
       }
     }
@@ -285,7 +295,7 @@ final class PartitionChecker {
       sim.faults.lostWrites.partitionChanged(id, before, after);
     }
     isWellFormed();
-    membersHoldAll("2");
+    membersHoldAll(ELECTABLE_REPLICAS_ARE_COMPLETE);
     SimulatedNode leader = after.leader() < 0 ? null : sim.node(after.leader());
     SimulatedReplica replica =
         leader == null || leader.broker() == null ? null : leader.broker().replica(id);
@@ -301,7 +311,7 @@ final class PartitionChecker {
             && (after.leader() == before.leader() || after.leaderEpoch() > before.leaderEpoch());
     if (!grows) {
       throw new InvariantViolation(
-          "9", "epochs do not grow from %s to %s".formatted(before, after));
+          ONE_LEADER_PER_EPOCH, "epochs do not grow from %s to %s".formatted(before, after));
     }
   }
 
@@ -336,7 +346,7 @@ final class PartitionChecker {
     TopicImage topic = sim.invariants.image().topicsById().get(id.topicId());
     if (!topic.config().uncleanLeaderElection()) {
       if (sim.shape.eachCommit() || before.replicas().stream().anyMatch(before::isComplete)) {
-        throw new InvariantViolation("3", "nothing allows an unclean election after " + before);
+        throw new InvariantViolation(LEADER_IS_COMPLETE, "nothing allows an unclean election after " + before);
       }
       sim.coverage.count("election-after-unflushed-outage");
     }
@@ -359,7 +369,7 @@ final class PartitionChecker {
     int minInsync = image.topicsById().get(id.topicId()).config().minIsr(now.replicationFactor());
     well &= now.isr().size() < minInsync || now.elr().isEmpty();
     if (!well) {
-      throw new InvariantViolation("10", "ill-formed: " + now);
+      throw new InvariantViolation(ISR_IS_WELL_FORMED, "ill-formed: " + now);
     }
   }
 
@@ -371,7 +381,7 @@ final class PartitionChecker {
     for (int member : state.isr()) {
       SimulatedLog log = sim.node(member).log(id);
       log.verified = 0;
-      oracle.verify(log, oracle.end(), "3", sim.node(member));
+      oracle.verify(log, oracle.end(), LEADER_IS_COMPLETE, sim.node(member));
     }
   }
 

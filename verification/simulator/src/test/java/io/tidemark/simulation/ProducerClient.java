@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.producer.SimProducer;
@@ -209,7 +210,7 @@ final class ProducerClient implements SimProducer.Shell {
         error == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
             && sim.invariants.partition(partitionId(partition)).wasUnclean();
     if (!isLoss && !sim.invariants.isAnyOffline(topic.name())) {
-      throw new InvariantViolation("15", "after healing a write failed with " + error);
+      throw new InvariantViolation(CLUSTER_RECOVERS, "after healing a write failed with " + error);
     }
   }
 

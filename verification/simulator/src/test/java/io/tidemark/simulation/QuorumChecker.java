@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.NO_SECOND_QUORUM;
+import static io.tidemark.simulation.engine.ClusterInvariant.QUORUM_IS_SAFE;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
@@ -18,7 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Checks the safety of the controller quorum in a simulation (invariant 13): each epoch has one
+ * Checks the safety of the controller quorum in a simulation: each epoch has one
  * leader, a record is committed only when a majority has flushed it, no committed record is lost,
  * and voters change one at a time. It also computes the committed metadata that the other checks
  * use.
@@ -117,7 +119,7 @@ final class QuorumChecker {
     } else if (effect instanceof QuorumEffect.BecameLeader led) {
       if (isReplaced) {
         throw new InvariantViolation(
-            "52", member.node + " leads a second quorum after a forced recovery");
+            NO_SECOND_QUORUM, member.node + " leads a second quorum after a forced recovery");
       }
       SimulatedLog log = member.node.metadata();
       long before = oracle.endBefore(led.epoch());
@@ -125,7 +127,7 @@ final class QuorumChecker {
         throw violation(
             member, "leads epoch %s without all that older ones committed".formatted(led.epoch()));
       }
-      oracle.verify(log, before, "13", member.node);
+      oracle.verify(log, before, QUORUM_IS_SAFE, member.node);
     } else if (effect instanceof QuorumEffect.Replicate replicate
         && replicate.effect() instanceof ReplicaEffect.Persist persist) {
       if (persist.event() instanceof VotersRecorded recorded) {
@@ -206,7 +208,7 @@ final class QuorumChecker {
       images.add(after);
       invariants.committed(after);
     }
-    oracle.verify(member.node.metadata(), highWatermark, "13", member.node);
+    oracle.verify(member.node.metadata(), highWatermark, QUORUM_IS_SAFE, member.node);
   }
 
   private void isFlushedByMajority(SimulatedQuorumMember member, SimulatedBatch batch) {
@@ -236,6 +238,6 @@ final class QuorumChecker {
   }
 
   private static InvariantViolation violation(SimulatedQuorumMember member, String what) {
-    return new InvariantViolation("13", "member " + member.node.id + " " + what);
+    return new InvariantViolation(QUORUM_IS_SAFE, "member " + member.node.id + " " + what);
   }
 }

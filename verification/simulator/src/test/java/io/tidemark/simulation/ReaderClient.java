@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CONSUMERS_SEE_COMMITTED_LOG;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.consumer.ReaderCore;
@@ -19,7 +20,7 @@ import java.util.List;
  * A simulated consumer that reads one partition from its start with the real {@link ReaderCore},
  * from the leader or from a chosen replica. It checks that it receives the committed records in
  * order and without gaps, and that its position becomes invalid only through a deletion or an
- * unclean election (invariant 8).
+ * unclean election.
  */
 final class ReaderClient {
   private static final long TICK = 150 * MS;
@@ -183,7 +184,7 @@ final class ReaderClient {
     } else if (onlyBroker < 0
         && !sim.invariants.partition(id).oracle().isDeleted(requestedOffset)) {
       throw new InvariantViolation(
-          "8",
+          CONSUMERS_SEE_COMMITTED_LOG,
           "a reader at %s of %s gets the response that it is out of range"
               .formatted(requestedOffset, id));
     }
@@ -202,7 +203,7 @@ final class ReaderClient {
     sim.coverage.count("reader-truncated");
     if (!sim.invariants.partition(id).wasUnclean()) {
       throw new InvariantViolation(
-          "8",
+          CONSUMERS_SEE_COMMITTED_LOG,
           "a reader at %s gets the response that %s diverges at %s"
               .formatted(offset, id, divergesAt));
     }

@@ -1,5 +1,10 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CONSUMERS_SEE_COMMITTED_LOG;
+import static io.tidemark.simulation.engine.ClusterInvariant.HIGH_WATERMARK_IS_VALID;
+import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
+import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
+import static io.tidemark.simulation.engine.ClusterInvariant.PRODUCERS_ARE_IDEMPOTENT;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -52,7 +57,7 @@ final class ResponseChecker {
         found != null && found.base() == response.baseOffset() && found.crc() == batch.crc();
     if (!holds) {
       throw new InvariantViolation(
-          all ? "3" : "log",
+          all ? LEADER_IS_COMPLETE : LOG_ACCESS_IS_CORRECT,
           "%s says that a batch is at offset %s with acks=%s, where %s is"
               .formatted(
                   by.node,
@@ -86,7 +91,7 @@ final class ResponseChecker {
         && checker.holdsSince(before.leaderEpoch())
         && response.offset() < before.committed()) {
       throw new InvariantViolation(
-          "8",
+          CONSUMERS_SEE_COMMITTED_LOG,
           "%s says that offset %s is the latest, but all up to %s was committed before"
               .formatted(before.asked().node, response.offset(), before.committed()));
     }
@@ -97,7 +102,7 @@ final class ResponseChecker {
     if (response.error() == ErrorCode.NONE) {
       if (response.lastStableOffset() > response.highWatermark()) {
         throw new InvariantViolation(
-            "7", "last stable offset above the high watermark: " + response);
+            HIGH_WATERMARK_IS_VALID, "last stable offset above the high watermark: " + response);
       }
       return;
     }
@@ -113,7 +118,7 @@ final class ResponseChecker {
         && request.fetchOffset() >= by.log.state().startOffset()
         && request.fetchOffset() <= checker.oracle().end()) {
       throw new InvariantViolation(
-          "8",
+          CONSUMERS_SEE_COMMITTED_LOG,
           "%s leads and does not know offset %s, which is committed"
               .formatted(by.node, request.fetchOffset()));
     }
@@ -132,7 +137,7 @@ final class ResponseChecker {
     // The reader's epoch may be newer: it has learned of one that wrote nothing.
     if (before != null && before.epoch() > lastEpoch) {
       throw new InvariantViolation(
-          "8",
+          CONSUMERS_SEE_COMMITTED_LOG,
           "a reader goes on at offset %s behind a record of epoch %s, where %s is committed"
               .formatted(expected, lastEpoch, before));
     }
@@ -145,7 +150,7 @@ final class ResponseChecker {
     }
     if (!same || batch.baseOffset() > expected) {
       throw new InvariantViolation(
-          "8",
+          CONSUMERS_SEE_COMMITTED_LOG,
           "a reader at offset %s got the batch at %s of epoch %s, where %s is committed"
               .formatted(
                   expected,
@@ -159,7 +164,7 @@ final class ResponseChecker {
     PartitionChecker checker = sim.invariants.partition(id);
     if (!checker.wasUnclean() && !checker.oracle().isAnyDeleted()) {
       throw new InvariantViolation(
-          "14", "producer %s received offset %s after %s".formatted(producer, offset, before));
+          PRODUCERS_ARE_IDEMPOTENT, "producer %s received offset %s after %s".formatted(producer, offset, before));
     }
   }
 
@@ -175,7 +180,7 @@ final class ResponseChecker {
             .get(receipt.offset());
     if (value == null || value != receipt.value()) {
       throw new InvariantViolation(
-          "3", "%s was acknowledged, but there is %s".formatted(receipt, value));
+          LEADER_IS_COMPLETE, "%s was acknowledged, but there is %s".formatted(receipt, value));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Backup;
@@ -32,7 +33,7 @@ import java.util.TreeMap;
  * Restores a backup of one simulation into a new simulated cluster, which has faults of its own.
  * The new cluster's checkers start from what was really committed when the backup was taken, so all
  * the usual checks also test the restore. In addition, transactional producers from before the
- * restore must be unable to commit (invariant 27).
+ * restore must be unable to commit.
  *
  * @param source the simulation that took the backup
  * @param manifest the backup's manifest
@@ -116,7 +117,7 @@ public record RestoredCluster(
             ""));
     if (!sim.invariants.image().backups().pausesSideEffects()) {
       throw new InvariantViolation(
-          "27", "side effects run before the operator has finished the restore");
+          RESTORE_IS_CORRECT, "side effects run before the operator has finished the restore");
     }
     sim.coverage.count("cluster-restored");
     if (order().exists()) {
@@ -193,7 +194,7 @@ public record RestoredCluster(
         answer -> {
           if (answer.error() == ErrorCode.NONE) {
             throw new InvariantViolation(
-                "27", "a producer from before the restore commits " + state);
+                RESTORE_IS_CORRECT, "a producer from before the restore commits " + state);
           } else if (answer.error() == ErrorCode.PRODUCER_FENCED) {
             sim.coverage.count("old-producer-fenced");
           } else if (tries > 1) {

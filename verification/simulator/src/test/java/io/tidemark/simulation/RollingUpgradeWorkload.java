@@ -1,5 +1,8 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPATIBLE_RELEASE_IS_ACCEPTED;
+import static io.tidemark.simulation.engine.ClusterInvariant.NODES_SUPPORT_FEATURE_LEVEL;
+import static io.tidemark.simulation.engine.ClusterInvariant.RECORDS_RESPECT_FEATURE_LEVEL;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.metadata.MetadataImage;
@@ -20,9 +23,9 @@ import java.util.Map;
  * feature level and uses a new feature, in random order. The feature level is the cluster-wide
  * number that determines which formats nodes may write.
  *
- * <p>It checks that no record is committed before the level permits it (invariant 57), that every
- * registered node supports the level (58), and that no node is refused although it supports the
- * level (59).
+ * <p>It checks that no record is committed before the level permits it, that every
+ * registered node supports the level, and that no node is refused although it supports the
+ * level.
  */
 public final class RollingUpgradeWorkload implements Workload {
   static final BuildVersion OLD = new BuildVersion("old", 1, 1);
@@ -156,7 +159,7 @@ public final class RollingUpgradeWorkload implements Workload {
   private void end(SimulatedNode node, String counter, int level) {
     if (node.build.supports(level)) {
       throw new InvariantViolation(
-          "59", "%s is refused, but supports level %s".formatted(node, level));
+          COMPATIBLE_RELEASE_IS_ACCEPTED, "%s is refused, but supports level %s".formatted(node, level));
     }
     sim.coverage.count(counter);
     installed.put(node.id, NEW);
@@ -177,7 +180,7 @@ public final class RollingUpgradeWorkload implements Workload {
       sim.coverage.count("new-record-written");
       if (level < NEW.maxLevel()) {
         throw new InvariantViolation(
-            "57", "a record that the old build cannot read is committed at level " + level);
+            RECORDS_RESPECT_FEATURE_LEVEL, "a record that the old build cannot read is committed at level " + level);
       }
     }
     if (level == 0) {
@@ -190,7 +193,7 @@ public final class RollingUpgradeWorkload implements Workload {
       BuildVersion build = processes.get(broker.incarnation().getLeastSignificantBits());
       if (build != null && !build.supports(level)) {
         throw new InvariantViolation(
-            "58",
+            NODES_SUPPORT_FEATURE_LEVEL,
             "broker %s is registered with %s at level %s".formatted(broker.id(), build, level));
       }
     }

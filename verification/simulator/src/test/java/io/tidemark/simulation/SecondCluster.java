@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.archive.MemoryStore;
@@ -20,7 +22,7 @@ import java.util.List;
 
 /**
  * Starts a second cluster on a simulation's network and object store, to check that it cannot harm
- * the first (invariant 53). This happens in practice when addresses are reused, or when production
+ * the first. This happens in practice when addresses are reused, or when production
  * disks are cloned for a test.
  *
  * <p>The second cluster is either unrelated (a "stranger") or a clone (a "copy"), which is made by
@@ -153,7 +155,7 @@ public final class SecondCluster {
       return stranger();
     }
     stranger.await(
-        "15",
+        CLUSTER_RECOVERS,
         () ->
             stranger.nodes().stream().allMatch(it -> it.cluster != null) && stranger.now >= sim.now
                 ? null
@@ -202,7 +204,7 @@ public final class SecondCluster {
    */
   private void watchFolder() {
     if (other.second.changed != null) {
-      throw new InvariantViolation("53", "a copy has changed " + other.second.changed);
+      throw new InvariantViolation(CLUSTERS_ARE_ISOLATED, "a copy has changed " + other.second.changed);
     }
     if (stepsLeft > 0 && sim.now - markedAt > 8 * sim.backups.settings().leaseMs() * MS) {
       stepsLeft = topMark().equals(mark) ? 0 : stepsLeft;
@@ -226,8 +228,8 @@ public final class SecondCluster {
           throw broken;
         }
         // Its invariants assume that it has its store and its addresses for itself.
-        sim.coverage.count("second-ended-by-" + broken.invariant());
-        sim.trace.note("the second cluster ends: " + broken.getMessage());
+        sim.coverage.count("second-ended-by-" + CoverageCounters.title(broken.invariant()));
+        sim.trace.note("the second cluster ends: " + broken.detail());
         stepsLeft = 0;
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
@@ -166,7 +167,7 @@ final class SimulatedArchiver {
           0 <= expected.offset() && expected.offset() < find.log().localStartOffset();
       if (isRemote ? found == null || found.offset() != expected.offset() : found != null) {
         throw new InvariantViolation(
-            "26", "%s finds %s instead of %s".formatted(replica.node, found, expected));
+            ARCHIVE_KEEPS_NEEDED_RECORDS, "%s finds %s instead of %s".formatted(replica.node, found, expected));
       }
       sim.coverage.count("remote-search");
       return expected;
@@ -185,7 +186,7 @@ final class SimulatedArchiver {
       }
       if (failure.isLost() && !sim.archive.isDeleted(replica.partition, offset)) {
         throw new InvariantViolation(
-            "26", "%s with %s: %s".formatted(replica.node, replica.log, failure));
+            ARCHIVE_KEEPS_NEEDED_RECORDS, "%s with %s: %s".formatted(replica.node, replica.log, failure));
       }
       throw failure;
     }

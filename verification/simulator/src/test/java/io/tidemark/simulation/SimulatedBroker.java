@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.METADATA_NEVER_GOES_BACK;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
@@ -176,7 +177,7 @@ public final class SimulatedBroker {
     MetadataImage newer = change.after();
     if (newer.nextOffset() < metadataOffset) {
       throw new InvariantViolation(
-          "30",
+          METADATA_NEVER_GOES_BACK,
           "the metadata of %s went back from offset %s to %s"
               .formatted(node, metadataOffset, newer.nextOffset()));
     }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_FINISHES;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.log.CompactionState;
@@ -79,7 +80,7 @@ final class SimulatedCleaner {
       CompactionState.Running pass = replica.log.state().cleaning().running();
       if (pass != null && pass.began() == read.cleaning().running().began()) {
         throw new InvariantViolation(
-            "24", "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
+            COMPACTION_FINISHES, "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
       }
       return new ReplicaInput.Cleaned(null, e.getMessage(), replica.node.space);
     }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 import io.tidemark.internal.replica.model.DiskRead;
 import io.tidemark.internal.replica.model.DiskReadQueue;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -51,7 +52,7 @@ final class SimulatedDiskReads {
     DiskRead read = job.first().read();
     if (running.stream()
         .anyMatch(it -> it.key().equals(read.key()) && it.limit() == read.limit())) {
-      throw new InvariantViolation("log", node + " runs the same read twice: " + read.key().get(2));
+      throw new InvariantViolation(LOG_ACCESS_IS_CORRECT, node + " runs the same read twice: " + read.key().get(2));
     }
     running.add(read);
     node.after(
@@ -70,7 +71,7 @@ final class SimulatedDiskReads {
     for (Request request : completion.served()) {
       if (request.read().limit() < read.limit()) {
         throw new InvariantViolation(
-            "log", node + " serves records above " + request.read().limit());
+            LOG_ACCESS_IS_CORRECT, node + " serves records above " + request.read().limit());
       }
       request.served().accept(read.limit());
     }

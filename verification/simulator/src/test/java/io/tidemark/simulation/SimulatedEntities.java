@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_READS_ARE_LINEARIZABLE;
+import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_RESPONSES_MATCH_LOG;
 import static io.tidemark.simulation.Simulation.MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -41,9 +43,7 @@ import java.util.function.Function;
  * the replicated journal's real client code. Several instances use the same persistence IDs at
  * once, as in a split brain, so the journal must reject outdated writers.
  *
- * <p>Each result is compared with the committed log. An acknowledged write must be committed
- * (invariant 61), and a read must return data that was current at some time during the request
- * (invariant 62).
+ * <p>Each result is compared with the committed log. An acknowledged write must be committed, and a read must return data that was current at some time during the request.
  */
 public final class SimulatedEntities {
   private final Simulation sim;
@@ -182,7 +182,7 @@ public final class SimulatedEntities {
     if (offset != null
         && history.since(id, offset + 1).stream().noneMatch(it -> it.head().equals(seen))) {
       throw new InvariantViolation(
-          "62", "%s was sent after %s, but does not include it".formatted(seen, text));
+          JOURNAL_READS_ARE_LINEARIZABLE, "%s was sent after %s, but does not include it".formatted(seen, text));
     }
   }
 
@@ -215,7 +215,7 @@ public final class SimulatedEntities {
           Set<String> left = new HashSet<>(checker.history(stream).last(stream).items().values());
           if (before.items().headMap(to + 1).values().stream().anyMatch(left::contains)) {
             throw new InvariantViolation(
-                "61", "%s still has %s after a deletion to %s".formatted(id, left, to));
+                JOURNAL_RESPONSES_MATCH_LOG, "%s still has %s after a deletion to %s".formatted(id, left, to));
           }
         });
   }
@@ -275,7 +275,7 @@ public final class SimulatedEntities {
                 if (!found.isEmpty()
                     && it.sequenceNr() != found.lastKey() + 1 + JournalHistory.gapBefore(it)) {
                   throw new InvariantViolation(
-                      "62", "event %s follows %s".formatted(it.sequenceNr(), found));
+                      JOURNAL_READS_ARE_LINEARIZABLE, "event %s follows %s".formatted(it.sequenceNr(), found));
                 }
                 found.put(it.sequenceNr(), JournalHistory.textOf(it.payload()));
               }
@@ -326,7 +326,7 @@ public final class SimulatedEntities {
     List<Object> possible = checker.history(id).since(id, floor).stream().map(view).toList();
     if (!possible.contains(found)) {
       throw new InvariantViolation(
-          "62", "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
+          JOURNAL_READS_ARE_LINEARIZABLE, "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
     }
   }
 
@@ -347,7 +347,7 @@ public final class SimulatedEntities {
         done -> {
           if (checker.history(stream).offsetOf(text) == null) {
             throw new InvariantViolation(
-                "61", "%s of %s is acknowledged, but not committed".formatted(text, id));
+                JOURNAL_RESPONSES_MATCH_LOG, "%s of %s is acknowledged, but not committed".formatted(text, id));
           }
         });
   }
@@ -370,7 +370,7 @@ public final class SimulatedEntities {
                         check.accept(result);
                       } else if (error == null || error == ErrorCode.CORRUPT_MESSAGE) {
                         throw new InvariantViolation(
-                            "62", kind + " failed: " + FailureCauses.cause(failure), failure);
+                            JOURNAL_READS_ARE_LINEARIZABLE, kind + " failed: " + FailureCauses.cause(failure), failure);
                       }
                     }))
         .toCompletableFuture();

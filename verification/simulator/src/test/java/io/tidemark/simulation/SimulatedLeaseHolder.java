@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.NO_TAKEOVER_DURING_LEASE;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.cluster.internal.join.ClusterJoinCore;
@@ -23,7 +24,7 @@ import java.util.function.Predicate;
  * nodes whose leases have ended, and shuts its own node down when others have taken over.
  *
  * <p>This class compares the views of all nodes to check that no node considers a lease ended while
- * its holder considers it valid, which would let an entity run twice (invariant 16). It also runs
+ * its holder considers it valid, which would let an entity run twice. It also runs
  * the real {@link ClusterJoinCore}, and checks that two Akka clusters never hold leases together.
  */
 public final class SimulatedLeaseHolder {
@@ -124,7 +125,7 @@ public final class SimulatedLeaseHolder {
           core.confirmed(confirm.requestId(), answer, node.clock());
           if (wasRevoked && lease.endsAt() > before) {
             throw new InvariantViolation(
-                "16", "%s has renewed a lease that was revoked".formatted(node));
+                NO_TAKEOVER_DURING_LEASE, "%s has renewed a lease that was revoked".formatted(node));
           }
           check();
         });
@@ -158,7 +159,7 @@ public final class SimulatedLeaseHolder {
       // in this run.
       if (isCommitted(RegisteredBroker::isSilent)) {
         throw new InvariantViolation(
-            "16", "%s is fenced for silence, but its lease is valid".formatted(node));
+            NO_TAKEOVER_DURING_LEASE, "%s is fenced for silence, but its lease is valid".formatted(node));
       }
     }
   }
@@ -167,18 +168,18 @@ public final class SimulatedLeaseHolder {
     if (lease.isValid(node.clock())
         && heir.others.isOver(broker.core().incarnation(), heir.node.clock())) {
       throw new InvariantViolation(
-          "16", "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
+          NO_TAKEOVER_DURING_LEASE, "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
     }
     if (lease.isValid(node.clock())
         && heir.lease.isValid(heir.node.clock())
         && member.founder != heir.member.founder) {
       throw new InvariantViolation(
-          "16", "%s and %s hold leases in different Akka clusters".formatted(heir.node, node));
+          NO_TAKEOVER_DURING_LEASE, "%s and %s hold leases in different Akka clusters".formatted(heir.node, node));
     }
     // Without a lease, safety depends on network partitions being noticed in time, as in Akka.
     if (sim.links.isJudging() && runsEntities() && heir.member.hasRemoved(member.uid)) {
       throw new InvariantViolation(
-          "16", "%s has removed %s, whose entities run".formatted(heir.node, node));
+          NO_TAKEOVER_DURING_LEASE, "%s has removed %s, whose entities run".formatted(heir.node, node));
     }
   }
 }

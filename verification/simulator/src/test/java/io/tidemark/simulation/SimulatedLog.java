@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
@@ -125,7 +126,7 @@ public final class SimulatedLog {
   void begin(LogEvent event) {
     if (events.size() > written) {
       throw new InvariantViolation(
-          "log", "two writes at once: " + events.get(written) + ", " + event);
+          LOG_ACCESS_IS_CORRECT, "two writes at once: " + events.get(written) + ", " + event);
     }
     if (originals != null && event instanceof BatchesAppended appended) {
       appended.content().list().forEach(originals::note);

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.broker.BrokerEffect;
@@ -54,7 +55,7 @@ final class SimulatedLogRepair {
     }
     if (!mend.supplied().batches().isEmpty()) {
       if (lacked == null || !mend.supplied().batches().get(0).buffer().equals(lacked.bytes())) {
-        throw new InvariantViolation("log", node + " mends " + lacked + " with another batch");
+        throw new InvariantViolation(LOG_ACCESS_IS_CORRECT, node + " mends " + lacked + " with another batch");
       }
       log.mend(lacked);
       sim.coverage.count("batch-mended");

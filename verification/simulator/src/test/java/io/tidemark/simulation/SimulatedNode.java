@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
+import static io.tidemark.simulation.engine.ClusterInvariant.STALE_DIRECTORY_IS_DETECTED;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
 
@@ -420,10 +422,10 @@ public final class SimulatedNode {
   void renew(long newGeneration) {
     if (newGeneration > generation && !sim.faults.operations.isRecovered) {
       throw new InvariantViolation(
-          "53", this + " gives up its vote, but its cluster had no recovery");
+          CLUSTERS_ARE_ISOLATED, this + " gives up its vote, but its cluster had no recovery");
     }
     if (newGeneration == generation && !isOldCopy && !isForgotten) {
-      throw new InvariantViolation("50", this + " is taken for an old copy, but is none");
+      throw new InvariantViolation(STALE_DIRECTORY_IS_DETECTED, this + " is taken for an old copy, but is none");
     }
     sim.coverage.count(newGeneration == generation ? "old-copy-noticed" : "generation-learned");
     crash();

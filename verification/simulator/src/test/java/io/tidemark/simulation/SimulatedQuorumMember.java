@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
@@ -267,7 +268,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
 
   @Override
   public void rejected(String reason) {
-    throw new InvariantViolation("53", node + " gives up, because " + reason);
+    throw new InvariantViolation(CLUSTERS_ARE_ISOLATED, node + " gives up, because " + reason);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
@@ -69,7 +70,7 @@ public final class SimulatedReplica {
     long stable;
     long logSequence = -1;
 
-    /** The log when invariants 21 to 23 last looked at it. */
+    /** The log when {@link CompactionChecker} last looked at it. */
     LogState cleaned = LogState.EMPTY;
   }
 
@@ -132,7 +133,7 @@ public final class SimulatedReplica {
     ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
     if (result.lost()) {
       throw new InvariantViolation(
-          "26", "%s cannot restore %s: %s".formatted(node, log, result.failure()));
+          ARCHIVE_KEEPS_NEEDED_RECORDS, "%s cannot restore %s: %s".formatted(node, log, result.failure()));
     } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
       sim.coverage.count("restored-from-trailer");
     } else if (read.log().isHalfCopied()) {

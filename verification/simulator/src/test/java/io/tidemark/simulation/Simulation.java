@@ -1,5 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
+import static io.tidemark.simulation.engine.ClusterInvariant.NO_UNEXPECTED_EXCEPTION;
+import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.internal.invariant.Invariant;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.SimMetadata;
@@ -337,9 +341,9 @@ public final class Simulation {
         other.run();
       } catch (InvariantViolation broken) {
         throw new InvariantViolation(
-            "27",
+            RESTORE_IS_CORRECT,
             "after a restore of %s, invariant %s: %s"
-                .formatted(backup.manifest().partitions(), broken.invariant(), broken.getMessage()),
+                .formatted(backup.manifest().partitions(), broken.invariant(), broken.detail()),
             broken);
       }
       trace.mix(other.trace.hash());
@@ -361,7 +365,7 @@ public final class Simulation {
    * Runs until {@code missing} returns null. After the timeout, its text is reported as a violation
    * of the invariant.
    */
-  public void await(String invariant, Supplier<String> missing) {
+  public void await(ClusterInvariant invariant, Supplier<String> missing) {
     long end = now + timeout();
     while (missing.get() != null) {
       if (now > end) {
@@ -381,7 +385,7 @@ public final class Simulation {
               && now - throttledUntil < TIMEOUT / 6
               && now < end + 20 * TIMEOUT;
       if (now > end && !isCopying) {
-        throw new InvariantViolation("15", "not at rest after healing: " + liveness.missing());
+        throw new InvariantViolation(CLUSTER_RECOVERS, "not at rest after healing: " + liveness.missing());
       }
       step();
     }
@@ -393,7 +397,7 @@ public final class Simulation {
     second.keepUp();
     Event event = scheduler.poll();
     if (event == null) {
-      throw new InvariantViolation("15", "nothing will ever happen again");
+      throw new InvariantViolation(CLUSTER_RECOVERS, "nothing will ever happen again");
     }
     now = event.at();
     trace.add(event);
@@ -403,7 +407,7 @@ public final class Simulation {
     } catch (InvariantViolation | LostWritesFault.BeyondGuarantee outcome) {
       throw outcome;
     } catch (RuntimeException | AssertionError e) {
-      throw new InvariantViolation("core", "it threw " + e, e);
+      throw new InvariantViolation(NO_UNEXPECTED_EXCEPTION, "it threw " + e, e);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import io.tidemark.common.Acks;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.plan.SimulationFeature;
@@ -59,7 +60,7 @@ final class TopicWorkload implements Workload {
   @Override
   public void probe() {
     producers.forEach(ProducerClient::probe);
-    sim.await("15", this::missing);
+    sim.await(CLUSTER_RECOVERS, this::missing);
   }
 
   /** Each acknowledged record is there. */

@@ -1,5 +1,10 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.LAST_STABLE_OFFSET_IS_VALID;
+import static io.tidemark.simulation.engine.ClusterInvariant.PROCESSING_IS_EXACTLY_ONCE;
+import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_ARE_ATOMIC;
+import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_END;
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.client.internal.core.producer.TransactionEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
@@ -47,9 +52,8 @@ import java.util.stream.Stream;
  * Starts a simulation's transactional clients and checks their exactly-once guarantees, using the
  * commit and abort markers in the committed logs as the reference.
  *
- * <p>A {@code read_committed} consumer must see all of a transaction or none of it (invariant 17),
- * the last stable offset must stay consistent (18), every transaction must end after the faults do
- * (19), and each consumed record must appear in the output once (20). Most checks skip a partition
+ * <p>A {@code read_committed} consumer must see all of a transaction or none of it,
+ * the last stable offset must stay consistent, every transaction must end after the faults do, and each consumed record must appear in the output once. Most checks skip a partition
  * after an unclean election, which is allowed to lose records.
  */
 public final class TransactionChecker implements Workload {
@@ -102,7 +106,7 @@ public final class TransactionChecker implements Workload {
     if (!isAnyOffline()) {
       needsCommit = true;
       new ConsumeTransformProduceClient(sim.clients, "a").start();
-      sim.await("19", () -> needsCommit ? "no transaction commits after healing" : null);
+      sim.await(TRANSACTIONS_END, () -> needsCommit ? "no transaction commits after healing" : null);
     }
   }
 
@@ -151,7 +155,7 @@ public final class TransactionChecker implements Workload {
                 || learnsOfDeletedStart
                 || highWatermark < replica.seen.stableAt
                 || wasUnclean(replica.partition)),
-        "18",
+        LAST_STABLE_OFFSET_IS_VALID,
         "the last stable offset of %s went from %s to %s",
         replica.node,
         replica.seen.stable,
@@ -161,7 +165,7 @@ public final class TransactionChecker implements Workload {
     List<AbortedTransactionIndex.Entry> aborted = log.transactions().aborted().entries();
     check(
         aborted.isEmpty() || aborted.get(aborted.size() - 1).markerOffset() < log.endOffset(),
-        "18",
+        LAST_STABLE_OFFSET_IS_VALID,
         "%s knows an abort that is not in its log",
         replica.node);
   }
@@ -176,7 +180,7 @@ public final class TransactionChecker implements Workload {
     if (request instanceof WriteMarkerRequest && response instanceof ProduceResponse written) {
       check(
           written.baseOffset() < sim.invariants.partition(id).oracle().end(),
-          "19",
+          TRANSACTIONS_END,
           "%s confirms a marker that is not committed",
           by.node);
     } else if (request instanceof FetchRequest fetch
@@ -194,7 +198,7 @@ public final class TransactionChecker implements Workload {
         sim.coverage.count(shown.contains(batch) ? "committed-batch-read" : "batch-hidden");
         check(
             shown.contains(batch) == isVisible(id, batch),
-            "17",
+            TRANSACTIONS_ARE_ATOMIC,
             "%s %s the batch at %s",
             by.node,
             shown.contains(batch) ? "shows" : "hides",
@@ -209,7 +213,7 @@ public final class TransactionChecker implements Workload {
       SimulatedBatch written = sim.invariants.partition(by.partition).oracle().at(record.offset());
       check(
           shown && written != null && isVisible(by.partition, written.batch()),
-          "17",
+          TRANSACTIONS_ARE_ATOMIC,
           "%s hides the cleaned record at %s, or it is not committed",
           by.node,
           record.offset());
@@ -228,10 +232,10 @@ public final class TransactionChecker implements Workload {
       }
     }
     throw new InvariantViolation(
-        "17", "the transaction at offset %s of %s has not ended".formatted(batch.baseOffset(), id));
+        TRANSACTIONS_ARE_ATOMIC, "the transaction at offset %s of %s has not ended".formatted(batch.baseOffset(), id));
   }
 
-  /** Invariant 19: what has yet to end; null for nothing. */
+  /** Describes the transactional work that has yet to end, or returns null if there is none. */
   @Override
   public String missing() {
 
@@ -277,14 +281,14 @@ public final class TransactionChecker implements Workload {
               : each.mayCommit && each.visible.size() == each.records;
       check(
           holds,
-          "17",
+          TRANSACTIONS_ARE_ATOMIC,
           "transaction %s shows %s of %s records",
           each.number,
           each.visible.size(),
           each.records);
     }
     GroupResponse.OffsetsFetched offsets = offsets();
-    check(offsets.unstable().isEmpty(), "19", "offsets wait for a transaction that has ended");
+    check(offsets.unstable().isEmpty(), TRANSACTIONS_END, "offsets wait for a transaction that has ended");
     Map<Integer, List<Long>> consumed = new TreeMap<>();
     offsets
         .offsets()
@@ -297,7 +301,7 @@ public final class TransactionChecker implements Workload {
     copied.values().forEach(all -> all.forEach(one -> sim.coverage.count("record-copied")));
     check(
         consumed.equals(copied),
-        "20",
+        PROCESSING_IS_EXACTLY_ONCE,
         "the group consumed %s, and the output has %s",
         consumed,
         copied);
@@ -308,7 +312,7 @@ public final class TransactionChecker implements Workload {
     for (int broker : sim.invariants.image().partition(id).replicas()) {
       check(
           sim.node(broker).log(id).state().transactions().open().isEmpty(),
-          "19",
+          TRANSACTIONS_END,
           "a transaction hangs in %s on node %s",
           id,
           broker);
@@ -323,7 +327,7 @@ public final class TransactionChecker implements Workload {
           // A leader that never had the deleted records cannot recognise their retry.
           check(
               oracle.isAnyDeleted(),
-              "17",
+              TRANSACTIONS_ARE_ATOMIC,
               "the record at %s of %s is there twice",
               record.offset(),
               id);
@@ -367,7 +371,7 @@ public final class TransactionChecker implements Workload {
     return checker != null && checker.wasUnclean();
   }
 
-  private static void check(boolean holds, String invariant, String format, Object... values) {
+  private static void check(boolean holds, ClusterInvariant invariant, String format, Object... values) {
     if (!holds) {
       throw new InvariantViolation(invariant, format.formatted(values));
     }

@@ -1,5 +1,9 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.EXTERNAL_CALLS_HAVE_ONE_OUTCOME;
+import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LOST;
+import static io.tidemark.simulation.engine.ClusterInvariant.PENDING_WORK_FINISHES;
+import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
@@ -35,9 +39,8 @@ import java.util.stream.Stream;
  * clients, plays the unreliable payment service, and has {@link TransferHistory} check the logs
  * after every step.
  *
- * <p>The service must never be called before the request is committed, or during a restore
- * (invariant 47). After the faults end, no message or call may stay pending (49), and no money may
- * have been lost or created (46).
+ * <p>The service must never be called before the request is committed, or during a restore. After the faults end, no message or call may stay pending, and no money may
+ * have been lost or created.
  */
 public final class TransferChecker implements Workload {
   static final List<String> TOPICS =
@@ -158,14 +161,14 @@ public final class TransferChecker implements Workload {
     attempts++;
     if (isJudged(call) && !history().hasRun(call)) {
       ofAttempt =
-          new InvariantViolation("47", "%s calls '%s' before its commit".formatted(node, call));
+          new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, "%s calls '%s' before its commit".formatted(node, call));
     } else if (isJudged(call) && !history().calls.hasId(call, id)) {
       ofAttempt =
-          new InvariantViolation("47", "%s calls '%s' with another ID".formatted(node, call));
+          new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, "%s calls '%s' with another ID".formatted(node, call));
     } else if (!wasRecovered && sim.invariants.image().backups().pausesSideEffects()) {
       // A forced recovery may lose the end of a restore, which old nodes still know.
       ofAttempt =
-          new InvariantViolation("47", "%s calls '%s' during a restore".formatted(node, call));
+          new InvariantViolation(EXTERNAL_CALLS_HAVE_ONE_OUTCOME, "%s calls '%s' during a restore".formatted(node, call));
     }
     boolean isSick = !sim.faults.isHealed();
     if (!serviceAnswers || isSick && call.verb() == Verb.CHARGE && sim.random.happens(0.005)) {
@@ -206,7 +209,7 @@ public final class TransferChecker implements Workload {
     return sim.mix.has(SimulationFeature.RELEASES) ? 2 : 1;
   }
 
-  /** Invariant 49, in the logs and on each replica. */
+  /** Describes work that is still pending in the logs or on a replica, or returns null if there is none. */
   @Override
   public String missing() {
     if (!allHaveLeaders()) {
@@ -266,7 +269,7 @@ public final class TransferChecker implements Workload {
 
   public void await(AccountPosting it) {
     String missing = "'%s' never runs".formatted(it);
-    sim.await("49", () -> history().hasRun(it) ? null : missing);
+    sim.await(PENDING_WORK_FINISHES, () -> history().hasRun(it) ? null : missing);
   }
 
   private List<String> idsIn(AccountLogChecker log) {
@@ -276,7 +279,7 @@ public final class TransferChecker implements Workload {
   /** Each replica has the committed lists and balances, and no money is lost. */
   @Override
   public void atRest() {
-    sim.await("49", this::missing);
+    sim.await(PENDING_WORK_FINISHES, this::missing);
     if (!allHaveLeaders()) {
       return;
     }
@@ -289,12 +292,12 @@ public final class TransferChecker implements Workload {
         idsIn(log).forEach(id -> reads.add(checkBalance(log, replica, id)));
       }
     }
-    reads.forEach(it -> sim.await("49", () -> it.getAsBoolean() ? null : "an account never loads"));
+    reads.forEach(it -> sim.await(PENDING_WORK_FINISHES, () -> it.getAsBoolean() ? null : "an account never loads"));
     if (firstJudged == FIRST_NAME) {
       sim.coverage.count("money-counted");
       if (money != 0) {
         throw new InvariantViolation(
-            "46", "the accounts and the discarded messages add up to " + money);
+            MESSAGES_ARE_NOT_LOST, "the accounts and the discarded messages add up to " + money);
       }
     }
   }
@@ -322,7 +325,7 @@ public final class TransferChecker implements Workload {
         String found = value == null ? null : CommandRecordingMachine.text(value);
         if (!Long.toString(log.balanceOf(id)).equals(found)) {
           throw new InvariantViolation(
-              "43",
+              STATE_MACHINE_REPLICAS_AGREE,
               "node %s has %s for %s, but %s is committed"
                   .formatted(replica, found, id, log.balanceOf(id)));
         }

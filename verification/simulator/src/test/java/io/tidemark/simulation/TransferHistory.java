@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LOST;
+import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_RUN_ONCE_IN_ORDER;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.messaging.ParkedMessages;
@@ -28,9 +30,9 @@ import java.util.TreeMap;
  * their partitions. Sender and receiver can be in different partitions, so no single log shows
  * whether delivery is correct.
  *
- * <p>Messages between two accounts must run once and in order (invariant 45). A message must never
+ * <p>Messages between two accounts must run once and in order. A message must never
  * vanish: it is pending, has run, is parked because its handler failed, or was discarded by an
- * operator (46). {@link ExternalCallHistory} checks the accounts' external calls.
+ * operator. {@link ExternalCallHistory} checks the accounts' external calls.
  */
 public final class TransferHistory {
   public final List<AccountLogChecker> logs;
@@ -112,7 +114,7 @@ public final class TransferHistory {
 
   private void failed(AccountPosting failure) {
     if (!owedFailures.remove(failure) && checker.isJudged(failure)) {
-      throw new InvariantViolation("46", "'%s' does not follow from a discard".formatted(failure));
+      throw new InvariantViolation(MESSAGES_ARE_NOT_LOST, "'%s' does not follow from a discard".formatted(failure));
     }
   }
 
@@ -123,7 +125,7 @@ public final class TransferHistory {
           AccountPosting next = queueOf(message).poll();
           if (!message.equals(next)) {
             throw new InvariantViolation(
-                "45",
+                MESSAGES_RUN_ONCE_IN_ORDER,
                 "'%s' has run, but the next committed message is '%s'".formatted(message, next));
           }
         });
@@ -140,7 +142,7 @@ public final class TransferHistory {
     if (!events.contains(message)) {
       if (!checker.discards.contains(work)) {
         throw new InvariantViolation(
-            "46", "'%s' is gone, but nobody has discarded it".formatted(message));
+            MESSAGES_ARE_NOT_LOST, "'%s' is gone, but nobody has discarded it".formatted(message));
       }
       coverage.count("message-discarded");
       discardedMoney += message.verb().carriesMoney() ? 1 : 0;
@@ -168,7 +170,7 @@ public final class TransferHistory {
   private void requireAccepted(AccountPosting message) {
     if (!events.contains(message) && !everParked.contains(message)) {
       throw new InvariantViolation(
-          "46", "'%s' is no longer pending, but has not arrived".formatted(message));
+          MESSAGES_ARE_NOT_LOST, "'%s' is no longer pending, but has not arrived".formatted(message));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.List;
@@ -28,7 +29,7 @@ class VoterRacksTest {
 
   private void awaitVotersIn(List<String> racks, int witness) {
     sim.await(
-        "15",
+        CLUSTER_RECOVERS,
         () -> {
           List<String> found = racksOfVotersKnownTo(witness);
           return found.equals(racks) ? null : "the voters are in the racks " + found;
@@ -53,7 +54,7 @@ class VoterRacksTest {
     firstRack.forEach(SimulatedNode::crash);
 
     sim.await(
-        "15",
+        CLUSTER_RECOVERS,
         () ->
             firstRack.stream().allMatch(it -> sim.invariants.image().brokers().get(it.id).fenced())
                 ? null

@@ -14,7 +14,7 @@
  *
  * <p>{@code LogOracle} remembers what was committed, and the {@code *History} classes derive the
  * expected application state from it. The {@code *Checker} classes compare nodes and responses with
- * these references. Invariant numbers refer to {@code docs/internals/protocol.md}.
+ * these references. {@code ClusterInvariant} names the rules that they check.
  *
  * <p>In this code, a simulation is "healed" once fault injection has ended, and "at rest" once the
  * cluster has recovered. A "salt" is the random generator of a single fault. To keep runs

@@ -1,5 +1,6 @@
 package io.tidemark.simulation.cli;
 
+import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.plan.PlannedFault;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ final class FaultShrinker {
     if (!outcome.isViolation()) {
       return null;
     }
-    String invariant = outcome.violation().invariant();
+    ClusterInvariant invariant = outcome.violation().invariant();
     List<Integer> left = new ArrayList<>();
     for (PlannedFault fault : outcome.plan()) {
       if (fault.step() <= outcome.steps()) {
@@ -51,7 +52,7 @@ final class FaultShrinker {
         List<Integer> fewer = new ArrayList<>(left);
         fewer.subList(from, Math.min(from + size, left.size())).clear();
         SimulationResult without = run(fewer);
-        if (without.isViolation() && without.violation().invariant().equals(invariant)) {
+        if (without.isViolation() && without.violation().invariant() == invariant) {
           left = fewer;
           outcome = without;
           smaller = true;

@@ -39,7 +39,7 @@ final class SimulationReport {
         Long.toUnsignedString(outcome.seed()),
         outcome.steps(),
         outcome.virtualNanos() / 1e6,
-        violation.getMessage());
+        violation.detail());
     if (violation.getCause() != null) {
       violation.getCause().printStackTrace(out);
     }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation.cli;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.NO_UNEXPECTED_EXCEPTION;
 import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.simulation.Simulation;
 import io.tidemark.simulation.Simulation.FaultFilter;
@@ -49,7 +50,7 @@ record SimulationResult(
     } catch (InvariantViolation found) {
       violation = found;
     } catch (RuntimeException | InvariantError e) {
-      violation = new InvariantViolation("core", "a check threw " + e, e);
+      violation = new InvariantViolation(NO_UNEXPECTED_EXCEPTION, "a check threw " + e, e);
     }
     EventTrace trace = simulation.trace;
     return new SimulationResult(

@@ -177,7 +177,7 @@ class SimulationTest {
                   outcome.seed(),
                   outcome.steps(),
                   outcome.violation().invariant(),
-                  outcome.violation().getMessage(),
+                  outcome.violation().detail(),
                   String.join(System.lineSeparator(), outcome.last())),
           outcome.violation());
     }

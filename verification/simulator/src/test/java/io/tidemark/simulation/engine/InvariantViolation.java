@@ -2,26 +2,28 @@ package io.tidemark.simulation.engine;
 
 /**
  * Thrown when a simulation finds that one of Tidemark's guarantees is broken, for example that a
- * committed record was lost. It ends the run and names the violated invariant.
+ * committed record was lost. It ends the run, and its message begins with the invariant's name.
  */
 public final class InvariantViolation extends RuntimeException {
-  private final String invariant;
+  private final ClusterInvariant invariant;
+  private final String detail;
 
-  /**
-   * @param invariant the invariant's number in {@code docs/internals/protocol.md}, or a word such
-   *     as "core" for an unexpected exception
-   */
-  public InvariantViolation(String invariant, String message) {
-    super(message);
-    this.invariant = invariant;
+  public InvariantViolation(ClusterInvariant invariant, String detail) {
+    this(invariant, detail, /* cause= */ null);
   }
 
-  public InvariantViolation(String invariant, String message, Throwable cause) {
-    super(message, cause);
+  public InvariantViolation(ClusterInvariant invariant, String detail, Throwable cause) {
+    super(invariant + ": " + detail, cause);
     this.invariant = invariant;
+    this.detail = detail;
   }
 
-  public String invariant() {
+  public ClusterInvariant invariant() {
     return invariant;
+  }
+
+  /** Returns what the check has found, without the invariant's name. */
+  public String detail() {
+    return detail;
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.SCENARIO_MAKES_PROGRESS;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -62,7 +63,7 @@ class TransferScenariosTest {
   }
 
   private void until(BooleanSupplier condition) {
-    sim.await("scenario", () -> condition.getAsBoolean() ? null : "it does not get there");
+    sim.await(SCENARIO_MAKES_PROGRESS, () -> condition.getAsBoolean() ? null : "it does not get there");
   }
 
   private void pass(long millis) {
@@ -241,7 +242,7 @@ class TransferScenariosTest {
       int before = errors.size();
       int leader = restored.invariants.image().partition(delivery.partition()).leader();
       restored.askReplica(0, leader, delivery, it -> errors.add(it.error()));
-      restored.await("scenario", () -> errors.size() == before ? "no answer" : null);
+      restored.await(SCENARIO_MAKES_PROGRESS, () -> errors.size() == before ? "no answer" : null);
       assertThat(errors).doesNotContain(ErrorCode.NONE);
       assertThat(errors.size()).as(errors.toString()).isLessThan(1_000);
     }

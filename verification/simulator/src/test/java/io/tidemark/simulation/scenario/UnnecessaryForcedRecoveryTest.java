@@ -1,5 +1,6 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -29,7 +30,7 @@ class UnnecessaryForcedRecoveryTest {
   @BeforeEach
   void start() {
     sim.begin();
-    sim.await("15", () -> sim.invariants.image().activeBrokers().size() == 3 ? null : "brokers");
+    sim.await(CLUSTER_RECOVERS, () -> sim.invariants.image().activeBrokers().size() == 3 ? null : "brokers");
     sim.node(1).crash();
     sim.faults.operations.isRecovered = true;
     sim.nodes().forEach(it -> it.hasHeardOfRecovery = true);
@@ -42,7 +43,7 @@ class UnnecessaryForcedRecoveryTest {
             voter.cluster, generation, null, 1, one.directory(), one.address, List.of(), 0);
     for (int i = 0; i < seconds; i++) {
       long until = sim.now + 1_000 * MS;
-      sim.await("15", () -> sim.now < until ? "a second" : null);
+      sim.await(CLUSTER_RECOVERS, () -> sim.now < until ? "a second" : null);
       voter.quorum().gate().outdated(survivor, new Expectation(generation, null, 0));
     }
   }
