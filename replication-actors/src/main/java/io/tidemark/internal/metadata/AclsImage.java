@@ -35,7 +35,9 @@ public final class AclsImage {
           Set.of(Operation.ALTER_CONFIGS));
 
   /**
-   * @param name {@link Acl#ANY} for all rules that can match more than one name
+   * The key under which a rule is indexed.
+   *
+   * @param name the resource's name, or {@link Acl#ANY} for a rule that can match more than one name
    */
   private record Key(String principal, Resource resource, String name) {
     static Key of(Acl acl) {
@@ -57,7 +59,7 @@ public final class AclsImage {
     this.index = index;
   }
 
-  /** All rules, in order. */
+  /** Returns all rules in their natural order. */
   public NavigableSet<Acl> all() {
     return all;
   }
@@ -111,6 +113,7 @@ public final class AclsImage {
                 allowExactly(principal, host, RequiredPermission.topic(Operation.WRITE, topic)));
   }
 
+  /** Returns whether the rules for the requested resource allow the access. It ignores permissions on other resources that would also suffice, such as CREATE on the cluster. */
   private boolean allowExactly(String principal, String host, RequiredPermission access) {
     String name = access.resource() == Resource.CLUSTER ? Acl.CLUSTER : access.name();
     if (name == null || name.isEmpty()) {
@@ -135,6 +138,7 @@ public final class AclsImage {
     return allowed;
   }
 
+  /** Returns whether the rule matches the client's host and the operation. As in Kafka, allowing an operation such as READ also allows DESCRIBE. */
   private static boolean applies(Acl acl, String host, Operation operation) {
     boolean isImplied =
         acl.permission() == Permission.ALLOW

@@ -59,9 +59,7 @@ public record BackupsImage(
         || writer.standing() == StoreOwnership.Status.FENCED;
   }
 
-  /**
-   * Returns whether timers, external calls, jobs, outboxes, projections and leader elections wait.
-   */
+  /** Returns whether a restore has paused the application's timers, external calls, jobs, outboxes, projections and leader elections. The original cluster may still be running them. */
   public boolean pausesSideEffects() {
     return isClosed() || origin.paused();
   }
@@ -74,6 +72,7 @@ public record BackupsImage(
     return topics.getOrDefault(topicId, false);
   }
 
+  /** Returns how the current or most recent restore affects the topic's replicas. */
   public TopicRestoreState of(UUID topicId) {
     return new TopicRestoreState(
         fills(topicId) && !restore.cancelled() ? restore : null,
@@ -125,7 +124,7 @@ public record BackupsImage(
     return new BackupsImage(status, restore, topics.minus(topicId), orders, origin, writer);
   }
 
-  /** The records of a snapshot; none for a cluster that never had a backup or a restore. */
+  /** Returns the records that rebuild this part of the metadata in a snapshot. There are none if the cluster has never had a backup or a restore. */
   List<MetadataRecord> records() {
     List<MetadataRecord> records = new ArrayList<>();
     if (!equals(NONE)) {

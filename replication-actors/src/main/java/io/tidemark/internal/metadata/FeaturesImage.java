@@ -18,7 +18,7 @@ import org.pcollections.TreePMap;
 public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> builds) {
   static final FeaturesImage NONE = new FeaturesImage(FeatureLevel.NONE, TreePMap.empty());
 
-  /** Returns whether the formats of this level may be used. */
+  /** Returns whether the formats of the given feature level may be used. Those of level 1 are allowed even before the cluster has a level. */
   public boolean allows(int neededLevel) {
     return neededLevel <= Math.max(1, level.number());
   }
@@ -32,18 +32,18 @@ public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> buil
     return allows(BuildVersion.CURRENT.maxLevel()) || allows(RequiredFeatureLevel.of(value));
   }
 
-  /** The highest level that all registered brokers support; 0 for none. */
+  /** Returns the highest feature level that all registered brokers support, or 0 if there is none. */
   public int commonLevel() {
     int highest = builds.values().stream().mapToInt(BuildVersion::maxLevel).min().orElse(0);
     return builds.values().stream().allMatch(it -> it.supports(highest)) ? highest : 0;
   }
 
-  /** The highest level that any registered broker supports. */
+  /** Returns the highest feature level that at least one registered broker supports. */
   public int highestLevel() {
     return builds.values().stream().mapToInt(BuildVersion::maxLevel).max().orElse(0);
   }
 
-  /** The build of a registered broker. */
+  /** Returns a broker's release and supported feature levels, or {@link BuildVersion#UNKNOWN} if it is not registered. */
   public BuildVersion of(int brokerId) {
     return builds.getOrDefault(brokerId, BuildVersion.UNKNOWN);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
@@ -29,8 +30,8 @@ public final class MetadataBatchCodec {
    * Applies the committed records of these batches to the image, and returns which partitions have
    * changed.
    *
-   * @param limit records at and after this offset are not committed
-   * @throws UnsupportedFeatureLevelException at a feature level above this build's
+   * @param limit the offset of the first uncommitted record
+   * @throws UnsupportedFeatureLevelException if a record sets a feature level that is too new for this release
    */
   public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
     return change(image, batches, limit, MetadataRecordCodec::decode);
@@ -62,10 +63,7 @@ public final class MetadataBatchCodec {
     return new MetadataChange(image, next, partitions);
   }
 
-  /**
-   * Stops at a feature level that is too new for this release, whose records it could misread. A
-   * level that is too old is accepted here, because a later record may raise it.
-   */
+  /** Throws if the record sets a feature level that is too new for this release, which could misread the following records. A level that is too old is accepted here, because a later record may raise it. */
   private static void checkLevel(MetadataRecord record) {
     if (record instanceof MetadataRecord.FeatureLevelSet set
         && set.level().number() > BuildVersion.CURRENT.maxLevel()) {
@@ -91,12 +89,11 @@ public final class MetadataBatchCodec {
     if (batch.isControl()) {
       return new MetadataRecord.LeaderStarted(-1, batch.leaderEpoch());
     }
-    byte[] bytes = new byte[record.value().remaining()];
-    record.value().duplicate().get(bytes);
+    ByteBuffer value = requireNonNull(record.value(), "the metadata log has no tombstones"); byte[] bytes = new byte[value.remaining()]; value.duplicate().get(bytes);
     return decoder.apply(bytes);
   }
 
-  /** Creates one batch, so that the records are appended atomically. */
+  /** Encodes the records as a single batch, so that they are appended atomically. */
   public static ByteBuffer batchOf(List<MetadataRecord> records, long timestamp) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, INITIAL_BYTES);
     for (MetadataRecord record : records) {

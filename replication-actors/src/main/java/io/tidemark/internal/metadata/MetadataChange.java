@@ -24,7 +24,7 @@ public record MetadataChange(
     return new MetadataChange(MetadataImage.EMPTY, image, image.partitions().keySet());
   }
 
-  /** Compares all partitions. Either image may be the newer one. */
+  /** Computes the change between two images by comparing all of their partitions. Either image may be the newer one. */
   public static MetadataChange between(MetadataImage before, MetadataImage after) {
     Set<PartitionId> changed = new LinkedHashSet<>(before.partitions().keySet());
     changed.addAll(after.partitions().keySet());
@@ -36,7 +36,7 @@ public record MetadataChange(
   }
 
   private static TopicConfig configOf(PartitionId partition, MetadataImage image) {
-    return image.topicsById().get(partition.topicId()).config();
+    return image.requireTopic(partition.topicId()).config();
   }
 
   /**

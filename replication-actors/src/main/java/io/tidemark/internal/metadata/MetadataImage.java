@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
@@ -65,7 +66,7 @@ import org.pcollections.TreePMap;
  */
 public record MetadataImage(
     long nextOffset,
-    UUID clusterId,
+    @Nullable UUID clusterId,
     PMap<Integer, RegisteredBroker> brokers,
     PMap<String, TopicImage> topicsByName,
     PMap<UUID, TopicImage> topicsById,
@@ -83,16 +84,14 @@ public record MetadataImage(
   static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
-      new MetadataImage(
-          0,
-          null,
+      new MetadataImage(/* nextOffset= */ 0, /* clusterId= */ null,
           TreePMap.empty(),
           TreePMap.empty(),
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           TreePMap.empty(),
-          0,
+          /* nextProducerId= */ 0,
           AclsImage.NONE,
           OrderedPSet.empty(),
           BackupsImage.NONE,
@@ -105,6 +104,8 @@ public record MetadataImage(
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
 
   /**
+   * Returns the image that results from applying the next record of the metadata log.
+   *
    * @throws IllegalArgumentException when the record does not fit the metadata before it
    */
   public MetadataImage apply(long offset, MetadataRecord record) {
@@ -129,7 +130,9 @@ public record MetadataImage(
     } else if (record instanceof BrokerRegistered r) {
       draft.brokers = brokers.plus(r.brokerId(), registered(offset, r));
       draft.versions = versions.with(r.brokerId(), r.build());
-      draft.clusterId = clusterId == null ? r.incarnation() : clusterId;
+      if (clusterId == null) {
+// The controller has no source of randomness, so the cluster borrows its first broker's random ID.
+draft.clusterId = r.incarnation(); }
     } else if (record instanceof BrokerFenced r) {
       RegisteredBroker fenced = broker(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
       draft.brokers = brokers.plus(r.brokerId(), fenced);
@@ -171,7 +174,7 @@ public record MetadataImage(
       draft.put(TopicImage.of(r));
     } else if (record instanceof MetadataRecord.TopicConfigured r) {
       require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
-      draft.put(topicsById.get(r.topicId()).withConfigs(r.configs()));
+      draft.put(requireTopic(r.topicId()).withConfigs(r.configs()));
     } else if (record instanceof MetadataRecord.TopicDeleted r) {
       draft.delete(r.topicId());
     } else if (record instanceof PartitionChanged r) {
@@ -213,22 +216,65 @@ public record MetadataImage(
    * writes, and is about to elect a leader by itself.
    */
   public boolean isLost(PartitionId partition) {
-    PartitionState state = partition(partition);
+    PartitionState state = requirePartition(partition);
     return state.isr().isEmpty()
         && state.elr().isEmpty()
         && (state.lastKnownElr().isEmpty() || !state.offline().isEmpty())
         && !backups.fills(partition.topicId())
-        && state.replicas().stream().allMatch(it -> brokers.get(it).eligible());
+        && state.replicas().stream().allMatch(it -> requireBroker(it).eligible());
   }
 
-  /** The state of a partition; null when it does not exist. */
-  public PartitionState partition(PartitionId partition) {
+  /** Returns the state of a partition, or null if the partition does not exist. */
+  public @Nullable PartitionState partition(PartitionId partition) {
     return partitions.get(partition);
   }
 
   /**
-   * The partition's number and topic name for messages; the topic's ID when its name is unknown.
+   * Returns the state of a partition that must exist, for example because this image has listed it.
+   *
+   * @throws IllegalStateException if the partition does not exist
    */
+  public PartitionState requirePartition(PartitionId partition) {
+    return requireEntry(partitions, partition, "partition");
+  }
+
+  /**
+   * Returns a topic that must exist, such as the topic of one of this image's partitions.
+   *
+   * @throws IllegalStateException if the topic does not exist
+   */
+  public TopicImage requireTopic(UUID topicId) {
+    return requireEntry(topicsById, topicId, "topic");
+  }
+
+  /**
+   * Returns the topic with this name, which must exist.
+   *
+   * @throws IllegalStateException if the topic does not exist
+   */
+  public TopicImage requireTopic(String name) {
+    return requireEntry(topicsByName, name, "topic");
+  }
+
+  /**
+   * Returns a broker that must be registered. That is true of every broker that has a replica,
+   * because such a broker cannot be unregistered.
+   *
+   * @throws IllegalStateException if the broker is not registered
+   */
+  public RegisteredBroker requireBroker(int brokerId) {
+    return requireEntry(brokers, brokerId, "broker");
+  }
+
+  private static <K, V> V requireEntry(Map<K, V> entries, K key, String entryKind) {
+    V value = entries.get(key);
+    if (value == null) {
+      throw new IllegalStateException("the metadata has no %s %s".formatted(entryKind, key));
+    }
+    return value;
+  }
+
+  /** Describes a partition for errors and log lines, by its number and its topic's name. If the name is unknown, the topic's ID is used instead. */
   public String nameOf(PartitionId partition) {
     return partition.describe(topicNameOf(partition));
   }
@@ -239,23 +285,22 @@ public record MetadataImage(
     return topic == null ? partition.topicId().toString() : topic.name();
   }
 
-  /** The partitions of a topic in order; empty when the topic does not exist. */
-  public List<PartitionId> partitionsOf(String topic) {
+  /** Returns a topic's partitions in ascending order, or an empty list if the topic does not exist. */
+  public List<PartitionId> partitionsOf(@Nullable String topic) {
     TopicImage known = topic == null ? null : topicsByName.get(topic);
-    return known == null
-        ? List.of()
-        : IntStream.range(0, known.partitions())
+    if (known == null) { return List.of(); } return IntStream.range(0, known.partitions())
             .mapToObj(number -> new PartitionId(known.id(), number))
             .toList();
   }
 
-  /** The partitions with a replica on this broker, always in the same order. */
+  /** Returns the partitions that have a replica on this broker, sorted by topic ID and partition number. */
   public List<PartitionId> partitionsOn(int brokerId) {
     return assignments.getOrDefault(brokerId, HashTreePSet.empty()).stream()
         .sorted(BY_TOPIC_AND_NUMBER)
         .toList();
   }
 
+  /** Returns what nodes have declared about running the state machine type or journal that this topic stores. Unlike {@link #hostsOf}, the result can include processes that have since been replaced. */
   public StateMachineHosts hosting(String topic) {
     return hostings.getOrDefault(topic, StateMachineHosts.NONE);
   }
@@ -268,6 +313,7 @@ public record MetadataImage(
     return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
   }
 
+  /** Returns whether the given process is the one that is currently registered with its broker ID. */
   public boolean isRegistered(StateMachineHosts.Host host) {
     RegisteredBroker broker = brokers.get(host.brokerId());
     return broker != null && host.isProcessOf(broker.incarnation());
@@ -290,12 +336,12 @@ public record MetadataImage(
     return byUid;
   }
 
-  /** How many replicas this existing partition is meant to have. */
+  /** Returns the initial and the target replication factor of the partition's topic, which must exist. */
   public ReplicaCount replicaCountOf(PartitionId partition) {
-    return topicsById.get(partition.topicId()).replicas();
+    return requireTopic(partition.topicId()).replicas();
   }
 
-  /** The smallest maximum message size of all registered brokers; unlimited when there are none. */
+  /** Returns the size of the largest Akka remoting message that all registered brokers accept, or {@link Integer#MAX_VALUE} if there are no brokers. */
   public int smallestMaxMessageBytes() {
     return brokers.values().stream()
         .mapToInt(RegisteredBroker::maxMessageBytes)
@@ -303,12 +349,11 @@ public record MetadataImage(
         .orElse(Integer.MAX_VALUE);
   }
 
-  /** The size of the largest batch that the transport of every broker can carry. */
+  /** Returns the size of the largest record batch that the transport of every broker can carry. */
   public int maxBatchBytes() {
     return smallestMaxMessageBytes() - WireSerializer.OVERHEAD_BYTES;
   }
 
-  /** The same metadata at another offset. */
   MetadataImage at(long offset) {
     return new Draft(this).image(offset);
   }
@@ -333,6 +378,7 @@ public record MetadataImage(
         /* expiredWhileFenced= */ false);
   }
 
+  /** Creates the entry of a newly registered broker, which is fenced until it has caught up with the metadata log. The record's offset becomes the broker epoch. */
   private static RegisteredBroker registered(long offset, BrokerRegistered r) {
     return new RegisteredBroker(
         r.brokerId(),
@@ -343,23 +389,13 @@ public record MetadataImage(
         r.livenessPort(),
         Objects.requireNonNullElse(r.rack(), ""),
         r.maxMessageBytes(),
-        true,
-        false,
-        false,
-        false,
-        r.kafkaAddress(),
-        r.clientPort(),
-        false,
+        /* fenced= */ true, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false, r.kafkaAddress(), r.clientPort(), /* revoked= */ false,
         /* expiredWhileFenced= */ false);
   }
 
   private RegisteredBroker broker(int id, long epoch) {
     RegisteredBroker broker = brokers.get(id);
-    require(
-        broker != null && broker.epoch() == epoch,
-        "broker %s is not registered with epoch %s",
-        id,
-        epoch);
+    if (broker == null || broker.epoch() != epoch) { throw new IllegalArgumentException("broker %s is not registered with epoch %s".formatted(id, epoch)); }
     return broker;
   }
 
@@ -371,7 +407,7 @@ public record MetadataImage(
 
   /** The components of the next image while a record is applied. */
   private static final class Draft {
-    private UUID clusterId;
+    private @Nullable UUID clusterId;
     private PMap<Integer, RegisteredBroker> brokers;
     private PMap<String, TopicImage> topicsByName;
     private PMap<UUID, TopicImage> topicsById;
@@ -412,7 +448,7 @@ public record MetadataImage(
 
     private void put(PartitionId id, PartitionState next) {
       TopicImage topic = topicsById.get(id.topicId());
-      require(topic != null, "partition %s belongs to a topic that does not exist", id);
+      if (topic == null) { throw new IllegalArgumentException("partition %s belongs to a topic that does not exist".formatted(id)); }
       if (id.partition() >= topic.partitions()) {
         put(topic.withPartitions(id.partition() + 1));
       }
@@ -435,6 +471,7 @@ public record MetadataImage(
       }
       TopicImage topic = topicsById.get(topicId);
       if (topic == null) {
+// A snapshot lists the IDs of deleted topics without creating those topics first.
         return;
       }
       topicsByName = topicsByName.minus(topic.name());
@@ -442,8 +479,7 @@ public record MetadataImage(
       backups = backups.without(topicId);
       for (int i = 0; i < topic.partitions(); i++) {
         PartitionId id = new PartitionId(topicId, i);
-        countPreferred(partitions.get(id).replicas(), -1);
-        for (int broker : partitions.get(id).replicas()) {
+        List<Integer> replicas = requireEntry(partitions, id, "partition").replicas(); countPreferred(replicas, -1); for (int broker : replicas) {
           assignments = assignments.plus(broker, on(broker).minus(id));
         }
         partitions = partitions.minus(id);

@@ -29,6 +29,8 @@ public final class MetadataRecordCodec {
   }
 
   /**
+   * Decodes a record of the metadata log or of a snapshot.
+   *
    * @throws IllegalArgumentException when a later release wrote the record, or the bytes are not a
    *     metadata record
    */
@@ -81,7 +83,7 @@ public final class MetadataRecordCodec {
   private interface Kinds {}
 
   /**
-   * Written as an array without field names. A broker failure changes all of its partitions in one
+   * Makes Jackson write a {@link PartitionState} as an array without field names. A broker failure changes all of that broker's partitions in one
    * batch, which must stay small.
    */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)

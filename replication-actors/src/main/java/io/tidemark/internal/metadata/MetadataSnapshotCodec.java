@@ -62,7 +62,7 @@ public final class MetadataSnapshotCodec {
               topic.name(), topic.id(), topic.configs(), topic.defaults(), topic.replicas()));
       image
           .partitionsOf(topic.name())
-          .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
+          .forEach(id -> records.add(new PartitionChanged(id, image.requirePartition(id))));
     }
     image
         .hostings()
@@ -80,7 +80,9 @@ public final class MetadataSnapshotCodec {
   }
 
   /**
-   * @param endOffset offset of the first record that the content does not cover
+   * Rebuilds the metadata from a snapshot's content.
+   *
+   * @param endOffset the offset of the first record in the metadata log that the snapshot does not cover
    */
   public static MetadataImage load(ByteBuffer content, long endOffset) {
     Map<UUID, Integer> partitionCounts = new HashMap<>();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.DirectoriesSeen;
 import io.tidemark.internal.protocol.metadata.NodeState;
@@ -38,8 +39,8 @@ public record NodesImage(
     return states.getOrDefault(brokerId, NodeState.ACTIVE);
   }
 
-  /** Returns 0 for an unknown directory. */
-  public long seenOffset(UUID directoryId) {
+  /** Returns the offset up to which a data directory is known to have stored the metadata log, or 0 for an unknown directory. */
+  public long seenOffset(@Nullable UUID directoryId) {
     return directoryId == null ? 0 : seenOffsets.getOrDefault(directoryId, 0L);
   }
 
@@ -61,11 +62,7 @@ public record NodesImage(
     return new NodesImage(states, seenOffsets, survivor, cluster);
   }
 
-  /**
-   * Applies a forced recovery of the quorum, after which all nodes restart. Nobody must wait for
-   * the former members of the Akka cluster, or join them: they are lost, or this is a copy of their
-   * data.
-   */
+  /** Applies a forced recovery of the quorum on the given broker, after which all nodes restart. The former members of the Akka cluster are excluded, so that no node waits for them or joins them: either they are lost, or this cluster runs on a copy of their data. */
   NodesImage recoveredOn(int brokerId) {
     return new NodesImage(states, Map.of(), brokerId, recognized.excluding(recognized.members()));
   }

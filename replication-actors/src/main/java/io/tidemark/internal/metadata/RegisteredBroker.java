@@ -64,10 +64,7 @@ public record RegisteredBroker(
     return incarnation.getLeastSignificantBits();
   }
 
-  /**
-   * A hash of the broker's ID and address. It helps to recognize a cloned cluster, whose brokers
-   * have the same IDs at other addresses.
-   */
+  /** Returns a hash of the broker's ID and address. It helps to recognize a cloned cluster, whose brokers have the same IDs at other addresses. */
   public int addressHash() {
     return (id + "@" + address).hashCode();
   }
@@ -76,31 +73,31 @@ public record RegisteredBroker(
     return brokers.stream().map(RegisteredBroker::addressHash).sorted().toList();
   }
 
-  /** Returns whether it may join an ISR and become leader. */
+  /** Returns whether the broker may join an ISR and become leader. */
   public boolean eligible() {
     return !fenced && !shuttingDown;
   }
 
   /**
-   * Returns whether it has announced its shutdown and has stopped since. Nobody should contact it,
+   * Returns whether the broker has announced its shutdown and has stopped since. Nobody should contact it,
    * because its IP address may already belong to another host.
    */
   public boolean hasShutDown() {
     return shuttingDown && fenced;
   }
 
-  /** Returns whether it is in service, so that it may get shards and take over from other nodes. */
+  /** Returns whether the broker may hold a lease for running entities, and so may get shards and take over from other nodes. It must not be fenced, and its lease must not have been revoked. */
   public boolean mayHoldLease() {
     return !fenced && !revoked;
   }
 
-  /** Returns whether it is fenced and its session has timed out. It has no valid lease then. */
+  /** Returns whether the broker is fenced and its session has timed out. It has no valid lease then. */
   public boolean isSilent() {
     return fenced && (expired || expiredWhileFenced);
   }
 
   /**
-   * Returns whether it is fenced only because it was reported dead, for example after a refused
+   * Returns whether the broker is fenced only because it was reported dead, for example after a refused
    * connection. The report may be wrong, so the broker keeps its ID and its lease until its session
    * times out.
    */
@@ -108,8 +105,13 @@ public record RegisteredBroker(
     return fenced && interrupted && !isSilent();
   }
 
+  /**
+   * Returns a copy of this entry in which the broker is fenced.
+   *
+   * @param forSilence whether the reason is that its heartbeats have stopped for a session timeout
+   */
   public RegisteredBroker asFenced(boolean forSilence) {
-    return with(true, shuttingDown, forSilence, revoked, true, false);
+    return with(/* isFenced= */ true, shuttingDown, forSilence, revoked, /* wasFenced= */ true, /* hasExpiredWhileFenced= */ false);
   }
 
   public RegisteredBroker asExpiredWhileFenced() {

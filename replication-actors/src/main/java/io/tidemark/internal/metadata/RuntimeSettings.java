@@ -30,7 +30,7 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
     return all.getOrDefault(owner, Map.of());
   }
 
-  /** The settings of all owners of one kind, by name. */
+  /** Returns all settings of one kind, such as quotas, keyed by the user name or broker ID to which they apply. */
   public Map<String, Map<String, String>> of(SettingsOwner.Kind kind) {
     Map<String, Map<String, String>> found = new TreeMap<>();
     all.forEach(
@@ -49,6 +49,7 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
         .map(Long::valueOf);
   }
 
+  /** Returns whether an operator has paused the controller's automatic reassignments. */
   public boolean areMovesPaused() {
     return Boolean.parseBoolean(
         of(SettingsOwner.ALL_BROKERS).get(ControllerRequest.AlterSettings.MOVES_PAUSED));
@@ -58,7 +59,7 @@ public record RuntimeSettings(PMap<SettingsOwner, Map<String, String>> all) {
     return new RuntimeSettings(values.isEmpty() ? all.minus(owner) : all.plus(owner, values));
   }
 
-  /** Omits the values, because they may contain credentials. */
+  /** Lists the brokers and users that have settings. The values are omitted, because they may contain credentials. */
   @Override
   public String toString() {
     return "settings of " + all.keySet();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.metadata.TopicConfig.MAX_COMPACTION_LAG;
 import static io.tidemark.internal.metadata.TopicConfig.MIN_COMPACTION_LAG;
 
@@ -51,8 +52,8 @@ final class StateCompactionLag {
     return neededMs > storedMs ? OptionalLong.of(neededMs) : OptionalLong.empty();
   }
 
-  /** Returns 0 for a missing value, and for a malformed one, which {@link TopicConfig} reports. */
-  private static long millis(String value) {
+  /** Parses a setting in milliseconds. Returns 0 if the value is missing or malformed, and leaves it to {@link TopicConfig} to report a malformed one. */
+  private static long millis(@Nullable String value) {
     try {
       return value == null ? 0 : Long.parseLong(value);
     } catch (NumberFormatException e) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordReader;
 
@@ -19,13 +20,13 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
 
   private static final long NO_TIMESTAMP = -1;
 
-  /** Keeps the producers' timestamps, however old they are. */
+  /** Returns rules that keep the producers' timestamps, and only limit how far they may be in the future. */
   public static TimestampRules upTo(long afterMaxMs) {
     return new TimestampRules(UNLIMITED, afterMaxMs, false);
   }
 
   /** Returns why the batch's timestamps violate these rules, or null if they are acceptable. */
-  public String problemOf(RecordBatch batch, long wallClockMs) {
+  public @Nullable String problemOf(RecordBatch batch, long wallClockMs) {
     String problem = problemOf(batch.maxTimestamp(), wallClockMs);
     if (!logAppendTime && beforeMaxMs != UNLIMITED) {
       for (RecordReader reader = batch.reader(); problem == null && reader.next(); ) {
@@ -36,7 +37,7 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
   }
 
   /** Returns why one record's timestamp violates these rules, or null if it is acceptable. */
-  public String problemOf(long timestamp, long wallClockMs) {
+  public @Nullable String problemOf(long timestamp, long wallClockMs) {
     if (logAppendTime || timestamp == NO_TIMESTAMP) {
       return null;
     }
@@ -45,9 +46,7 @@ public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppen
         && timestamp - wallClockMs > afterMaxMs) {
       return problem(timestamp, afterMaxMs, "ahead of", wallClockMs);
     }
-    return beforeMaxMs != UNLIMITED && timestamp < wallClockMs - beforeMaxMs
-        ? problem(timestamp, beforeMaxMs, "behind", wallClockMs)
-        : null;
+    if (beforeMaxMs != UNLIMITED && timestamp < wallClockMs - beforeMaxMs) { return problem(timestamp, beforeMaxMs, "behind", wallClockMs); } return null;
   }
 
   private static String problem(long timestamp, long limitMs, String where, long wallClockMs) {

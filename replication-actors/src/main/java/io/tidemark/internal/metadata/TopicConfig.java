@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.wire.WireSerializer;
 import java.util.List;
@@ -33,8 +34,8 @@ public record TopicConfig(
     long retentionBytes,
     long retentionMs,
     TimestampRules timestamps,
-    CompactionSettings compaction,
-    TieredStorageConfig tiering) {
+    @Nullable CompactionSettings compaction,
+    @Nullable TieredStorageConfig tiering) {
 
   public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
   public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
@@ -89,15 +90,12 @@ public record TopicConfig(
           "segment.ms");
 
   /**
-   * Limits the length of a setting's value, because values are stored verbatim in a batch of the
+   * The maximum length of a setting's value. Values are stored verbatim in a batch of the
    * metadata log, which must fit into one message.
    */
   public static final int MAX_VALUE_LENGTH = 100;
 
-  /**
-   * Allows a record of 1 MiB with the overhead of its batch. Deletes no records unless the topic
-   * requests it.
-   */
+  /** The default settings, which allow a record of 1 MiB plus the overhead of its batch, and keep records forever. */
   public static final TopicConfig DEFAULT =
       new TopicConfig(
           2, false, 1_048_576 + 4_096, UNLIMITED, UNLIMITED, TimeUnit.HOURS.toMillis(1));
@@ -105,15 +103,9 @@ public record TopicConfig(
   private static final String NO_LIMIT = "unlimited";
 
   private static final Pattern DURATION = Pattern.compile("(\\d{1,19}) ?(ms|s|m|h|d)");
-  private static final Map<String, TimeUnit> UNITS =
-      Map.of(
-          "ms", TimeUnit.MILLISECONDS,
-          "s", TimeUnit.SECONDS,
-          "m", TimeUnit.MINUTES,
-          "h", TimeUnit.HOURS,
-          "d", TimeUnit.DAYS);
+  
 
-  /** For a topic that keeps the producers' timestamps and is not compacted. */
+  /** Creates the settings of a topic that keeps the producers' timestamps, and is neither compacted nor tiered. */
   public TopicConfig(
       int minInsyncReplicas,
       boolean uncleanLeaderElection,
@@ -128,12 +120,13 @@ public record TopicConfig(
         retentionBytes,
         retentionMs,
         TimestampRules.upTo(timestampAfterMaxMs),
-        null,
-        null);
+        /* compaction= */ null, /* tiering= */ null);
   }
 
   /**
-   * @throws IllegalArgumentException with the setting's name, its value and the allowed values
+   * Parses and validates a topic's settings. Missing settings get their values from {@link #DEFAULT}.
+   *
+   * @throws IllegalArgumentException if a setting is unknown or invalid; the message has its name, its value and the allowed values
    */
   public static TopicConfig parse(Map<String, String> configs) {
     TopicConfig parsed = DEFAULT;
@@ -155,10 +148,10 @@ public record TopicConfig(
   }
 
   /**
-   * Returns null without tiered storage. Kafka's default local retention, −2, means "as long as the
+   * Parses the settings of tiered storage, and returns null if it is disabled. Kafka's default local retention, −2, means "as long as the
    * topic's retention", so it is treated as no separate local limit.
    */
-  private static TieredStorageConfig tieringOf(Map<String, String> configs, String policy) {
+  private static @Nullable TieredStorageConfig tieringOf(Map<String, String> configs, String policy) {
     TieredStorageConfig tiering =
         new TieredStorageConfig(
             Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_BYTES, -2, UNLIMITED)),
@@ -205,8 +198,8 @@ public record TopicConfig(
     return "compact".equals(configs.get(CLEANUP_POLICY));
   }
 
-  /** Describes why the settings are invalid; null for valid ones. */
-  public static String problemOf(Map<String, String> configs) {
+  /** Returns why the settings are invalid, or null if they are valid. */
+  public static @Nullable String problemOf(Map<String, String> configs) {
     for (Map.Entry<String, String> setting : configs.entrySet()) {
       if (setting.getValue() == null) {
         return "setting '%s' has no value; omit the setting to use its default"
@@ -265,8 +258,7 @@ public record TopicConfig(
         bytes,
         ms,
         new TimestampRules(beforeMax, afterMax, logAppendTime),
-        null,
-        null);
+        /* compaction= */ null, /* tiering= */ null);
   }
 
   private static void requireKnown(String key, String value) {
@@ -312,15 +304,16 @@ public record TopicConfig(
       return UNLIMITED;
     }
     Matcher duration = DURATION.matcher(value);
-    long ms =
-        duration.matches()
-            ? UNITS.get(duration.group(2)).toMillis(Long.parseUnsignedLong(duration.group(1)))
-            : -1;
+    long ms = -1; if (duration.matches()) { ms = unitOf(duration.group(2)).toMillis(Long.parseUnsignedLong(duration.group(1))); }
     if (ms < 0) {
       throw refused(key, value, "a number from 0, and ms, s, m, h or d; or " + NO_LIMIT);
     }
     return ms;
   }
+
+private static TimeUnit unitOf(String symbol) { return switch (symbol) {
+case "ms" -> TimeUnit.MILLISECONDS; case "s" -> TimeUnit.SECONDS; case "m" -> TimeUnit.MINUTES; case "h" -> TimeUnit.HOURS; case "d" -> TimeUnit.DAYS;
+default -> throw new IllegalArgumentException("unknown unit of time " + symbol); }; }
 
   private static long number(String key, String value, long from, long to, String orElse) {
     String allowed = "an integer from " + from + " to " + to + orElse;
@@ -347,22 +340,22 @@ public record TopicConfig(
   }
 
   /**
-   * Describes why the brokers cannot apply these valid settings; null if they can. The largest
-   * integer means that the topic has no limit of its own.
+   * Returns an error message if {@code max-message-bytes} allows larger batches than the brokers can replicate, and otherwise null. {@link Integer#MAX_VALUE} is accepted, and means that the topic has no limit of its own.
    *
-   * @param transportBytes the largest batch that all brokers can replicate
+   * @param configs settings that have already passed {@link #problemOf}
+   * @param transportBytes the size of the largest batch that all brokers can replicate
    */
-  public static String sizeProblemOf(Map<String, String> configs, int transportBytes) {
+  public static @Nullable String sizeProblemOf(Map<String, String> configs, int transportBytes) {
     int asked = Integer.parseInt(configs.getOrDefault(MAX_MESSAGE_BYTES, "0"));
     if (asked <= transportBytes || asked == Integer.MAX_VALUE) {
       return null;
     }
-    return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
+    long frameSizeMib = (((long) asked + WireSerializer.OVERHEAD_BYTES) >> 20) + 1; return ("%s = %s, but the nodes can replicate batches of at most %s bytes; on all nodes and native clients, set"
             + " akka.remote.artery.advanced.maximum-frame-size to at least %s MiB")
         .formatted(
             MAX_MESSAGE_BYTES,
             asked,
             transportBytes,
-            ((long) asked + WireSerializer.OVERHEAD_BYTES >> 20) + 1);
+            frameSizeMib);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import java.util.Map;
@@ -39,8 +40,8 @@ public record TopicImage(
         .withConfigs(created.configs());
   }
 
-  /** The topic that the record configures or deletes; null for none. */
-  static TopicImage changedBy(MetadataRecord record, Map<UUID, TopicImage> topics) {
+  /** Returns the topic that the record configures or deletes, or null if it does neither or the topic is unknown. */
+  static @Nullable TopicImage changedBy(MetadataRecord record, Map<UUID, TopicImage> topics) {
     if (record instanceof MetadataRecord.TopicConfigured configured) {
       return topics.get(configured.topicId());
     }
@@ -52,7 +53,7 @@ public record TopicImage(
     return withDefaults(configs);
   }
 
-  /** Returns the settings that would apply with these explicit ones, including derived values. */
+  /** Returns all settings that the topic would have with the given explicit settings, including its defaults and the maximum compaction lag that {@link StateCompactionLag} derives. */
   public Map<String, String> withDefaults(Map<String, String> own) {
     Map<String, String> all = new TreeMap<>(defaults);
     all.putAll(own);

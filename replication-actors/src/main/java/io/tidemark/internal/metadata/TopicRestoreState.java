@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.ProducerIds;
 
@@ -16,15 +17,15 @@ import io.tidemark.internal.record.ProducerIds;
  *     could otherwise delete the records of an old backup within seconds of the restore
  */
 public record TopicRestoreState(
-    RestoreState source, boolean sealed, boolean kept, long fencedBelow) {
+    @Nullable RestoreState source, boolean sealed, boolean kept, long fencedBelow) {
 
-  public static final TopicRestoreState NONE = new TopicRestoreState(null, false, false, 0);
+  public static final TopicRestoreState NONE = new TopicRestoreState(/* source= */ null, /* sealed= */ false, /* kept= */ false, /* fencedBelow= */ 0);
 
   public static final String FENCED =
       "the cluster was restored from a backup since this producer began; create a new producer";
 
   /**
-   * Returns whether the producer is from before the restore. It may be ahead of the backup, and
+   * Returns whether the producer must be rejected because it got its ID before the restore. Such a producer may be ahead of the backup, and
    * could commit a transaction whose earlier batches are lost.
    */
   public boolean fences(long producerId) {
