@@ -178,14 +178,11 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Forms the controller quorum with this node alone, for a first start node by node. The other
-   * voters of the settings are added when they run. Call it on one node, and once in the life of a
-   * cluster. A node that lost its disk must join the existing quorum instead.
+   * Forms the controller quorum with this node as its only voter, so that a new cluster can be started one node at a time. The other configured voters are added as they start. Call this method on one node, and only once in the life of a cluster. A node that has lost its disk must join the existing quorum instead.
    *
-   * <p>Returns at once. Has no effect when this node, or a voter that it reaches, knows a quorum.
+   * <p>The method does not block. It has no effect if this node, or a voter that it can reach, already knows of a quorum.
    *
-   * @throws IllegalStateException unless {@code tidemark.controller.bootstrap = manual}, and this
-   *     node is one of the voters
+   * @throws IllegalStateException if {@code tidemark.controller.bootstrap} is not {@code manual}, or this node is not one of the configured voters
    */
   public void createQuorum() {
     node.createQuorum();

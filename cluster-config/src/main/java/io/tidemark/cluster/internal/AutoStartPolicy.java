@@ -28,10 +28,12 @@ public final class AutoStartPolicy {
     };
   }
 
+  /** Reads and validates {@code tidemark.auto-start}, which is "auto", "on" or "off". */
   static String mode(Config config) {
     return new SettingsReader(config).oneOf("tidemark.auto-start", List.of("auto", "on", "off"));
   }
 
+  /** Returns why the actor system appears to belong to a unit test, or nothing if it does not. */
   private static Optional<String> signOfUnitTest(Config config) {
     if (!isClustered(config)) {
       return Optional.of("akka.actor.provider is not cluster");
@@ -47,7 +49,7 @@ public final class AutoStartPolicy {
     return isTestKit ? Optional.of("a test kit has created it") : Optional.empty();
   }
 
-  /** A test that extends a test kit creates the system before the kit's own code is called. */
+  /** Returns whether a class on the call stack is, or extends, one of Akka's test kits. Superclasses count, because a test that extends a test kit creates its actor system before any of the kit's own code is called. */
   private static boolean isTestKit(Class<?> caller) {
     for (Class<?> type = caller; type != null; type = type.getSuperclass()) {
       String name = type.getName();
@@ -60,7 +62,7 @@ public final class AutoStartPolicy {
     return false;
   }
 
-  /** Returns whether this is a cluster member whose start is left to this class's judgement. */
+  /** Returns whether the actor system uses Akka Cluster and {@code tidemark.auto-start} is {@code auto}. */
   public static boolean decidesForMember(Config config) {
     return isClustered(config) && mode(config).equals("auto");
   }

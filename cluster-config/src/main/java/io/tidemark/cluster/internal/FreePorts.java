@@ -33,6 +33,7 @@ public final class FreePorts {
   /** Reserves this JVM's block by staying bound to its first port until the process exits. */
   private static final Socket CLAIM = claimBlock();
 
+  /** The slot in this JVM's block that was tried last. Slots are used round-robin. */
   private static int turn;
 
   private FreePorts() {}
@@ -77,6 +78,7 @@ public final class FreePorts {
     }
   }
 
+  /** Reserves a block of ports for this JVM, and returns the socket that is bound to its first port. */
   private static Socket claimBlock() {
     int start = ThreadLocalRandom.current().nextInt(BLOCKS);
     for (int i = 0; i < BLOCKS; i++) {

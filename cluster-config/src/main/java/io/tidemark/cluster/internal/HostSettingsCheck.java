@@ -40,13 +40,15 @@ public final class HostSettingsCheck {
   /** The direct memory for Akka's socket buffers and the JDK's copies of heap buffers. */
   private static final long OTHER_DIRECT_BYTES = 3 << 20;
 
-  /** The releases that either edition is tested with. Their numbers do not overlap. */
+  /** Matches the releases of the actor library with which either edition of Tidemark is tested. One pattern serves both editions, because their version numbers do not overlap. */
   private static final String TESTED_VERSIONS = "2\\.8\\.5|2\\.6\\.21|1\\..*|2\\.0\\..*";
 
   private HostSettingsCheck() {}
 
   /**
-   * @throws IllegalArgumentException with the line to add, if no node can run with these settings
+   * Checks that a node can run with the application's Akka settings and the JVM's direct memory.
+   *
+   * @throws IllegalArgumentException if it cannot. The message says which setting to add or change
    */
   public static void check(Config config) {
     if (!config.hasPath(JOIN_GUARD)) {
@@ -84,8 +86,9 @@ public final class HostSettingsCheck {
   }
 
   /**
-   * Checks that the application has not replaced a list to which an include adds an entry.
+   * Checks that a list setting still contains the entry that one of Tidemark's configuration files adds to it. The entry is lost if the application assigns its own list.
    *
+   * @param reason why the entry is needed, for the error message
    * @throws IllegalArgumentException with the line or the JVM option that restores the entry
    */
   public static void requireEntry(Config config, String path, String entry, String reason) {
@@ -107,20 +110,15 @@ public final class HostSettingsCheck {
     }
     ConfigValue value = config.getValue(path);
     // Numbered system properties form an object, and override every line of application.conf.
-    String remedy =
-        value.valueType() == ConfigValueType.OBJECT
-            ? "Add this to the JVM's options: " + String.join(" ", options)
-            : "Add this line after your own list (%s): %s"
-                .formatted(value.origin().description(), String.join(", ", assignments));
+    String remedy;
+if (value.valueType() == ConfigValueType.OBJECT) { remedy = "Add this to the JVM's options: " + String.join(" ", options); } else { remedy = "Add this line after your own list (%s): %s"
+                .formatted(value.origin().description(), String.join(", ", assignments)); }
     throw new IllegalArgumentException(
         "%s is %s, but must contain %s, because %s. %s"
             .formatted(path, entries, String.join(" and ", missing), reason, remedy));
   }
 
-  /**
-   * Tidemark binds interfaces, which its records implement. A binding for all records is just as
-   * specific, so Akka would choose arbitrarily. Only Java serialization always comes last.
-   */
+  /** Rejects a serialization binding for {@code java.lang.Record}. Tidemark's messages are Java records that are bound through their interfaces, and Akka would choose arbitrarily between the two bindings. A binding to Java serialization is allowed, because Akka always ranks it last. */
   private static void checkRecordBinding(Config config) {
     String path = "akka.actor.serialization-bindings.\"java.lang.Record\"";
     if (config.hasPath(path) && !List.of("none", "java").contains(config.getString(path))) {

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.Address;
 import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.format.Voter;
@@ -32,7 +33,7 @@ public final class NodeMetadataCache {
   /** The latest committed metadata, which is read without a lock. */
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  private volatile String controllerAddress;
+  private volatile @Nullable String controllerAddress;
   private volatile List<Voter> voters = List.of();
   private volatile boolean awaitsVote;
   private volatile long changedAt;
@@ -47,14 +48,15 @@ public final class NodeMetadataCache {
   }
 
   /** Returns the active controller's address, or null while it is unknown. */
-  public String controllerAddress() {
+  public @Nullable String controllerAddress() {
     return controllerAddress;
   }
 
-  public void controllerMoved(String address) {
+  public void controllerMoved(@Nullable String address) {
     controllerAddress = address;
   }
 
+  /** Stores newly committed metadata, and passes it to all observers. */
   public void imageChanged(MetadataImage newer) {
     synchronized (observers) {
       changedAt = System.nanoTime();
@@ -63,6 +65,7 @@ public final class NodeMetadataCache {
     }
   }
 
+  /** Stores the quorum's current voters, and determines whether this node is still waiting to become one of them. */
   public void votersChanged(List<Voter> recorded, MetadataImage metadata, UUID ownDirectory) {
     voters = recorded;
     awaitsVote =
@@ -71,26 +74,24 @@ public final class NodeMetadataCache {
                 .anyMatch(it -> it.id() == brokerId && !it.directoryId().equals(ownDirectory));
   }
 
-  /**
-   * Prefers the broker's registered address, because a voter's address may have changed since the
-   * quorum recorded it.
-   */
+  /** Returns a voter's {@code host:port}. It prefers the address that the broker has registered, because the address may have changed since the quorum recorded it. */
   private static String addressOf(Voter voter, MetadataImage metadata) {
     RegisteredBroker broker = metadata.brokers().get(voter.id());
     return broker == null ? voter.address() : broker.address();
   }
 
-  /** The addresses of the recorded voters; empty until this node has metadata. */
+  /** Returns the addresses of the quorum's voters, or an empty list until this node has metadata. */
   public List<String> voters() {
     return voters.stream().map(voter -> addressOf(voter, image)).toList();
   }
 
-  /** Returns the addresses of the recorded voters, or the configured ones until there are any. */
+  /** Returns the addresses of the quorum's voters, or the configured addresses until this node has metadata. */
   public List<String> votersOr(List<String> configured) {
     List<String> recorded = voters();
     return recorded.isEmpty() ? configured : recorded;
   }
 
+  /** Counts the voters that are unfenced and still have the storage directory with which they became voters. */
   public long availableVoters() {
     Map<Integer, RegisteredBroker> brokers = image.brokers();
     return voters.stream()
@@ -112,12 +113,14 @@ public final class NodeMetadataCache {
     return awaitsVote;
   }
 
+  /** Tells all observers that the broker process with this incarnation ID appears to have exited. */
   public void processEnded(UUID ended) {
     synchronized (observers) {
       observers.forEach(observer -> observer.processEnded(ended));
     }
   }
 
+  /** Adds an observer, and immediately passes it the current metadata. */
   public void observe(NodeObserver observer) {
     synchronized (observers) {
       observers.add(observer);
@@ -125,13 +128,14 @@ public final class NodeMetadataCache {
     }
   }
 
+  /** Returns whether a controller is active, this broker is registered and unfenced, and the cluster is not being restored from a backup. */
   public boolean isReady() {
-    MetadataImage known = image;
+    MetadataImage known = image; RegisteredBroker self = known.brokers().get(brokerId);
     return controllerAddress != null
         && !isControllerSilent()
         && isRegistered(known)
         && !known.backups().isClosed()
-        && !known.brokers().get(brokerId).fenced();
+        && self != null && !self.fenced();
   }
 
   /**
@@ -153,14 +157,12 @@ public final class NodeMetadataCache {
         && self.incarnation().getLeastSignificantBits() == incarnation.getLeastSignificantBits();
   }
 
-  /**
-   * Identifies this process by the lower half of its incarnation ID, which stays the same when the
-   * broker registers again.
-   */
+  /** Returns the UID of this node's actor system. It is the lower half of the incarnation ID, and stays the same when the broker registers again. */
   public long process() {
     return incarnation.getLeastSignificantBits();
   }
 
+  /** Returns the name of the partition's topic, or an empty string if the topic is unknown. */
   public String topicOf(PartitionId partition) {
     TopicImage topic = image.topicsById().get(partition.topicId());
     return topic == null ? "" : topic.name();

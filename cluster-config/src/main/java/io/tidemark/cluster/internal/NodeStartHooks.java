@@ -29,9 +29,7 @@ public final class NodeStartHooks implements Extension {
     return ID.get(system);
   }
 
-  /**
-   * Runs the hook when the node begins to start, or now if it has. It must not wait for the node.
-   */
+  /** Registers a hook to run when the node begins to start, or runs it now if the start has already begun. The hook must not wait for the node. */
   public synchronized void add(Runnable hook) {
     if (started) {
       hook.run();

@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.channel.ConnectionsExtension;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
 import io.tidemark.internal.channel.handshake.PortKind;
@@ -31,24 +33,26 @@ import java.util.function.Function;
  */
 public final class PeerCrashDetector {
   /** The maximum backoff between attempts to connect to a peer. */
-  private static final long RETRY_NANOS = 500_000_000;
+  private static final long RETRY_NANOS = MILLISECONDS.toNanos(500);
 
-  private static final long FIRST_RETRY_NANOS = 1_000_000;
+  private static final long FIRST_RETRY_NANOS = MILLISECONDS.toNanos(1);
 
   /**
    * The port to watch for one run of a broker's process, which {@code incarnation} identifies.
    *
    * @param node the address of the broker's actor system, which the handshake checks, because an
-   *     outdated DNS answer can lead to another node. Empty for any
+   *     outdated DNS answer can lead to another node. An empty string accepts any node
    */
   public record Peer(UUID incarnation, String host, int port, String node) {}
 
+  /** The state of the connection to one peer, across reconnections. */
   private static final class Link {
     private final int broker;
     private final Peer peer;
-    private InetSocketAddress address;
-    private FramedConnection connection;
-    private boolean wasConnected;
+    private @Nullable FramedConnection connection;
+
+/** The address at which an earlier connection was accepted, or null if none has been. */
+private @Nullable InetSocketAddress reachedAddress;
     private boolean hasCompletedHandshake;
     private boolean isResolving;
     private boolean isReported;
@@ -58,6 +62,8 @@ public final class PeerCrashDetector {
       this.broker = broker;
       this.peer = peer;
     }
+
+void closeConnection(String reason) { if (connection != null) { connection.close(reason); } }
   }
 
   private final ConnectionsExtension connections;
@@ -65,12 +71,14 @@ public final class PeerCrashDetector {
   private final PortListener listener;
   private final BiConsumer<Integer, UUID> died;
 
-  /** Accessed only on the handshake thread of {@link ConnectionsExtension}. */
+  /** The links to the watched peers, by broker ID. Only the handshake thread of {@link ConnectionsExtension} accesses them. */
   private final Map<Integer, Link> links = new HashMap<>();
 
   private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
 
   /**
+   * Creates a detector, and opens the port on which the peers watch this node.
+   *
    * @param resolver resolves a peer's host name on another thread, because DNS can be slow
    * @param died receives the broker ID and incarnation ID of a peer that has exited, and must not
    *     block
@@ -86,29 +94,29 @@ public final class PeerCrashDetector {
     listener.accept((connection, node) -> connection.keepIdle());
   }
 
+  /** Returns the port on which the peers watch this node. */
   public int port() {
     return listener.number();
   }
 
-  /** The brokers whose port refuses connections, also those that this node has never reached. */
+  /** Returns the IDs of the brokers whose ports refuse connections, including brokers that this node has never reached. */
   public Set<Integer> dead() {
     return Set.copyOf(dead);
   }
 
-  /** Replaces the brokers to watch. */
+  /** Starts watching the given peers, which are keyed by broker ID, and stops watching all others. */
   public void watch(Map<Integer, Peer> peers) {
     Map<Integer, Peer> currentPeers = Map.copyOf(peers);
     connections.schedule(0, () -> replace(currentPeers));
   }
 
+  /** Closes the links to peers that have disappeared or restarted, and connects to new peers. */
   private void replace(Map<Integer, Peer> peers) {
     for (Link link : List.copyOf(links.values())) {
       if (!link.peer.equals(peers.get(link.broker))) {
         links.remove(link.broker);
         dead.remove(link.broker);
-        if (link.connection != null) {
-          link.connection.close("the broker has shut down or registered again");
-        }
+        link.closeConnection("the broker has shut down or registered again");
       }
     }
     peers.forEach(
@@ -128,11 +136,12 @@ public final class PeerCrashDetector {
     if (links.get(link.broker) != link) {
       return;
     }
-    if (link.wasConnected) {
+    InetSocketAddress reachedAddress = link.reachedAddress;
+if (reachedAddress != null) {
       if (!link.hasCompletedHandshake) {
         resolveInBackground(link);
       }
-      connect(link, link.address);
+      connect(link, reachedAddress);
     } else {
       resolver
           .apply(link.peer)
@@ -140,7 +149,7 @@ public final class PeerCrashDetector {
     }
   }
 
-  /** A proxy or another node may have accepted the connection at the peer's former address. */
+  /** Resolves the peer's host name again, without delaying the next connection attempt. The peer may have moved, in which case a proxy or another node accepted the earlier connection. */
   private void resolveInBackground(Link link) {
     if (!link.isResolving) {
       link.isResolving = true;
@@ -150,14 +159,15 @@ public final class PeerCrashDetector {
     }
   }
 
+  /** Reconnects to the resolved address if it has changed and no handshake has succeeded at the old address. */
   private void resolved(Link link, InetSocketAddress address) {
     link.isResolving = false;
-    if (!link.hasCompletedHandshake && !address.isUnresolved() && !address.equals(link.address)) {
+    if (!link.hasCompletedHandshake && !address.isUnresolved() && !address.equals(link.reachedAddress)) {
       // Start afresh, so that nothing that happened at the former address counts as a crash.
       Link moved = new Link(link.broker, link.peer);
       if (links.replace(link.broker, link, moved)) {
         dead.remove(link.broker);
-        link.connection.close("the broker has another IP address");
+        link.closeConnection("the broker has another IP address");
         connect(moved, address);
       }
     }
@@ -167,9 +177,7 @@ public final class PeerCrashDetector {
     if (links.get(link.broker) != link) {
       return;
     }
-    link.address = address;
-    try {
-      link.connection =
+    try { FramedConnection connection =
           connections.connect(
               new ConnectionTarget(PortKind.LIVENESS, address, link.peer.node()),
               opened -> {
@@ -180,7 +188,8 @@ public final class PeerCrashDetector {
                 link.isReported = false;
                 link.pause.reset();
               });
-      link.connection.closed().thenRun(() -> lost(link));
+      link.connection = connection;
+connection.closed().thenRun(() -> lost(link, connection, address));
     } catch (IOException e) {
       // A local failure, such as running out of sockets, does not mean that the peer has crashed.
       connections.schedule(RETRY_NANOS, () -> connect(link));
@@ -192,15 +201,15 @@ public final class PeerCrashDetector {
    * The first retries are quick, because an exiting process may close its listening port after its
    * connections.
    */
-  private void lost(Link link) {
-    link.wasConnected |= link.connection.wasConnected();
-    boolean refused = link.connection.wasRefused();
+  private void lost(Link link, FramedConnection connection, InetSocketAddress address) {
+if (connection.wasConnected()) { link.reachedAddress = address; }
+boolean refused = connection.wasRefused();
     if (refused && links.get(link.broker) == link) {
       dead.add(link.broker);
     }
     // Report only a peer that was reachable before. Otherwise a firewall that rejects this port
     // would make a healthy node look crashed.
-    if (refused && link.wasConnected && !link.isReported) {
+    if (refused && link.reachedAddress != null && !link.isReported) {
       link.isReported = true;
       died.accept(link.broker, link.peer.incarnation());
     }

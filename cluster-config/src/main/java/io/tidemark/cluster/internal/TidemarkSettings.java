@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.TidemarkClient;
@@ -72,7 +73,7 @@ public record TidemarkSettings(
     long reassignmentRate,
     int maxDiskUsagePercent,
     int maxMessageBytes,
-    ArchiveSettings archive,
+    @Nullable ArchiveSettings archive,
     BackupSettings backup,
     RestoreOrder restore,
     Set<String> retiredMachineTypes) {
@@ -82,6 +83,7 @@ public record TidemarkSettings(
   private static final int LAG_TIME_WARNING_MS = 5_000;
   private static final String RANDOM_PORT = ":0";
   private static final int MAX_URL = 1_000;
+  /** The lowest broker ID that is generated for a node without a configured ID. */
   private static final int FIRST_RANDOM_ID = 1_000_000_000;
 
   /**
@@ -111,6 +113,7 @@ public record TidemarkSettings(
     return settings;
   }
 
+  /** Checks that the setting at this path is the URL of a supported object store. */
   private static void checkStore(String path, Config config) {
     try {
       ObjectStores.open(config.getString(path), config).close();
@@ -120,8 +123,10 @@ public record TidemarkSettings(
   }
 
   /**
+   * Reads and validates the node's settings.
+   *
    * @param config the actor system's whole configuration
-   * @throws IllegalArgumentException naming path, value and what is allowed
+   * @throws IllegalArgumentException if a setting is invalid. The message gives its path, its value and the allowed values
    */
   public static TidemarkSettings from(Config config) {
     SettingsReader read = new SettingsReader(config);
@@ -209,6 +214,7 @@ public record TidemarkSettings(
         url, cluster.isEmpty() ? RestoreOrder.NO_CLUSTER : UUID.fromString(cluster), timeMs, drill);
   }
 
+  /** Reads the point in time to restore, in milliseconds since the epoch. Returns {@code Long.MAX_VALUE}, which selects the latest backup, if none is set. */
   private static long restoreTime(SettingsReader read) {
     String path = "tidemark.restore.time";
     String time = read.text(path);
@@ -250,7 +256,8 @@ public record TidemarkSettings(
     return address;
   }
 
-  private static ArchiveSettings archive(SettingsReader read, long memory) {
+  /** Reads the settings for uploads to the object store. Returns null if no object store is configured. */
+  private static @Nullable ArchiveSettings archive(SettingsReader read, long memory) {
     ArchiveSettings archive =
         new ArchiveSettings(
             read.text("tidemark.backup.url"),
@@ -273,21 +280,15 @@ public record TidemarkSettings(
   public static TidemarkSettings from(Config config, long systemUid) {
     String id = "tidemark.broker.id";
     TidemarkSettings given = from(config);
-    return given.brokerId() >= 0
-        ? given
-        : from(
-            config.withValue(
-                id,
-                ConfigValueFactory.fromAnyRef(
-                    FIRST_RANDOM_ID + Math.floorMod(systemUid, FIRST_RANDOM_ID))));
+    if (given.brokerId() >= 0) { return given; }
+int generatedId = FIRST_RANDOM_ID + Math.floorMod(systemUid, FIRST_RANDOM_ID);
+return from(config.withValue(id, ConfigValueFactory.fromAnyRef(generatedId)));
   }
 
   /** Replaces a single voter on port 0 with the address that the actor system has bound. */
   public static Config withBoundAddress(Config config, String address) {
-    return from(config).voters().stream().anyMatch(it -> it.endsWith(RANDOM_PORT))
-        ? config.withValue(
-            "tidemark.controller.voters", ConfigValueFactory.fromIterable(List.of(address)))
-        : config;
+    if (from(config).voters().stream().noneMatch(voter -> voter.endsWith(RANDOM_PORT))) { return config; }
+return config.withValue("tidemark.controller.voters", ConfigValueFactory.fromIterable(List.of(address)));
   }
 
   private static Duration raiseFeatureLevelAfter(SettingsReader read) {
@@ -312,14 +313,9 @@ public record TidemarkSettings(
     try {
       // Reject only a record size limit above the default. Even the default exceeds Akka's default
       // frame size, and that case merely causes a warning.
-      int usual = TopicConfig.DEFAULT.maxMessageBytes();
-      String problem =
-          TopicConfig.parse(defaults).maxMessageBytes() <= usual
-              ? null
-              : TopicConfig.sizeProblemOf(defaults, frame - WireSerializer.OVERHEAD_BYTES);
-      if (problem != null) {
-        throw new IllegalArgumentException(problem);
-      }
+      if (TopicConfig.parse(defaults).maxMessageBytes() > TopicConfig.DEFAULT.maxMessageBytes()) {
+String problem = TopicConfig.sizeProblemOf(defaults, frame - WireSerializer.OVERHEAD_BYTES);
+if (problem != null) { throw new IllegalArgumentException(problem); } }
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("tidemark.topic-defaults." + e.getMessage(), e);
     }
@@ -366,7 +362,7 @@ public record TidemarkSettings(
         read.millis(path + "flush-time-max", Duration.ofSeconds(1), Duration.ofHours(1)));
   }
 
-  /** Settings that are allowed but probably a mistake, each with advice. */
+  /** Returns a warning with advice for each setting that is allowed, but is probably a mistake. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     if (maxMessageBytes < PREFERRED_FRAME_BYTES) {

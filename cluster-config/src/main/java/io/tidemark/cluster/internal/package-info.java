@@ -4,7 +4,6 @@
  * creates and connects the parts.
  *
  * <p>{@code join} forms the Akka cluster, and {@code replica} runs the partition replicas. {@code
- * hosting} runs state machines and journals on top of those replicas, and {@code journal} has the
- * logic of the replicated journal.
+ * hosting} runs state machines and journals on top of those replicas.
  */
 package io.tidemark.cluster.internal;

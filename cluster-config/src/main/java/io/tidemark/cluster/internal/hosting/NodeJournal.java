@@ -64,16 +64,14 @@ public final class NodeJournal implements JournalPartitions {
    */
   private static final int PAGE_BYTES = 256 << 10;
 
-  /**
-   * Gives projections a day to read a deleted event, and makes erased data due for compaction after
-   * a week.
-   */
+  /** The default settings of a journal's topic. They give projections a day to read a deleted event, and make erased data due for compaction after a week. */
   private static final Map<String, String> CONFIGS =
       Map.of(
           TopicConfig.MIN_COMPACTION_LAG, "" + Duration.ofDays(1).toMillis(),
           TopicConfig.MAX_COMPACTION_LAG, "" + Duration.ofDays(7).toMillis());
 
   private final JournalTopic journal;
+  /** The senders of commands to the partitions' leaders, indexed by partition. */
   private final List<CommandDeadlines> leaders;
 
   /** The number of pending lookups of an entity's latest record, by partition. */
@@ -96,6 +94,8 @@ public final class NodeJournal implements JournalPartitions {
   private final List<MemoryAdmissionQueue> pages;
 
   /**
+   * Creates the node's access to a journal, and starts the actor that reads its records.
+   *
    * @param ensureHosted starts hosting the journal on this node if necessary, and runs before each
    *     command or query
    */
@@ -147,6 +147,7 @@ public final class NodeJournal implements JournalPartitions {
     return journal;
   }
 
+  /** Starts standbys for this node's replicas of the journal, and creates the journal's topic if it does not exist. */
   void host() {
     standbys.host(
         new TopicDeclaration(
@@ -173,6 +174,7 @@ public final class NodeJournal implements JournalPartitions {
     return command instanceof JournalCommand.Recover ? countAsRecovery(partition, result) : result;
   }
 
+  /** Counts the request as a pending entity recovery until it completes, for {@link #stalledRecoveries}. */
   private <T> CompletionStage<T> countAsRecovery(int partition, CompletionStage<T> call) {
     recoveries.incrementAndGet(partition);
     return call.whenComplete((result, failure) -> recoveries.decrementAndGet(partition));
@@ -239,6 +241,7 @@ public final class NodeJournal implements JournalPartitions {
     return call(kind, partition, body, 0);
   }
 
+  /** Sends an encoded command or query to a partition, and returns the encoded reply. The stage fails with a {@link JournalException} if the request is rejected or times out. */
   private CompletionStage<ByteBuffer> call(
       OperationKind kind, int partition, ByteBuffer body, long position) {
 

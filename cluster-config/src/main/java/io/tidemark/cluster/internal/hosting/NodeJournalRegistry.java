@@ -39,6 +39,8 @@ public final class NodeJournalRegistry implements NodeObserver {
   private final Set<String> hosted = ConcurrentHashMap.newKeySet();
 
   /**
+   * Creates a registry that hosts no journals yet.
+   *
    * @param registered completes when the controller has accepted this node. Until then, the node's
    *     metadata may lack a topic that exists
    */
@@ -55,10 +57,7 @@ public final class NodeJournalRegistry implements NodeObserver {
     this.registered = registered;
   }
 
-  /**
-   * Returns the access to a journal, whose requests fail if the existing topic has a different
-   * number of partitions.
-   */
+  /** Returns this node's {@link NodeJournal} for the topic, creating that object on first use. Its requests fail if the topic already exists with a different number of partitions. */
   public NodeJournal of(JournalTopic journal) {
     return journals.computeIfAbsent(
         journal, it -> new NodeJournal(it, system, settings, broker, standbys, () -> host(it)));
@@ -88,6 +87,7 @@ public final class NodeJournalRegistry implements NodeObserver {
             });
   }
 
+  /** Starts the journal's standbys in the background once this node has registered, unless an earlier call has arranged that. */
   private void host(JournalTopic journal) {
     if (hosted.add(journal.topic())) {
       registered

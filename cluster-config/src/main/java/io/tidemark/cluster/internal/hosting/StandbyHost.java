@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal.hosting;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicReference;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -62,7 +64,7 @@ public final class StandbyHost implements NodeObserver {
 
   private static final long CHECKPOINT_INTERVAL_BYTES = 16 << 20;
 
-  /** Larger appends are left to another thread, so that the standby can run further commands. */
+  /** The size of the largest append that runs on the standby's thread. Larger appends are left to another thread, so that the standby can run further commands. */
   private static final int MAX_INLINE_APPEND_BYTES = 8 << 10;
 
   /**
@@ -77,12 +79,12 @@ public final class StandbyHost implements NodeObserver {
       String dispatcher,
       Function<ReplicatedStateContext, ReplicatedState> state) {}
 
-  private static final class Running {
-    private StandbyInbox inbox;
-    private ActorRef<CoordinatorRuntimeActor.Command> actor;
-
-    private volatile StandbyStatus status;
-  }
+  /**
+ * A standby that has been started on this node.
+ *
+ * @param lastStatus holds null until the standby first reports its status
+ */
+private record Running(StandbyInbox inbox, ActorRef<CoordinatorRuntimeActor.Command> actor, AtomicReference<@Nullable StandbyStatus> lastStatus) {}
 
   private final ActorSystem<?> system;
   private final HostingContext node;
@@ -94,9 +96,7 @@ public final class StandbyHost implements NodeObserver {
   private final StandbySet standbySet;
   private final InitialLoadTracker firstLoad;
 
-  /**
-   * True with the flush policy {@code os}. Otherwise only the journal's own threads write files.
-   */
+  /** Whether replica actors write log files on their own threads, as they do with the flush policy {@code os}. Otherwise only the local journal's threads write files. */
   private final boolean replicasWriteFiles;
 
   public StandbyHost(ActorSystem<?> system, HostingContext node) {
@@ -155,7 +155,7 @@ public final class StandbyHost implements NodeObserver {
   /** Returns the status that each local standby last reported, without blocking. */
   public List<StandbyStatus> status() {
     return running.values().stream()
-        .map(it -> it.status)
+        .map(it -> it.lastStatus().get())
         .filter(Objects::nonNull)
         .sorted(
             Comparator.comparing(StandbyStatus::topic)
@@ -168,32 +168,34 @@ public final class StandbyHost implements NodeObserver {
     apply(standbySet.imageChanged(newer));
   }
 
+  /** Stops, starts and updates standbys according to the changes, and passes the current metadata to the senders of topic declarations. */
   private void apply(StandbySet.Changes changes) {
     changes.stopped().forEach(this::stop);
     changes.told().forEach(this::tell);
     hosted.values().forEach(it -> it.declarer().imageChanged(standbySet.image()));
   }
 
+  /** Sends the current metadata to a partition's standby, and first starts the standby if it is not running. */
   private void tell(PartitionId partition) {
-    Hosted hostedTopic =
-        hosted.get(standbySet.image().topicsById().get(partition.topicId()).name());
+    Hosted hostedTopic = hosted.get(standbySet.image().topicNameOf(partition));
+if (hostedTopic == null) { throw new IllegalStateException("only a hosted topic can have a standby, but " + partition + " belongs to none"); }
     Running instance = running.computeIfAbsent(partition, it -> start(it, hostedTopic));
     if (instance != null) {
-      instance.actor.tell(new CoordinatorRuntimeActor.ImageChanged(standbySet.image()));
+      instance.actor().tell(new CoordinatorRuntimeActor.ImageChanged(standbySet.image()));
     }
   }
 
-  /** Returns null when the actor system is terminating. */
-  private Running start(PartitionId partition, Hosted hostedTopic) {
-    Running instance = new Running();
-    instance.inbox =
+  /** Starts a partition's standby actor, and routes the partition's session requests to it. Returns null if the actor system is terminating. */
+  private @Nullable Running start(PartitionId partition, Hosted hostedTopic) {
+    AtomicReference<@Nullable StandbyStatus> lastStatus = new AtomicReference<>();
+StandbyInbox inbox =
         new StandbyInbox(MemoryBudgetExtension.of(system).open(MemoryCategory.WRITES, "standbys"));
     Standby.Setup core =
         new Standby.Setup(
             node.self(),
             partition,
             hostedTopic.state(),
-            status -> reported(instance, status),
+            status -> reported(lastStatus, status),
             SessionRequest.SESSION_TIMEOUT_NANOS,
             LocalStorage.get(system)::diskFull,
             MemoryBudgetExtension.of(system),
@@ -213,8 +215,8 @@ public final class StandbyHost implements NodeObserver {
               throw new IllegalArgumentException("a standby does not ask the controller");
             },
             node.replicas()::limitCompaction);
-    try {
-      instance.actor =
+    ActorRef<CoordinatorRuntimeActor.Command> actor;
+try { actor =
           system.systemActorOf(
               ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)),
               "tidemark-standby-" + UUID.randomUUID(),
@@ -224,8 +226,7 @@ public final class StandbyHost implements NodeObserver {
     }
     node.replicas()
         .attach(
-            partition, (request, answer) -> instance.inbox.offer(request, answer, instance.actor));
-    return instance;
+            partition, (request, answer) -> inbox.offer(request, answer, actor)); return new Running(inbox, actor, lastStatus);
   }
 
   /**
@@ -246,8 +247,7 @@ public final class StandbyHost implements NodeObserver {
     }
   }
 
-  private synchronized void reported(Running instance, StandbyStatus status) {
-    instance.status = status;
+  private synchronized void reported(AtomicReference<@Nullable StandbyStatus> lastStatus, StandbyStatus status) { lastStatus.set(status);
     standbySet.reported(status, System.nanoTime());
   }
 
@@ -276,9 +276,11 @@ public final class StandbyHost implements NodeObserver {
         .findFirst();
   }
 
+  /** Returns the offset up to which the partition's standby has applied the log, or -1 if it has not reported any. */
   private long applied(PartitionId partition) {
     Running instance = running.get(partition);
-    return instance == null || instance.status == null ? -1 : instance.status.applied();
+    StandbyStatus status = instance == null ? null : instance.lastStatus().get();
+return status == null ? -1 : status.applied();
   }
 
   /** Returns the partitions whose local standbys have caught up enough to take over as leader. */
@@ -286,16 +288,17 @@ public final class StandbyHost implements NodeObserver {
     return standbySet.loaded(System.nanoTime());
   }
 
+  /** Returns the partitions whose local standbys may be running external calls. */
   private synchronized List<PartitionId> calling() {
     return standbySet.calling();
   }
 
-  /** Lets all replicas write their checkpoints in parallel, before the node stops. */
+  /** Tells all standbys to write their checkpoints, before the node shuts down. The stage completes when they have finished, or after three seconds at the latest. */
   public CompletionStage<Done> writeCheckpoints() {
     List<CompletableFuture<Done>> writes = new ArrayList<>();
     for (Running instance : running.values()) {
       CompletableFuture<Done> written = new CompletableFuture<>();
-      instance.actor.tell(
+      instance.actor().tell(
           new CoordinatorRuntimeActor.PrepareStop(() -> written.complete(Done.done())));
       writes.add(written);
     }
@@ -308,8 +311,8 @@ public final class StandbyHost implements NodeObserver {
     Running instance = running.remove(partition);
     if (instance != null) {
       node.replicas().detach(partition);
-      instance.actor.tell(new CoordinatorRuntimeActor.Stop());
-      instance.inbox.close();
+      instance.actor().tell(new CoordinatorRuntimeActor.Stop());
+      instance.inbox().close();
     }
   }
 }

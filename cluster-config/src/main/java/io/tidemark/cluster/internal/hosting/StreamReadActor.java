@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.hosting;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -26,11 +27,12 @@ import java.util.function.Consumer;
  */
 final class StreamReadActor extends AbstractBehavior<Object> implements StreamReadCore.Port {
   /** The timeout of a request to the journal, including all retries. */
-  static final long TIMEOUT_NANOS = 30_000_000_000L;
+  static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
 
-  private static final long ATTEMPT_NANOS = 2_000_000_000;
+  private static final long ATTEMPT_NANOS = SECONDS.toNanos(2);
   private static final Duration TICK = Duration.ofMillis(25);
 
+  /** Requests one page of an entity's records. The timeout counts from when the caller made the request, so it includes any wait for memory. */
   record Read(int partition, StreamWalk walk, long askedAt, Consumer<ReadStreamResponse> result) {}
 
   private record Tick() {}

@@ -21,6 +21,7 @@ public record TopicDeclaration(
         .formatted(partitions, topic, actual, actual);
   }
 
+  /** Returns an error message if the topic exists with a different number of partitions than declared. */
   Optional<String> conflictIn(MetadataImage image) {
     return Optional.ofNullable(image.topicsByName().get(topic))
         .map(TopicImage::partitions)

@@ -28,7 +28,7 @@ final class TopicDeclarationSender {
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   /**
-   * How many refusals pass without a warning. They are normal while a new cluster waits for its
+   * The number of consecutive rejections at which a warning is logged. Rejections are normal while a new cluster waits for its
    * other nodes to register.
    */
   private static final int QUIET_REFUSALS = 40;
@@ -49,6 +49,7 @@ final class TopicDeclarationSender {
     this.host = new Host(node.self(), node.incarnation(), declared.retention());
   }
 
+  /** Sends the declaration if the metadata does not list this node as a host of the topic, and no request is in flight. When the node first appears there, it logs any differences between the declaration and the topic. */
   synchronized void imageChanged(MetadataImage newer) {
     image = newer;
     boolean wasListed = isListed;
@@ -57,9 +58,7 @@ final class TopicDeclarationSender {
       reportDifferences();
     } else if (!isListed
         && !isAsking
-        && !image.backups().isClosed()
-        && image.isRegistered(host)
-        && image.brokers().get(node.self()).eligible()) {
+        && canDeclare()) {
       isAsking = true;
       int replicas =
           Math.min(
@@ -81,7 +80,14 @@ final class TopicDeclarationSender {
     }
   }
 
-  private void answered(ControllerResponse response) {
+  /** Returns whether this broker is registered and in service, and no restore is running. */
+private boolean canDeclare() {
+var broker = image.brokers().get(node.self());
+return !image.backups().isClosed() && image.isRegistered(host) && broker != null && broker.eligible();
+}
+
+/** Reports persistent rejections, and schedules a check of whether the declaration must be repeated. */
+private void answered(ControllerResponse response) {
     String work = "Declaring the topic " + declared.topic();
     if (!(response instanceof ControllerResponse.Failed failed)) {
       refusals.set(0);
@@ -113,6 +119,7 @@ final class TopicDeclarationSender {
     }
   }
 
+  /** Logs a problem if the topic has a different number of partitions, or a longer retention, than this node declared. */
   private void reportDifferences() {
     declared
         .conflictIn(image)

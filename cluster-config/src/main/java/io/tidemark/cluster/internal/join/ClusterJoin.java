@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.join;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.cluster.MemberStatus;
@@ -24,8 +25,8 @@ public final class ClusterJoin {
   private final ActorSystem<?> system;
   private final NodeMetadataCache metadata;
 
-  /** Null unless the application has called {@code Tidemark.joinCluster}. */
-  private volatile Runnable restartNode;
+  /** The callback that the application passed to {@code Tidemark.joinCluster}, or null if it has not called that method. */
+  private volatile @Nullable Runnable restartNode;
 
   public ClusterJoin(ActorSystem<?> system, NodeMetadataCache metadata) {
     this.system = system;
@@ -33,6 +34,8 @@ public final class ClusterJoin {
   }
 
   /**
+   * Starts the actor that keeps this node in the recognized Akka cluster.
+   *
    * @param refusing returns the IDs of the brokers whose hosts refuse connections to them
    */
   public void start(BrokerApi broker, Supplier<Set<Integer>> refusing, Props props) {
@@ -48,11 +51,7 @@ public final class ClusterJoin {
     this.restartNode = restartNode;
   }
 
-  /**
-   * Completes the sentence "The node waits for". Returns nothing if the node is a recognized
-   * member, or if the application has yet to join a cluster, without which the node is not ready
-   * either.
-   */
+  /** Describes what keeps this node from being a recognized member, in words that complete the sentence "The node waits for". Returns nothing if the node is a recognized member, or if the application has yet to join a cluster, which another readiness condition reports. */
   public Optional<String> awaited() {
     MetadataImage image = metadata.image();
     RecognizedCluster cluster = image.nodes().recognized();

@@ -44,12 +44,14 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
   private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(50);
   private static final Duration MEMBER_INTERVAL = Duration.ofMillis(500);
 
-  /** Allows for the failure detector's heartbeat interval, for gossip and for pauses. */
+  /** The time that is added to Akka's configured downing time, to allow for the failure detector's heartbeat interval, for gossip and for pauses. */
   private static final Duration DOWNING_MARGIN = Duration.ofSeconds(7);
 
   record Check() {}
 
   /**
+   * The parts of the node that this actor uses.
+   *
    * @param refusing returns the IDs of the brokers whose hosts refuse connections to them
    * @param restartNode returns the argument of {@code Tidemark.joinCluster}, if that was called
    */
@@ -103,6 +105,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     return newReceiveBuilder().onMessage(Check.class, this::onCheck).build();
   }
 
+  /** Lets the core compare the metadata with Akka's membership, executes the resulting effects, and schedules the next check. */
   private Behavior<Check> onCheck(Check check) {
     MetadataImage metadata = node.broker().image();
     View view = readView();
@@ -120,6 +123,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     return this;
   }
 
+  /** Reads this node's current view of its Akka cluster, and remembers whether the node has ever been a member. */
   private View readView() {
     CurrentClusterState state = cluster.state();
     Set<Address> seenByAddresses = state.getSeenBy();
@@ -140,6 +144,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     return new View(statusOf(own), members, seenBy);
   }
 
+  /** Translates this node's member status for the core. Akka reports "removed" both before a node joins and after it has been removed, and the core must tell these apart. */
   private Status statusOf(MemberStatus own) {
     if (cluster.isTerminated() || own.equals(MemberStatus.down())) {
       return Status.DOWN;

@@ -1,5 +1,9 @@
 package io.tidemark.cluster.internal.join;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -27,13 +31,13 @@ import java.util.Set;
  */
 public final class ClusterJoinCore {
   /** How soon an effect is repeated if it has not changed the metadata or the membership. */
-  static final long REPEAT_NANOS = 200_000_000;
+  static final long REPEAT_NANOS = MILLISECONDS.toNanos(200);
 
   /**
    * How long the node tries to join through one member. Akka ignores the welcome of a member that
    * was asked earlier, so changing often could keep a slow node out for ever.
    */
-  static final long JOIN_ATTEMPT_NANOS = 3_000_000_000L;
+  static final long JOIN_ATTEMPT_NANOS = SECONDS.toNanos(3);
 
   public sealed interface Effect {
     /** Sends a request to the controller. The result arrives with the metadata. */
@@ -47,6 +51,8 @@ public final class ClusterJoinCore {
   }
 
   /**
+   * The properties of this node that do not change while it runs.
+   *
    * @param uid the UID of this node's actor system
    * @param address its {@code host:port}
    * @param downingTimeNanos how long Akka needs to down a member that is cut off
@@ -85,7 +91,8 @@ public final class ClusterJoinCore {
   private List<Effect> lastEffects = List.of();
   private long lastEffectsAt;
   private boolean isExcluded;
-  private String joinTarget;
+  /** The {@code host:port} of the member through which the node last tried to join, if any. */
+  private @Nullable String joinTarget;
   private long joinTargetSince;
 
   public ClusterJoinCore(Setup node) {
@@ -93,8 +100,7 @@ public final class ClusterJoinCore {
   }
 
   /**
-   * Returns what to do now. Call it regularly, and read the view after the metadata, so that the
-   * view cannot lack a member that had joined this node's cluster when the metadata was written.
+   * Compares the metadata with this node's view of its Akka cluster, and returns the effects that bring them into agreement. Call it regularly. Read the view after the metadata, so that the view cannot lack a member that had joined this node's cluster when the metadata was written.
    *
    * @param refusing the IDs of the brokers whose hosts refuse connections to them
    * @param now a monotonic time in nanoseconds
@@ -129,15 +135,18 @@ public final class ClusterJoinCore {
     return effects;
   }
 
+  /** Records which members are new or have seen the current gossip, and forgets those that are neither members nor registered brokers any longer. */
   private void observe(View view, Set<Long> registered, long now) {
     for (long uid : view.members()) {
-      if (!heardAt.containsKey(uid) || uid != node.uid() && view.seenBy().contains(uid)) {
+      boolean isGossipingPeer = uid != node.uid() && view.seenBy().contains(uid);
+if (!heardAt.containsKey(uid) || isGossipingPeer) {
         heardAt.put(uid, now);
       }
     }
     heardAt.keySet().removeIf(uid -> !view.members().contains(uid) && !registered.contains(uid));
   }
 
+  /** Returns the effects for a node that the quorum recognizes as a member. The node forms the Akka cluster if it has not joined yet, and otherwise tells the controller about members that Akka has removed. */
   private List<Effect> decideAsMember(RecognizedCluster cluster, View view) {
     if (view.status() == Status.WANTS_TO_JOIN) {
       // Only a successful claim makes a node a member before it has joined.
@@ -154,10 +163,12 @@ public final class ClusterJoinCore {
     return List.of(new Effect.Ask(new RemoveClusterMembers(node.uid(), removed)));
   }
 
+  /** Returns whether the member was once in this node's view of the Akka cluster, but no longer is. */
   private boolean wasRemoved(long uid, View view) {
     return heardAt.containsKey(uid) && !view.members().contains(uid);
   }
 
+  /** Returns the effects for a node that the quorum does not recognize as a member yet. The node tries to join a recognized member, asks the controller to add it once they exchange gossip, or requests that its own cluster be recognized instead. */
   private List<Effect> decideAsNewcomer(
       RecognizedCluster cluster,
       List<RegisteredBroker> members,
@@ -170,7 +181,7 @@ public final class ClusterJoinCore {
     List<Effect> effects = new ArrayList<>();
     if (view.status() == Status.WANTS_TO_JOIN) {
       chooseJoinTarget(members, refusing, now).map(Effect.Join::new).ifPresent(effects::add);
-      effects.add(claim(cluster, members, false, refusing));
+      effects.add(claim(cluster, members, /* hasJoined= */ false, refusing));
       return effects;
     }
     for (long member : cluster.members()) {
@@ -184,13 +195,15 @@ public final class ClusterJoinCore {
     if (mayBeIncomplete || members.stream().anyMatch(it -> isRecent(it.uid(), view, now))) {
       return List.of();
     }
-    return List.of(claim(cluster, members, true, refusing));
+    return List.of(claim(cluster, members, /* hasJoined= */ true, refusing));
   }
 
+  /** Returns whether a current member has appeared or gossiped within the time that Akka needs to down an unreachable member. */
   private boolean isRecent(long uid, View view, long now) {
-    return view.members().contains(uid) && now - heardAt.get(uid) < node.downingTimeNanos();
+    return view.members().contains(uid) && now - heardAt.getOrDefault(uid, now) < node.downingTimeNanos();
   }
 
+  /** Builds the request that the controller recognize this node's Akka cluster in place of the current one. It names the current members that refuse connections, as evidence that they have exited. */
   private Effect claim(
       RecognizedCluster cluster,
       List<RegisteredBroker> members,
@@ -205,12 +218,12 @@ public final class ClusterJoinCore {
                 .filter(it -> refusing.contains(it.id()))
                 .map(RegisteredBroker::uid)
                 .toList(),
-            node.downingTimeNanos() / 1_000_000,
+            NANOSECONDS.toMillis(node.downingTimeNanos()),
             node.hasFastFailover()));
   }
 
   /**
-   * Chooses the running members in turn. A node never waits for another one to join first: Akka
+   * Returns the address of the member to join through, rotating among the running members. A node never waits for another one to join first: Akka
    * admits no restarted node while a member is unreachable, and that member may be this node's
    * previous process, which Akka downs only when this node asks to join.
    */

@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
 final class JoinAdmission {
   private static final String QUESTION = "tidemark-members:";
 
-  /** After this time, the request is dropped. That is safe, because the joining node repeats it. */
+  /** How long a join request is held before it is dropped. Dropping is safe, because the joining node repeats the request. */
   private static final Duration MAX_HOLD = Duration.ofSeconds(10);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -49,6 +49,8 @@ final class JoinAdmission {
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
   /**
+   * A join request that is being held back.
+   *
    * @param daemon the path of the joining node's cluster daemon
    * @param deliver passes the request to Akka
    */
@@ -80,6 +82,8 @@ final class JoinAdmission {
   }
 
   /**
+   * Polls the joining node until all running members have reached it, and then delivers its join request. An expired request is dropped.
+   *
    * @param confirmed the members that are known to reach the node
    */
   private CompletionStage<Void> awaitMembers(Request request, List<String> confirmed) {
@@ -112,6 +116,7 @@ final class JoinAdmission {
     return hadPredecessor ? awaitRemoval(request) : CompletableFuture.completedFuture(null);
   }
 
+  /** Waits until Akka has removed the joining node's previous process, and then repeats the admission. */
   private CompletionStage<Void> awaitRemoval(Request request) {
     if (request.hasExpired()) {
       return CompletableFuture.completedFuture(null);
@@ -125,6 +130,7 @@ final class JoinAdmission {
         .thenComposeAsync(elapsed -> awaitRemoval(request), executor());
   }
 
+  /** Returns whether an earlier process with the node's address is still a member of the Akka cluster. */
   private boolean hasPredecessor(UniqueAddress node) {
     return Cluster.get(system)
         .state()
@@ -132,6 +138,7 @@ final class JoinAdmission {
         .exists(it -> it.address().equals(node.address()) && !it.uniqueAddress().equals(node));
   }
 
+  /** Returns the {@code host:port} of each running, reachable member other than this node and the joining node. */
   private List<String> runningMembersExcept(Address joining) {
     Cluster cluster = Cluster.get(system);
     List<String> members = new ArrayList<>();
@@ -147,15 +154,12 @@ final class JoinAdmission {
     return members;
   }
 
-  /** Returns whether the message is a member's question to this node, which wants to join. */
+  /** Returns whether the message is a member's request that this joining node report which members cannot reach it. */
   static boolean isQuestion(Identify message) {
     return message.messageId() instanceof String text && text.startsWith(QUESTION);
   }
 
-  /**
-   * Responds with the members that have not reached this node yet. It waits a moment for them,
-   * which also paces the member's next question.
-   */
+  /** Responds to a reachability request with the members that have not reached this node yet. It first waits briefly for them, which also limits how often the request is repeated. */
   void answer(Identify question, ActorRef replyTo) {
     String text = (String) question.messageId();
     List<String> members = List.of(text.substring(QUESTION.length()).split(","));

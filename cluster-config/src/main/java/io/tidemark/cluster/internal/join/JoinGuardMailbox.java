@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.join;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import akka.actor.ActorIdentity;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
@@ -56,8 +57,9 @@ public final class JoinGuardMailbox
    * If the application has not started its Tidemark node after this time, it is probably waiting to
    * join the cluster first, so the identity check must not wait for that node.
    */
-  private static final long LATE_NANOS = 10_000_000_000L;
+  private static final long LATE_NANOS = SECONDS.toNanos(10);
 
+  /** Wraps a join request that has passed the checks, so that the mailbox does not hold it back again. */
   private record Admitted(Envelope join) implements akka.actor.NoSerializationVerificationNeeded {}
 
   /** Akka calls this constructor by reflection. */
@@ -113,6 +115,7 @@ public final class JoinGuardMailbox
           });
     }
 
+    /** Passes a request that has passed the identity check to Akka's cluster daemon. A {@code Join} first waits until all running members can reach the joining node. */
     private CompletionStage<Void> deliver(ActorRef daemon, Envelope join, String joiner) {
       Runnable deliver = () -> daemon.tell(new Admitted(join), join.sender());
       if (join.message() instanceof InternalClusterAction.Join request) {
@@ -123,6 +126,7 @@ public final class JoinGuardMailbox
       return CompletableFuture.completedFuture(null);
     }
 
+    /** Sends this node's identity to the joining node, and completes with whether both accept each other. A node without Tidemark is always accepted. */
     private CompletionStage<Boolean> ask(String joiner, ClusterIdentityCheck own) {
       return ForeignStages.detachInline(
               Patterns.ask(
@@ -134,6 +138,7 @@ public final class JoinGuardMailbox
                       : reply instanceof ActorIdentity);
     }
 
+    /** Responds to a member's identity request with this node's identity, or with a rejection if this node does not accept the member's identity. */
     void answer(byte[] member, ActorRef replyTo) {
       withOwnCheck(
           own -> {
@@ -145,6 +150,7 @@ public final class JoinGuardMailbox
           });
     }
 
+    /** Returns whether this node accepts a peer's encoded identity, and logs a warning if the rejection is permanent. */
     private boolean accepts(ClusterIdentityCheck own, byte[] peer, boolean wasAsked) {
       var rejection = own.check(NodeIdentity.decode(ByteBuffer.wrap(peer)), wasAsked);
       rejection
@@ -171,6 +177,7 @@ public final class JoinGuardMailbox
       }
     }
 
+    /** Returns the running node's identity check. If the node has not started, it builds one from the settings and the storage directory, or returns nothing if they cannot be read. */
     private Optional<ClusterIdentityCheck> ownCheck() {
       var typed = Adapter.toTyped(system);
       boolean isLate = System.nanoTime() - startedAt > LATE_NANOS;

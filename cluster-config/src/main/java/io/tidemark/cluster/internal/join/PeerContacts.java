@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.join;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import akka.actor.ActorIdentity;
 import akka.actor.Identify;
 import akka.actor.typed.ActorSystem;
@@ -26,7 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * without Tidemark respond too. Peers are identified by {@code host:port}.
  */
 public final class PeerContacts implements Extension {
-  private static final long PROBE_INTERVAL_NANOS = 250_000_000;
+  private static final long PROBE_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final class Id extends ExtensionId<PeerContacts> {
@@ -47,6 +48,7 @@ public final class PeerContacts implements Extension {
       this.address = address;
     }
 
+    /** Sends the peer an {@link Identify} message, unless it has already responded or was probed recently. */
     synchronized void probe() {
       long now = System.nanoTime();
       if (responded.isDone() || now - nextProbeAt < 0) {
@@ -107,7 +109,7 @@ public final class PeerContacts implements Extension {
         .toList();
   }
 
-  /** The members that must respond before this node may join, as the cluster last named them. */
+  /** Returns the members that must reach this node before it may join, according to the member that last handled its join request. */
   public List<String> requiredToJoin() {
     return requiredToJoin;
   }

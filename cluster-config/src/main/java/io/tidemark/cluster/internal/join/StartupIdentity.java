@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.join;
 
+import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.tidemark.cluster.internal.TidemarkSettings;
@@ -24,12 +25,14 @@ public final class StartupIdentity {
   private StartupIdentity() {}
 
   /**
+   * Creates the check with which a node that has no metadata yet accepts or rejects its peers.
+   *
    * @param stored the storage directory's identity, or null if it has none yet
    * @param isLate whether the application seems to start its node only after joining the Akka
    *     cluster, in which case the join cannot wait for the quorum's metadata
    */
   public static ClusterIdentityCheck check(
-      TidemarkSettings settings, String address, DirectoryIdentity stored, boolean isLate) {
+      TidemarkSettings settings, String address, @Nullable DirectoryIdentity stored, boolean isLate) {
     long generation = stored == null ? 0 : stored.generation();
     var self =
         new NodeIdentity(

@@ -92,6 +92,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
     }
   }
 
+  /** Returns a copy of a consumer's fetch whose wait time and size are within this port's limits, and which may be served with zero-copy transfers. */
   private FetchRequest limited(FetchRequest fetch, Fetcher.Consumer consumer) {
     return FetchRequest.of(
             consumer.withZeroCopy(),
@@ -141,6 +142,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
     }
   }
 
+  /** Returns a copy of the description in which each broker has the address of its client port instead of its Akka address. */
   private TopicDescribed withClientPorts(TopicDescribed found) {
     Map<Integer, String> addresses = new HashMap<>();
     broker
@@ -159,6 +161,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         found.controllerId());
   }
 
+  /** Returns one page of the topics that the caller may describe, as IDs by name. The page begins after the given name, in alphabetical order. */
   private Map<String, UUID> topics(Caller caller, String after) {
     return broker.image().topicsByName().values().stream()
         .filter(topic -> topic.name().compareTo(after) > 0)
@@ -170,10 +173,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         .collect(Collectors.toMap(TopicImage::name, TopicImage::id));
   }
 
-  /**
-   * Describes only replicas that are assigned to this broker, because Cluster Sharding would start
-   * an actor for any other partition that a client names.
-   */
+  /** Responds with the state of this broker's replica of a partition. A partition that is not assigned to this broker is reported as offline, because Cluster Sharding would otherwise start an actor for any partition that a client names. */
   private void describe(Caller caller, PartitionId partition, Consumer<Object> answer) {
     Described none =
         Described.offline(
@@ -188,6 +188,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
     }
   }
 
+  /** Forwards a client's request to the controller, or rejects it if it is too large or too many requests are pending. */
   private void control(
       Caller caller, ControllerRequest request, int bytes, Consumer<ControllerResponse> answer) {
     if (bytes > MAX_CONTROLLER_BYTES) {

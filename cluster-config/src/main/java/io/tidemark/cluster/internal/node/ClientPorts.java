@@ -56,6 +56,7 @@ final class ClientPorts {
     kafka.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
   }
 
+  /** Applies the client quotas that an operator has set at run time. */
   void limitBy(RuntimeSettings changed) {
     quotas.change(changed.of(SettingsOwner.Kind.QUOTA));
   }
@@ -74,6 +75,8 @@ final class ClientPorts {
   }
 
   /**
+   * Connects both ports to the broker, so that they serve clients' requests.
+   *
    * @param ready the ports start accepting connections when this stage completes
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {

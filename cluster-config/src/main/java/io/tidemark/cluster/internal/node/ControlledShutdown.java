@@ -45,7 +45,7 @@ final class ControlledShutdown {
   /**
    * How long to wait for the handover, counted from the beginning of the phase: one second less
    * than the timeout of Akka's shutdown phase. A node that was downed or has failed waits only one
-   * second, because it usually gets no answer and should restart soon.
+   * second, because it usually gets no response and should restart soon.
    */
   private final Duration timeout;
 
@@ -61,14 +61,14 @@ final class ControlledShutdown {
             .isPresent();
     long phaseMillis =
         shutdown.timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown()).toMillis();
-    this.timeout =
-        Duration.ofMillis(
-            downed || FatalFailureMonitor.get(system).hasFailed() ? 1_000 : phaseMillis - 1_000);
+    boolean shouldRestartSoon = downed || FatalFailureMonitor.get(system).hasFailed();
+this.timeout = shouldRestartSoon ? Duration.ofSeconds(1) : Duration.ofMillis(phaseMillis).minusSeconds(1);
   }
 
   /**
-   * @param isLast whether too few nodes are left for a controller: then there is nobody to hand
-   *     over to
+   * Requests the handover of this node's leaderships. The stage completes normally when the handover has finished, has timed out or has become impossible.
+   *
+   * @param isLast returns whether too few voters remain to elect a controller that could move the leaderships
    */
   CompletionStage<Done> run(BooleanSupplier isLast) {
     // Stopping the entities may already have used a part of the phase.

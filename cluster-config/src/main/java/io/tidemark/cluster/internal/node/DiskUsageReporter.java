@@ -24,6 +24,7 @@ final class DiskUsageReporter {
     this.storage = storage;
   }
 
+  /** Reports this node's level of disk usage to the controller if the metadata has a different level, unless a report is already in flight. */
   void compareWith(MetadataImage image, BrokerApi broker) {
     NodeState.Disk disk = NodeState.Disk.of(storage.usedPercent(), settings.maxDiskUsagePercent());
     if (storage.diskFull() != null && disk == NodeState.Disk.FREE) {

@@ -38,7 +38,7 @@ import java.util.function.Supplier;
  * its replicas running until the other stopping nodes have stopped theirs.
  *
  * <p>Nodes learn about each other's shutdown from marker actors, which only exist and handle no
- * requests. A node that does not answer in time counts as running, which leaves Akka's usual order
+ * requests. A node that does not respond in time counts as running, which leaves Akka's usual order
  * in place.
  *
  * <p>Invariant: a node that keeps Akka's order waits for no other node, and any other node removes
@@ -46,13 +46,13 @@ import java.util.function.Supplier;
  * therefore never wait for each other in a cycle.
  */
 final class EntityShutdown {
-  /** Exists from the beginning of the shutdown. */
+  /** The name of the marker actor that exists from the beginning of the shutdown. */
   private static final String STOPPING = "tidemark-stopping";
 
-  /** Exists from the beginning of the shutdown until the entities have stopped. */
+  /** The name of the marker actor that exists from the beginning of the shutdown until the entities have stopped. */
   private static final String STOPPING_ENTITIES = "tidemark-stopping-entities";
 
-  /** Exists on a node that keeps Akka's order, until it has closed its producers and locks. */
+  /** The name of the marker actor that exists on a node that keeps Akka's order, until that node has closed its producers and locks. */
   private static final String RELYING_ON_OTHERS = "tidemark-relying-on-others";
 
   /** The part of the phase's timeout that is left for the handover of the partitions. */
@@ -74,10 +74,12 @@ final class EntityShutdown {
   private final CompletableFuture<Done> exited = new CompletableFuture<>();
   private final CompletableFuture<Done> finished = new CompletableFuture<>();
 
-  /** Keeps a slow node from using up the time that this node's singletons need to stop. */
+  /** Completes when this node must stop waiting for other nodes, so that enough time remains to stop its singletons. */
   private final CompletableFuture<Done> singletonsAreDue = new CompletableFuture<>();
 
   /**
+   * Registers the tasks of Akka's coordinated shutdown that start and stop the marker actors.
+   *
    * @param voters returns the {@code host:port} of each voter of the controller quorum
    */
   EntityShutdown(ActorSystem<?> system, Supplier<List<String>> voters) {
@@ -104,7 +106,7 @@ final class EntityShutdown {
         });
   }
 
-  /** A node that was downed or has failed cannot help its entities, and should restart soon. */
+  /** Returns whether this is the orderly shutdown of a healthy cluster member. A node that was downed or has failed cannot serve its entities, and should restart without delay. */
   private boolean isGraceful() {
     boolean isDowned =
         CoordinatedShutdown.get(system)
@@ -120,6 +122,7 @@ final class EntityShutdown {
         && !GONE.contains(status);
   }
 
+  /** Starts the marker actors that show other nodes that this node is shutting down gracefully. */
   private CompletionStage<Done> announce() {
     if (isGraceful()) {
       startMarker(STOPPING);
@@ -136,10 +139,7 @@ final class EntityShutdown {
         Props.empty());
   }
 
-  /**
-   * Runs before the handover of the partitions, in the phase {@code before-cluster-shutdown}. The
-   * stage never fails, and completes early enough for the handover.
-   */
+  /** Stops the application's entities now if the cluster will be unavailable without this node. Call it before the handover of the partitions, in the phase {@code before-cluster-shutdown}. The stage never fails, and completes early enough for the handover. */
   CompletionStage<Done> run() {
     if (!isGraceful()) {
       return CompletableFuture.completedFuture(Done.done());
@@ -171,6 +171,7 @@ final class EntityShutdown {
     return others;
   }
 
+  /** Stops this node's entities and waits for the other stopping nodes to stop theirs, unless a majority of the voters keeps running. */
   private CompletionStage<Done> stopEntitiesIfNeeded(List<Member> others, List<Address> stopping) {
     List<Address> staying =
         others.stream()
@@ -202,6 +203,7 @@ final class EntityShutdown {
             });
   }
 
+  /** Stops this node's singletons and then closes its producers and locks, unless Akka still has to hand a singleton over to a node that keeps running. */
   private CompletionStage<Done> stopSingletonsAndClose(boolean hasSuccessor) {
     if (hasSuccessor && entities.hasSingletons()) {
       // Akka must hand the singletons over later, so their producers and locks stay open.
@@ -210,6 +212,7 @@ final class EntityShutdown {
     return entities.stopSingletons().thenCompose(stopped -> LateShutdownTasks.get(system).run());
   }
 
+  /** Polls the nodes until none of them has the named marker actor, or the timeout has completed. */
   private CompletionStage<Done> awaitRemovalOf(
       String marker, List<Address> nodes, CompletableFuture<Done> timeout) {
     return withMarker(marker, nodes)

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.node;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import java.util.Collection;
 import java.util.List;
@@ -15,16 +16,16 @@ final class LastVoterCheck {
   private LastVoterCheck() {}
 
   /**
-   * Whether too few voters are left to elect a controller, or soon will be.
+   * Returns whether too few voters are left to elect a controller, or soon will be.
    *
    * @param self the address of the stopping node
    * @param controller the address of the active controller; null when it is not known
-   * @param dead the brokers whose processes have ended, or that are leaving the Akka cluster
+   * @param dead the brokers whose processes have exited, or that are leaving the Akka cluster
    */
   static boolean isLast(
       String self,
       List<String> voters,
-      String controller,
+      @Nullable String controller,
       Collection<RegisteredBroker> brokers,
       Set<Integer> dead) {
     List<String> gone =

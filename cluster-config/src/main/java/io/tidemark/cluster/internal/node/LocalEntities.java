@@ -73,8 +73,7 @@ record LocalEntities(ActorSystem<?> system) {
   }
 
   /**
-   * Stops the singletons through their managers, which know their stop messages. A manager then no
-   * longer answers its successor, so call this only if all nodes are stopping.
+   * Stops the singletons through their managers, which know their stop messages. A manager then no longer responds to its successor, so call this only if all nodes are stopping.
    */
   CompletableFuture<Void> stopSingletons() {
     List<ActorRef> singletons = singletons();
@@ -93,7 +92,7 @@ record LocalEntities(ActorSystem<?> system) {
     return singletonsBelow(Cluster.get(system).system().provider().rootGuardian()).toList();
   }
 
-  /** Leaves out the shard coordinators, because they must keep running. */
+  /** Finds the running cluster singletons among an actor's descendants. It leaves out the shard coordinators, because they must keep running. */
   private static Stream<ActorRef> singletonsBelow(ActorRef top) {
     if (!(top instanceof ActorRefWithCell parent) || is(parent, ClusterShardingGuardian.class)) {
       return Stream.empty();

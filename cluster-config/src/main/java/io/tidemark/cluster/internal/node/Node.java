@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.node;
 
+import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
@@ -136,7 +137,7 @@ public final class Node implements Extension {
    * The runtime settings that were last applied to the throttles and quotas, or null before the
    * first metadata. Only the broker's actor accesses this field.
    */
-  private RuntimeSettings appliedSettings;
+  private @Nullable RuntimeSettings appliedSettings;
 
   /**
    * Starts the node. Only {@code Tidemark.get} may call this, because it terminates the actor
@@ -147,9 +148,9 @@ public final class Node implements Extension {
   }
 
   /**
-   * The node that {@code Tidemark.get} has started in this system.
+   * Returns the node that {@code Tidemark.get} has started in this actor system.
    *
-   * @throws IllegalStateException when there is none
+   * @throws IllegalStateException if no node has been started
    */
   public static Node of(ActorSystem<?> system) {
     if (!system.hasExtension(Id.INSTANCE)) {
@@ -191,7 +192,7 @@ public final class Node implements Extension {
               .formatted(address));
     }
     directory.identityChanged(
-        StartupIdentity.check(settings, address, storage.directory().identity(), false));
+        StartupIdentity.check(settings, address, storage.directory().identity(), /* startsAfterJoin= */ false));
     ClusterClock.get(system)
         .resume(
             storage
@@ -309,7 +310,7 @@ public final class Node implements Extension {
     return journals;
   }
 
-  /** The replicated journal with the default settings. */
+  /** Returns the replicated journal that has the default topic and number of partitions. */
   public NodeJournal journal() {
     return journals.of(JournalTopic.DEFAULT);
   }
@@ -318,7 +319,6 @@ public final class Node implements Extension {
     return system;
   }
 
-  /** This node's storage, for its metrics. */
   public LocalStorage storage() {
     return storage;
   }
@@ -328,7 +328,7 @@ public final class Node implements Extension {
     return clientPorts.kafkaCertificateExpiry();
   }
 
-  /** Counts of the requests to this node since its start, by kind. */
+  /** Returns statistics for each kind of request that this node has received since it started. */
   public List<RequestStatistics> requests() {
     return gate.counts();
   }
@@ -337,7 +337,7 @@ public final class Node implements Extension {
     return settings.brokerId();
   }
 
-  /** Whether the controller has accepted this node, is reachable, and replicas can run here. */
+  /** Returns whether the controller has accepted this node and is reachable, and replicas can run here. */
   public boolean isReady() {
     // The broker's actor can call this before the constructor has finished.
     return readiness != null && readiness.awaitedToServe().isEmpty();
@@ -349,14 +349,14 @@ public final class Node implements Extension {
   }
 
   /**
-   * Status methods must check this, because the metadata cache outlives the actor system and would
+   * Returns whether the actor system has terminated. Status methods must check this, because the metadata cache outlives the actor system and would
    * still describe the node as running.
    */
   private boolean isTerminated() {
     return system.whenTerminated().isCompleted();
   }
 
-  /** Whether this node is meant to vote, but cannot yet, because its directory is new. */
+  /** Returns whether this node is meant to be a voter but cannot vote yet, because its storage directory is new. */
   public boolean awaitsVote() {
     return metadataCache.awaitsVote();
   }
@@ -382,7 +382,7 @@ public final class Node implements Extension {
     return metadataCache.availableVoters();
   }
 
-  /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
+  /** Returns whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
   public boolean runsAllReplicas() {
     return readiness.isMember() && replicas.haveStarted(metadataCache.image());
   }
@@ -395,6 +395,7 @@ public final class Node implements Extension {
     return replicas.findTieredRecords(metadataCache.image());
   }
 
+  /** Returns whether this node is leaving the Akka cluster, has left it or has been downed. */
   private boolean isLeaving() {
     Cluster cluster = Cluster.get(system);
     return cluster.isTerminated()
@@ -411,26 +412,26 @@ public final class Node implements Extension {
   }
 
   /**
-   * Completes when the node first becomes ready, and fails if the node fails or shuts down first.
+   * Returns a stage that completes when the node first becomes ready, and fails if the node fails or shuts down first.
    */
   public CompletionStage<Done> whenReady() {
     return ready.copy();
   }
 
   /**
-   * Completes when background work such as outboxes may start: the cluster has a topic, and is not
+   * Returns a stage that completes when background work such as outboxes may start: the cluster has a topic, and is not
    * paused after a restore.
    */
   public CompletionStage<Done> whenReleased() {
     return released.copy();
   }
 
-  /** Whether this node is the active controller, as far as it knows. Never waits. */
+  /** Returns whether this node is the active controller, as far as it knows. This method never blocks. */
   public boolean isController() {
     return address.equals(metadataCache.controllerAddress()) && !isTerminated();
   }
 
-  /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
+  /** Returns whether the active controller has the given address, as far as this node knows. */
   public boolean isController(String hostAndPort) {
     return hostAndPort.equals(metadataCache.controllerAddress());
   }
@@ -470,12 +471,12 @@ public final class Node implements Extension {
     failed.complete(failure);
   }
 
-  /** Completes when the node has failed, or its directory has the data of another cluster. */
+  /** Returns a stage that completes when the node has failed, or its directory has the data of another cluster. */
   public CompletionStage<NodeFailure> whenFailed() {
     return failed;
   }
 
-  /** The {@code host:port} for {@link TidemarkClient#connect}. */
+  /** Returns the {@code host:port} of this node's client port, for {@link TidemarkClient#connect}. */
   public String clientAddress() {
     return system.address().getHost().orElseThrow() + ":" + clientPorts.port();
   }
@@ -491,6 +492,7 @@ public final class Node implements Extension {
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
   }
 
+  /** Tells the broker, the quorum member and the observers that another broker's process appears to have exited. */
   private void peerDied(int brokerId, UUID ended) {
     // The crash detector can call this before the constructor has assigned the actor.
     if (actor != null) {
@@ -499,6 +501,11 @@ public final class Node implements Extension {
     metadataCache.processEnded(ended);
   }
 
+  /**
+   * Builds the broker actor's setup, including the registration that it sends to the controller.
+   *
+   * @param lost the partitions whose local logs are missing or incomplete
+   */
   private BrokerActor.Setup brokerSetup(List<PartitionId> lost) {
     RegisterBroker registration =
         new RegisterBroker(
@@ -551,6 +558,7 @@ public final class Node implements Extension {
     }
   }
 
+  /** Passes newly committed metadata to the parts of the node that depend on it. The first metadata that contains this node's registration also completes the start. This method runs in the broker's actor, and must not block. */
   private void imageChanged(MetadataImage newer) {
     if (!newer.settings().equals(appliedSettings)) {
       appliedSettings = newer.settings();
@@ -588,15 +596,12 @@ public final class Node implements Extension {
     reportReady();
   }
 
-  private void controllerMoved(String controller) {
+  private void controllerMoved(@Nullable String controller) {
     metadataCache.controllerMoved(controller);
     reportReady();
   }
 
-  /**
-   * Signals readiness on another thread, so that the application's callbacks do not run in the
-   * broker's actor.
-   */
+  /** Completes {@link #whenReady} if the node has become ready. It does so on another thread, so that the application's callbacks do not run in the broker's actor. */
   private void reportReady() {
     if (!ready.isDone() && isReady()) {
       ready.completeAsync(Done::getInstance, system.executionContext());
@@ -627,6 +632,7 @@ public final class Node implements Extension {
     return Math.max(voterAddresses().size(), hasLateVoters ? settings.voters().size() : 0);
   }
 
+  /** Returns whether so many voters have exited or are leaving that no controller can move this node's leaderships. */
   private boolean isLastOfVoters() {
     // A stopping node leaves the Akka cluster after its handover. If it was the controller, this
     // node's metadata may never say so.

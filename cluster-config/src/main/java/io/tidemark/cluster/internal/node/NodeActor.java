@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.node;
 
+import java.util.Objects;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.ChildFailed;
@@ -115,6 +116,7 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
     return this;
   }
 
+  /** Tells the broker to hand over its partition leaderships. The quorum member resigns only afterwards, because the handover needs an active controller. */
   private Behavior<Command> onLeave(Leave leave) {
     ActorRef<BrokerActor.Left> handOverController =
         getContext()
@@ -137,13 +139,9 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
    */
   private Behavior<Command> onControllerTerminated(Terminated terminated) {
     FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(getContext().getSystem());
-    Throwable cause =
-        terminated instanceof ChildFailed failed
-            ? failed.getCause()
-            : new IllegalStateException(
-                "it stops after each restart; see the errors before this one");
+    Throwable cause = causeOf(terminated);
     if (cause instanceof UnsupportedFeatureLevelException) {
-      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, cause.getMessage());
+      failureMonitor.fail(NodeFailure.Reason.UNSUPPORTED_FEATURE_LEVEL, Objects.requireNonNullElseGet(cause.getMessage(), cause::toString));
     } else {
       restarts
           .pauseAfterFailure(System.nanoTime())
@@ -154,7 +152,12 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
     return this;
   }
 
-  private Behavior<Command> onRestartController(RestartController tick) {
+  private static Throwable causeOf(Terminated terminated) {
+if (terminated instanceof ChildFailed failed) { return failed.getCause(); }
+return new IllegalStateException("it stops after each restart; see the errors before this one");
+}
+
+private Behavior<Command> onRestartController(RestartController tick) {
     startController();
     return this;
   }

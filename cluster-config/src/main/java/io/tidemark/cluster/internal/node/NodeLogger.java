@@ -54,6 +54,7 @@ public final class NodeLogger extends Slf4jLogger {
     super.aroundReceive(receive, logged);
   }
 
+  /** Returns the event to log in place of the given one. Its text is escaped, and its level is DEBUG if it is an expected warning or a throttled repetition. */
   private Logging.LogEvent filter(Logging.LogEvent line) {
     String text = String.valueOf(line.message());
     Optional<String> summary = Optional.of("");
@@ -79,7 +80,7 @@ public final class NodeLogger extends Slf4jLogger {
     String original = String.valueOf(line.message());
     String text = UntrustedText.escape(original) + summary;
     Throwable cause = line instanceof Logging.LogEventWithCause it ? it.cause() : null;
-    Throwable safeCause = EscapedException.ifUnsafe(cause);
+    Throwable safeCause = cause == null ? null : EscapedException.ifUnsafe(cause);
     if (text.equals(original) && Objects.equals(cause, safeCause)) {
       return line;
     }
@@ -94,6 +95,7 @@ public final class NodeLogger extends Slf4jLogger {
         : new Logging.Debug2(line.logSource(), line.logClass(), text, line.mdc());
   }
 
+  /** Returns whether this warning from Akka is normal in a Tidemark cluster, given the node's current state. */
   private boolean isExpected(String message) {
     if (message.startsWith("[outbound connection to ")) {
       return message.contains("StreamTcpException") || message.contains("StopQuarantinedSignal");
@@ -114,6 +116,7 @@ public final class NodeLogger extends Slf4jLogger {
     return CoordinatedShutdown.get(context().system()).getShutdownReason().isPresent();
   }
 
+  /** Returns whether no other member of the Akka cluster has the status Up. */
   private boolean othersAreLeaving() {
     Cluster cluster = Cluster.get(context().system());
     for (Member member : cluster.state().getMembers()) {

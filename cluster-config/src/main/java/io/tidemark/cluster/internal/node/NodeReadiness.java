@@ -84,7 +84,7 @@ public final class NodeReadiness {
     return hasCaughtUp ? Optional.empty() : awaitedToBeReady();
   }
 
-  /** Returns what the node waits for until {@code Tidemark.isReady} is true. */
+  /** Returns what the node waits for until {@code Tidemark.isReady} is true, or nothing if it can already serve requests. */
   Optional<String> awaitedToServe() {
     if (failures.hasFailed() || system.whenTerminated().isCompleted()) {
       return Optional.of("a restart, because it has failed or shut down");
@@ -117,6 +117,7 @@ public final class NodeReadiness {
         .formatted(silentPeers);
   }
 
+  /** Describes whether the node waits for a controller to be elected, to respond or to accept its registration. */
   private String awaitedFromController() {
     String controller = metadata.controllerAddress();
     if (controller == null) {
@@ -130,6 +131,7 @@ public final class NodeReadiness {
     return "the controller at %s to accept it".formatted(controller);
   }
 
+  /** Describes whether the replicas wait for the node to join the Akka cluster, or for their shard coordinator. */
   private String awaitedToRunReplicas() {
     if (!isMember()) {
       return "the Akka cluster to let it join. Until then, no replica, state machine or persistent"
@@ -140,6 +142,7 @@ public final class NodeReadiness {
         + " 'tidemark'. Check that all members with this role are reachable and run a node";
   }
 
+  /** Returns what the node's replicas and standbys wait for until they could take over from another node, or nothing if they have caught up. */
   private Optional<String> awaitedToCatchUp() {
     MetadataImage image = metadata.image();
     if (!isMember()) {

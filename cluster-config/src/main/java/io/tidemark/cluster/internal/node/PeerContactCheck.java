@@ -55,6 +55,7 @@ final class PeerContactCheck {
                 system.dispatchers().lookup(dispatcher)));
   }
 
+  /** Probes the peers once, and ends the check if all running peers are known and have responded. */
   private void check(Runnable onPassed) {
     boolean knowsAllPeers = metadata.isReady() && hasJoined();
     if (contacts.probe(awaitedPeers()).isDone() && knowsAllPeers) {
@@ -69,6 +70,7 @@ final class PeerContactCheck {
     return hasPassed ? List.of() : contacts.silentAmong(awaitedPeers());
   }
 
+  /** Returns the {@code host:port} of each peer that must reach this node, whether or not it already has. */
   private List<String> awaitedPeers() {
     List<String> peers = new ArrayList<>();
     if (metadata.isReady()) {

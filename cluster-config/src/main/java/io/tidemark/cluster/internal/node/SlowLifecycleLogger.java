@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.node;
 
+import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -24,6 +25,7 @@ final class SlowLifecycleLogger {
   private static final Logger LOG = EscapingLogger.of(SlowLifecycleLogger.class);
   private static final long LONGEST_SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** What the node waits for in each phase of Akka's coordinated shutdown. */
   private static final Map<String, String> PHASES =
       Map.of(
           CoordinatedShutdown.PhaseBeforeServiceUnbind(),
@@ -42,11 +44,14 @@ final class SlowLifecycleLogger {
   private final Duration initialDelay;
   private final CountDownLatch terminated = new CountDownLatch(1);
   private final AtomicBoolean isStopping = new AtomicBoolean();
-  private volatile Supplier<String> start =
+  private volatile Supplier<@Nullable String> start =
       () -> "its classes to load, and its storage and ports to open";
-  private volatile String stop;
+  /** What the current phase of the shutdown waits for, or null before the shutdown. */
+  private volatile @Nullable String stop;
 
   /**
+   * Starts watching the node's startup, and registers the tasks that watch its shutdown.
+   *
    * @param initialDelay how long a start or stop may take before it is logged
    */
   SlowLifecycleLogger(ActorSystem<?> system, int brokerId, Duration initialDelay) {
@@ -60,12 +65,15 @@ final class SlowLifecycleLogger {
   }
 
   /**
+   * Sets the source of the reason that is logged while the start is slow.
+   *
    * @param what describes what the start is waiting for, or returns null once it is complete
    */
-  void startWaitsFor(Supplier<String> what) {
+  void startWaitsFor(Supplier<@Nullable String> what) {
     start = what;
   }
 
+  /** Records what the shutdown now waits for, and starts the logging thread in the first phase. */
   private CompletableFuture<Done> stopping(String what) {
     stop = what;
     if (!isStopping.getAndSet(true)) {
@@ -74,11 +82,12 @@ final class SlowLifecycleLogger {
     return CompletableFuture.completedFuture(Done.getInstance());
   }
 
-  private void follow(String activity, Supplier<String> awaited) {
+  private void follow(String activity, Supplier<@Nullable String> awaited) {
     failureMonitor.start("tidemark-" + activity, () -> logUntilDone(activity, awaited));
   }
 
-  private void logUntilDone(String activity, Supplier<String> awaited) {
+  /** Logs the supplier's reason at growing intervals, until it returns null or the actor system terminates. */
+  private void logUntilDone(String activity, Supplier<@Nullable String> awaited) {
     long since = System.nanoTime();
     Backoff silence = new Backoff(initialDelay.toNanos(), LONGEST_SILENCE_NANOS);
     try {

@@ -71,6 +71,7 @@ public final class BrokerShardAllocationStrategy
     return address.hasLocalScope() ? cluster.selfAddress() : address;
   }
 
+  /** Returns whether the cluster member with this address and UID is up or weakly up. */
   private boolean isUp(Address address, long uid) {
     for (Member member : cluster.state().getMembers()) {
       if (member.address().equals(address) && member.uniqueAddress().longUid() == uid) {

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -73,7 +74,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
   }
 
   @Override
-  public UUID clusterId() {
+  public @Nullable UUID clusterId() {
     return directory.identity().clusterId().orElse(null);
   }
 
@@ -169,10 +170,7 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     }
   }
 
-  /**
-   * Fails the node and leaves a marker file. Without the file, a process supervisor would keep
-   * restarting the node, and it would take over the broker ID as soon as the real owner was down.
-   */
+  /** Fails the node because of its duplicate broker ID, unless the controller has accepted it in the meantime. It also leaves a marker file. Without that file, a process supervisor would keep restarting the node, which would take over the broker ID as soon as the real owner was down. */
   private void stayOutUnlessAccepted(String reason) {
     if (clusterId() == null) {
       try {
@@ -184,6 +182,11 @@ public final class NodeDirectory implements QuorumMemberDirectory {
     }
   }
 
+  /**
+   * Checks that no earlier start with this directory has failed because another node had the same broker ID.
+   *
+   * @throws IllegalStateException if such a start has left its marker file
+   */
   public void requireNoDuplicate() {
     Path markerFile = directory.path().resolve(DUPLICATE);
     if (clusterId() == null && Files.exists(markerFile)) {

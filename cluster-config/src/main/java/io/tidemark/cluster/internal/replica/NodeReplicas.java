@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -63,11 +64,11 @@ public final class NodeReplicas {
   private final TieredRecordsCheck tiered;
   private final CompletableFuture<Done> startable = new CompletableFuture<>();
 
-  /** Null without an object store. */
-  private final NodeObjectStore archive;
+  /** The object store for backups and tiered storage, or null if none is configured. */
+  private final @Nullable NodeObjectStore archive;
 
-  /** Null before the start and after the handover. */
-  private volatile ReplicaSharding shards;
+  /** The replicas' shard region, or null before {@link #start} and after {@link #stop}. */
+  private volatile @Nullable ReplicaSharding shards;
 
   public NodeReplicas(
       ActorSystem<?> system,
@@ -116,22 +117,23 @@ public final class NodeReplicas {
     throttle.moves().setRate(receiving.orElse(settings.reassignmentRate()));
   }
 
-  /** Whether this node has joined the Akka cluster and reached the replicas' shard coordinator. */
+  /** Returns whether this node has joined the Akka cluster and reached the replicas' shard coordinator. */
   public boolean canStart() {
     return startable.isDone();
   }
 
-  /** Completes when {@link #canStart} becomes true. */
+  /** Returns a stage that completes when {@link #canStart} becomes true. */
   public CompletionStage<Done> whenStartable() {
     return startable;
   }
 
-  /** Whether each replica of this node runs, and has recovered its log. */
+  /** Returns whether every replica that is assigned to this node is running and has recovered its log. */
   public boolean haveStarted(MetadataImage image) {
     return image.partitionsOn(settings.brokerId()).stream()
         .allMatch(it -> running.status(it, null, false).endOffset() >= 0);
   }
 
+  /** Returns whether the configured object store has passed the {@link TieredRecordsCheck}, and starts that check in the background if it has not. */
   public boolean findTieredRecords(MetadataImage image) {
     return tiered.hasPassed(
         image,
@@ -140,7 +142,7 @@ public final class NodeReplicas {
             .toList());
   }
 
-  /** The partitions that have a log on this node's disk. */
+  /** Returns the partitions that have a log on this node's disk. */
   public List<PartitionId> stored() {
     try {
       return ReplicaSharding.storedOn(settings.brokerId(), storage.persistenceIds());

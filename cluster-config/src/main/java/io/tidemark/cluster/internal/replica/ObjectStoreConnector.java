@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.TidemarkSettings;
@@ -39,16 +40,16 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
    */
   private static final long ADMISSION_MS = 40_000;
 
-  private final ActorSystem<?> system;
+  /** The wrappers around the object store, from the innermost to the outermost. */
+private record StoreLayers(VerifiedSharedStore shared, FencedObjectStore fenced, NodeObjectStore archive) {}
+
+private final ActorSystem<?> system;
   private final TidemarkSettings settings;
   private final NodeMetadataCache metadataCache;
   private final TieredRecordsCheck tiered;
 
-  /** Null if no object store is configured, like the next two fields. */
-  private final VerifiedSharedStore shared;
-
-  private final FencedObjectStore fenced;
-  private final NodeObjectStore archive;
+  /** The wrapped object store, or null if none is configured. */
+private final @Nullable StoreLayers layers;
 
   /**
    * The term of the store's fencing token when this node last wrote its backup retention to the
@@ -64,17 +65,14 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
     this.system = system;
     this.settings = settings;
     this.metadataCache = metadataCache;
-    ObjectStore store =
-        settings.archive() == null
-            ? null
-            : ObjectStores.open(settings.archive().url(), system.settings().config());
-    tiered = new TieredRecordsCheck(system, store);
-    if (store == null) {
-      shared = null;
-      fenced = null;
-      archive = null;
-    } else {
-      shared =
+    var archiveSettings = settings.archive();
+if (archiveSettings == null) {
+tiered = new TieredRecordsCheck(system, /* store= */ null);
+layers = null;
+} else {
+ObjectStore store = ObjectStores.open(archiveSettings.url(), system.settings().config());
+tiered = new TieredRecordsCheck(system, store);
+var shared =
           new VerifiedSharedStore(
               store,
               settings.brokerId(),
@@ -83,14 +81,11 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
                   image().brokers().keySet().stream()
                       .anyMatch(id -> id != settings.brokerId() && hasStorage(id)),
               () -> image().backups().status().lastCompleteMs() > 0);
-      fenced = new FencedObjectStore(shared, this);
-      archive =
-          new NodeObjectStore(
-              fenced,
-              settings.archive(),
+      var fenced = new FencedObjectStore(shared, this); var archive = new NodeObjectStore(fenced, archiveSettings,
               () -> image().clusterId(),
               MemoryBudgetExtension.of(system));
-      system.classicSystem().registerOnTermination((Runnable) archive::close);
+      layers = new StoreLayers(shared, fenced, archive);
+system.classicSystem().registerOnTermination((Runnable) archive::close);
     }
     system
         .scheduler()
@@ -101,9 +96,8 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
             system.executionContext());
   }
 
-  /** Null without an object store. */
-  NodeObjectStore archive() {
-    return archive;
+  /** Returns the node's object store, or null if none is configured. */
+  @Nullable NodeObjectStore archive() { return layers == null ? null : layers.archive();
   }
 
   TieredRecordsCheck tiered() {
@@ -114,21 +108,21 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
     return image().nodes().of(node).mode() != NodeState.Mode.NO_STORAGE;
   }
 
+  /** Announces this node in the object store, and reports a failure if only one of this node and the active controller has a store configured. It runs periodically. */
   private void check() {
-    if (archive != null) {
-      archive.announce(this::announce);
-    }
+    StoreLayers store = layers;
+if (store != null) { store.archive().announce(() -> announce(store.shared(), store.fenced())); }
     boolean differs =
         metadataCache.isRegistered(image())
             && hasStorage(settings.brokerId())
-            && image().backups().status().enabled() != (archive != null);
+            && image().backups().status().enabled() != (store != null);
     // Report only a mismatch that two checks in a row have seen, because a new controller needs a
     // moment to publish its setting.
     if (differs && differed) {
       BackgroundFailures.get(system)
           .report(
               WORK,
-              (archive == null
+              (store == null
                       ? "this node has no tidemark.backup.url, so it uploads nothing"
                       : "the controller has no tidemark.backup.url, so it takes no backups")
                   + ". Give all nodes the same setting");
@@ -138,7 +132,8 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
     differed = differs;
   }
 
-  private void announce() {
+  /** Marks this node's presence in the object store, so that other nodes can verify that they share it. It also writes this node's backup retention there, once for each term of the store's fencing token. */
+  private void announce(VerifiedSharedStore shared, FencedObjectStore fenced) {
     shared.announce();
     long term = image().backups().writer().mark().term();
     if (fenced.isAdmitted() && announcedIn != term) {

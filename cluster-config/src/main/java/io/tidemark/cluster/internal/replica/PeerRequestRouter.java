@@ -39,7 +39,7 @@ public record PeerRequestRouter(
     }
   }
 
-  /** Connects in advance, so that a new leader can be reached immediately. */
+  /** Connects to all other unfenced brokers in advance, so that a new leader can be reached immediately. */
   public void connectToOthers(int self) {
     for (RegisteredBroker broker : image.get().brokers().values()) {
       if (broker.id() != self && !broker.fenced()) {
@@ -90,6 +90,7 @@ public record PeerRequestRouter(
     passGate(ask, request, answer -> answer.accept(ReplicaCore.refusedWithoutReplica(request)));
   }
 
+  /** Lets the {@link RequestGate} authorize and count a request. An authorized request is passed to the handler, and the response or rejection is sent to the peer. */
   private <A extends ReplicaResponse> void passGate(
       Ask ask, ReplicaRequest<A> request, Consumer<Consumer<A>> next) {
     gate.pass(

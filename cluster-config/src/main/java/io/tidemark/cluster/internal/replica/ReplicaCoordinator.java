@@ -40,9 +40,9 @@ final class ReplicaCoordinator {
     this.region = region;
   }
 
-  /** Completes when the coordinator knows this node's shard region, so that replicas can start. */
+  /** Returns a stage that completes when the coordinator knows this node's shard region, so that replicas can start. */
   CompletionStage<Done> whenRegistered() {
-    // An unregistered region answers by itself, so waiting causes no network traffic.
+    // An unregistered region responds by itself, so waiting causes no network traffic.
     return poll(
         registered ->
             ForeignStages.detachInline(
@@ -72,6 +72,7 @@ final class ReplicaCoordinator {
             });
   }
 
+  /** Completes the future if the coordinator runs on this node, and there are other Tidemark nodes, but none is up and could take it over. */
   private void findWithoutSuccessor(String manager, CompletableFuture<Done> found) {
     int nodes = 0;
     for (Member member : cluster.state().getMembers()) {
@@ -89,6 +90,7 @@ final class ReplicaCoordinator {
     }
   }
 
+  /** Makes the singleton manager stop the coordinator, by sending the message with which a successor would request the handover. */
   private void handOver(String manager) {
     system
         .actorSelection(manager)

@@ -18,10 +18,9 @@ public final class ReplicaDataLossCheck {
   private ReplicaDataLossCheck() {}
 
   /**
-   * Replicas whose logs were removed from the directory, or may lack records. The controller
-   * removes them from the in-sync replicas, and they copy their logs again.
+   * Returns the partitions whose logs were removed from the storage directory or may lack records. The controller removes these replicas from the ISR, and they copy their logs again.
    *
-   * @throws IllegalStateException when the quorum's log is among them: this node may have voted
+   * @throws IllegalStateException if the quorum's log is missing, because this node could then vote twice in one epoch
    */
   public static List<PartitionId> in(LocalStorage storage, int brokerId) {
     List<String> missing = storage.directory().missingLogs();

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import akka.Done;
 import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.broker.actor.LogFileOperations;
 import io.tidemark.internal.journal.LocalStorage;
@@ -33,6 +34,7 @@ public final class ReplicaFiles implements LogFileOperations {
   private final class SerialExecutor {
     private CompletionStage<?> last = CompletableFuture.completedFuture(null);
 
+    /** Runs the work after all earlier work has finished, whether that has succeeded or failed. */
     synchronized <T> CompletionStage<T> call(FileHandlePool.Opening<T> work) {
       CompletionStage<T> result =
           last.handleAsync(
@@ -51,9 +53,7 @@ public final class ReplicaFiles implements LogFileOperations {
     CompletionStage<Void> run(DiskOperation step) {
       return call(
           () -> {
-            step.run();
-            return null;
-          });
+            step.run(); return Done.done(); }).thenRun(() -> {});
     }
   }
 
@@ -90,6 +90,7 @@ public final class ReplicaFiles implements LogFileOperations {
     return step.whenComplete((progress, failure) -> repairSteps.remove(partition, step));
   }
 
+  /** Returns a stage that completes normally when the partition's current repair step, if any, has finished. */
   private CompletionStage<Void> afterStep(PartitionId partition) {
     return repairSteps
         .getOrDefault(partition, CompletableFuture.completedFuture(null))

@@ -45,10 +45,7 @@ public final class ReplicaSharding {
   public static final EntityTypeKey<ReplicaMessage> KEY =
       EntityTypeKey.create(ReplicaMessage.class, "tidemark-replica");
 
-  /**
-   * The application's settings must not make the replicas depend on its journal or its leases. Nor
-   * may its sharding role decide where their coordinator runs.
-   */
+  /** The sharding settings that override the application's. The replicas must not depend on the application's journal or leases, and its sharding role must not decide where their coordinator runs. */
   private static final Config OWN_SETTINGS =
       ConfigFactory.parseString(
           """
@@ -61,22 +58,20 @@ public final class ReplicaSharding {
           """);
 
   /**
-   * Akka delays a new coordinator so that no entity runs on two nodes. A replica can run only in
-   * one process anyway. Zero would select the downing provider's margin, 20 s by default.
+   * How long Akka delays a new coordinator, so that no entity runs on two nodes. Replicas need no delay, because each can run in only one process anyway. Zero would select the downing provider's margin, 20 s by default.
    */
   private static final Duration REMOVAL_MARGIN = Duration.ofMillis(1);
 
-  /** The default size of a shard region's own buffer. */
+  /** The maximum number of buffered messages, which equals the default size of a shard region's own buffer. */
   private static final int MAX_EARLY_MESSAGES = 100_000;
 
   private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;
   private final String incarnation;
 
-  /**
-   * Messages wait here until the region has registered, because the region would warn about them
-   * during an ordinary start. Null afterwards. Guarded by this object.
-   */
+  /** The messages that wait until the region has registered, because the region would warn about them during an ordinary start. This object's lock guards the list and the flag below. */
   private List<ShardingEnvelope<ReplicaMessage>> early = new ArrayList<>();
+
+private boolean isRegionRegistered;
 
   private ReplicaSharding(ActorRef<ShardingEnvelope<ReplicaMessage>> region, long uid) {
     this.region = region;
@@ -125,16 +120,18 @@ public final class ReplicaSharding {
 
   private synchronized void sendEarlyMessages() {
     early.forEach(region::tell);
-    early = null;
+    early = List.of(); isRegionRegistered = true;
   }
 
   /**
+   * Sends a message to a local replica through the shard region, which starts the replica if necessary. Until the region has registered, the message is buffered, or dropped if the buffer is full.
+   *
    * @param broker this node's broker ID
    */
   synchronized void tell(PartitionId partition, int broker, ReplicaMessage message) {
     String replica = PartitionReplica.persistenceId(partition, broker);
     var envelope = new ShardingEnvelope<>(replica + incarnation, message);
-    if (early == null) {
+    if (isRegionRegistered) {
       region.tell(envelope);
     } else if (early.size() < MAX_EARLY_MESSAGES) {
       early.add(envelope);

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.catalog.BackupCatalog;
@@ -27,13 +28,15 @@ final class TieredRecordsCheck {
   private static final int OBJECTS_TO_LIST = 16;
 
   private final ActorSystem<?> system;
-  private final ObjectStore store;
+  private final @Nullable ObjectStore store;
   private CompletableFuture<Boolean> passed = CompletableFuture.completedFuture(false);
 
   /**
+   * Creates a check that has not run yet.
+   *
    * @param store the object store, or null if none is configured
    */
-  TieredRecordsCheck(ActorSystem<?> system, ObjectStore store) {
+  TieredRecordsCheck(ActorSystem<?> system, @Nullable ObjectStore store) {
     this.system = system;
     this.store = store;
   }
@@ -58,13 +61,10 @@ final class TieredRecordsCheck {
     return passed.getNow(false);
   }
 
-  /**
-   * One matching object proves that this is the right store. Requiring all of them would let one
-   * lost object stop the whole application.
-   */
+  /** Returns whether the store has tiered records of at least one of these replicas, or the list is empty, and reports a failure otherwise. One matching object proves that this is the right store, whereas requiring all of them would let one lost object stop the whole application. */
   private boolean check(MetadataImage image, List<ReplicaStatus> tiered) {
     BackgroundFailures failures = BackgroundFailures.get(system);
-    if (tiered.isEmpty() || store != null && tiered.stream().anyMatch(it -> isInStore(image, it))) {
+    if (tiered.isEmpty() || tiered.stream().anyMatch(it -> isInStore(image, it))) {
       failures.clear(WORK);
       return true;
     }
@@ -77,8 +77,10 @@ final class TieredRecordsCheck {
     return false;
   }
 
+  /** Returns whether the store has an object with records that the replica no longer keeps on its disk. */
   private boolean isInStore(MetadataImage image, ReplicaStatus replica) {
-    return new BackupCatalog(store)
+    if (store == null) { return false; }
+return new BackupCatalog(store)
             .folder(image.clusterId(), replica.partition())
             .list(replica.startOffset() + 1, OBJECTS_TO_LIST)
             .stream()
