@@ -133,7 +133,7 @@ public record Acl(
     return new Acl(permission, principal, address, operation, resource, patternType, name);
   }
 
-  /** Returns whether the rule is about a resource with this name. */
+  /** Returns whether the rule's name or prefix matches a resource with this name. */
   public boolean covers(String resourceName) {
     return patternType == PatternType.PREFIXED
         ? resourceName.startsWith(name)

@@ -19,7 +19,7 @@ import java.util.Map;
 public enum ErrorCode {
 
   /**
-   * The request failed unexpectedly, or a newer release answered with a code that this client does
+   * The request failed unexpectedly, or a newer release responded with a code that this client does
    * not know. The operation may have taken effect. Look for the cause in the logs of the client and
    * the nodes.
    */

@@ -1,10 +1,9 @@
 package io.tidemark.common;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Objects;
 
-/**
- * The base of all exceptions of the API. The subclass says what has failed, and {@link #error} why.
- */
+/** The base class of all exceptions of the API. The subclass says what has failed, and {@link #error} says why. */
 public abstract class TidemarkException extends RuntimeException {
   private final ErrorCode error;
 
@@ -13,7 +12,7 @@ public abstract class TidemarkException extends RuntimeException {
     this.error = error;
   }
 
-  protected TidemarkException(ErrorCode error, String message, Throwable cause) {
+  protected TidemarkException(ErrorCode error, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.error = error;
   }

@@ -26,7 +26,7 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
   private final ElasticThreadPool pool;
   private final MessageDispatcher dispatcher;
 
-  /** Called by Akka when it creates the dispatcher. */
+  /** Creates the thread pool and the dispatcher that uses it. Akka calls this constructor by reflection. */
   public ApplicationDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     Thread usual = prerequisites.threadFactory().newThread(() -> {});
@@ -49,6 +49,7 @@ public final class ApplicationDispatcher extends MessageDispatcherConfigurator {
             Duration.fromNanos(config.getDuration("shutdown-timeout").toNanos()));
   }
 
+  /** Returns the actor system's thread pool for application code that may block. */
   public static ElasticThreadPool pool(ClassicActorSystemProvider system) {
     MessageDispatcher found = system.classicSystem().dispatchers().lookup(ID);
     return ((ApplicationDispatcher) found.configurator()).pool;

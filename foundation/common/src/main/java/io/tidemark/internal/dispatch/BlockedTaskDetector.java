@@ -44,9 +44,10 @@ final class BlockedTaskDetector {
   }
 
   /**
-   * Takes one sample of the thread.
+   * Samples the thread's state, and returns whether its task is running, may be blocked or is blocked.
    *
-   * @param task the ID of the thread's task; 0 for none
+   * @param task the ID of the thread's current task, or 0 if it has none
+   * @param passedMs the planned interval since the previous sample
    */
   Finding look(long task, int passedMs) {
     boolean isSame = task != 0 && task == lastTask;
@@ -55,7 +56,7 @@ final class BlockedTaskDetector {
     boolean waits = task != 0 && waits();
     boolean isBlocked = (isSame && hasWaited && waits) || ageMs >= LONG_TASK_MS;
     hasWaited = waits;
-    return isBlocked ? Finding.BLOCKED : waits ? Finding.SUSPECT : Finding.WORKS;
+    if (isBlocked) { return Finding.BLOCKED; } return waits ? Finding.SUSPECT : Finding.WORKS;
   }
 
   /**

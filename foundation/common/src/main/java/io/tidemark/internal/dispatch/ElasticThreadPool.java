@@ -1,5 +1,9 @@
 package io.tidemark.internal.dispatch;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,10 +29,15 @@ import java.util.function.Consumer;
 public final class ElasticThreadPool implements Executor {
   static final int MAX_THREADS = 1_024;
   static final int LANE_THREADS = MAX_THREADS / 4;
+  /** The number of threads that the lanes for external calls share. */
   private static final int CALL_THREADS = MAX_THREADS * 3 / 8;
 
-  private static final long TURN_NANOS = 1_000_000;
-  private static final long KEEP_ALIVE_NANOS = 2_000_000_000L;
+  /** How long a worker keeps taking tasks from one lane while other lanes are waiting. */
+  private static final long TURN_NANOS = MILLISECONDS.toNanos(1);
+  private static final long KEEP_ALIVE_NANOS = SECONDS.toNanos(2);
+
+/** A pool thread must not inherit the context of whichever thread happened to start it. */
+private static final boolean INHERIT_THREAD_LOCALS = false;
 
   /**
    * A queue (lane) with its own share of the pool's threads. Its tasks start in the order of
@@ -45,9 +54,11 @@ public final class ElasticThreadPool implements Executor {
     private boolean isReady;
 
     /**
-     * @param width how many of its tasks run at a time, without the blocked ones
-     * @param ceiling the queue gets no further thread while this many of the pool's threads are
-     *     busy, which reserves the remaining threads for other queues
+     * Creates an empty queue with the given thread limits.
+     *
+     * @param width how many of its tasks may run at a time, not counting blocked tasks
+     * @param maxThreads how many threads it may occupy, including blocked threads
+     * @param ceiling the queue gets no further thread while this many of the pool's threads are busy, which reserves the remaining threads for other queues
      */
     private TaskQueue(int width, int maxThreads, int ceiling) {
       this.width = width;
@@ -85,14 +96,15 @@ public final class ElasticThreadPool implements Executor {
       }
     }
 
-    /** A stage with the same result or exception, whose callbacks run in this lane. */
+    /** Returns a stage with the same result or exception, whose callbacks run in this lane. They run in the urgent lane instead if the calling task is still running, because that task may be blocked on the result. */
     public <T> CompletionStage<T> deliver(CompletionStage<T> stage) {
       CompletableFuture<T> result = new CompletableFuture<>();
       long caller = currentTask();
       boolean isDone = stage.toCompletableFuture().isDone();
       stage.whenComplete(
           (value, failure) -> {
-            Executor executor = isDone ? Runnable::run : isRunning(caller) ? urgent : this;
+            Executor executor;
+if (isDone) { executor = Runnable::run; } else if (isRunning(caller)) { executor = urgent; } else { executor = this; }
             executor.execute(
                 failure == null
                     ? () -> result.complete(value)
@@ -101,10 +113,12 @@ public final class ElasticThreadPool implements Executor {
       return result;
     }
 
+    /** Returns whether tasks are waiting and this lane is below its own thread limits. */
     private boolean wantsThread() {
       return !tasks.isEmpty() && threads - blocked < width && threads < maxThreads;
     }
 
+    /** Returns whether the pool's current load allows this lane to get another thread. */
     private boolean mayStart() {
       boolean hasItsShare = leavesThreads && threads > 0 && busy.size() + threads >= CALL_THREADS;
       return !hasItsShare && busy.size() < ceiling && (working < parallelism || this == urgent);
@@ -118,19 +132,22 @@ public final class ElasticThreadPool implements Executor {
   private final Worker[] workers = new Worker[MAX_THREADS];
   private final List<Worker> busy = new ArrayList<>();
 
-  /** Used as a stack, so that surplus threads stay idle long enough to exit. */
+  /** The workers without a task. They are reused in last-in, first-out order, so that surplus threads stay idle long enough to exit. */
   private final Deque<Worker> idle = new ArrayDeque<>();
 
   /** The queues that have tasks waiting and are below their own thread limits. */
   private final Deque<TaskQueue> ready = new ArrayDeque<>();
 
-  /** The busy threads that are not blocked. */
+  /** The number of busy threads that are not blocked. */
   private int working;
 
   private long startedTasks;
   private boolean isWatched;
 
   /**
+   * Creates a pool that starts its threads on demand.
+   *
+   * @param parallelism how many tasks run at a time, not counting blocked or urgent tasks
    * @param prepare sets up each new thread
    */
   ElasticThreadPool(int parallelism, Consumer<Thread> prepare) {
@@ -149,6 +166,7 @@ public final class ElasticThreadPool implements Executor {
     return new TaskQueue(1, 1, MAX_THREADS / 2);
   }
 
+  /** Creates a lane that runs as many tasks at a time as the pool's parallelism allows. */
   public TaskQueue newParallelLane() {
     return new TaskQueue(parallelism, LANE_THREADS, MAX_THREADS / 2);
   }
@@ -189,7 +207,7 @@ public final class ElasticThreadPool implements Executor {
     return common.deliver(stage);
   }
 
-  /** The ID of the task that calls this; 0 outside of this pool. */
+  /** Returns the ID of the task that the calling thread is running, or 0 if the thread does not belong to this pool. */
   public long currentTask() {
     return Thread.currentThread() instanceof Worker worker && workers[worker.slot] == worker
         ? worker.running
@@ -206,6 +224,7 @@ public final class ElasticThreadPool implements Executor {
     return worker != null && worker.running == task;
   }
 
+  /** Adds the lane to those that wait for a thread, if it needs one and is not already waiting. */
   private void offer(TaskQueue lane) {
     if (!lane.isReady && lane.wantsThread()) {
       lane.isReady = true;
@@ -214,7 +233,7 @@ public final class ElasticThreadPool implements Executor {
   }
 
   /** Returns the lane to serve next, or null if no lane may start a task. */
-  private TaskQueue nextLane() {
+  private @Nullable TaskQueue nextLane() {
     if (urgent.isReady && urgent.mayStart()) {
       return urgent;
     }
@@ -228,15 +247,17 @@ public final class ElasticThreadPool implements Executor {
     return null;
   }
 
+  /** Assigns waiting tasks to workers and wakes them, until no lane may start another task. */
   private void dispatch() {
     for (Worker worker = assignNext(); worker != null; worker = assignNext()) {
       LockSupport.unpark(worker);
     }
   }
 
-  private synchronized Worker assignNext() {
+  /** Assigns the next task to an idle or new worker, which the caller must wake. Returns null if no task may start or no thread can be created. */
+  private synchronized @Nullable Worker assignNext() {
     if (!isWatched && !ready.isEmpty()) {
-      isWatched = start(new Thread(null, this::watch, "watch", 0, false));
+      isWatched = start(new Thread(/* group= */ null, this::watch, "watch", /* stackSize= */ 0, INHERIT_THREAD_LOCALS));
     }
     TaskQueue lane = nextLane();
     if (lane == null) {
@@ -244,7 +265,7 @@ public final class ElasticThreadPool implements Executor {
     }
     Worker worker = idle.poll();
     if (worker == null) {
-      worker = new Worker(Arrays.asList(workers).indexOf(null));
+      worker = new Worker(Arrays.asList(workers).indexOf(null), lane);
       if (!start(worker)) {
         return null;
       }
@@ -267,10 +288,11 @@ public final class ElasticThreadPool implements Executor {
     }
   }
 
+  /** Periodically looks for blocked workers and replaces them. It runs on its own thread until the pool has no threads and no tasks. */
   private void watch() {
     for (int ms = BlockedTaskDetector.SLOW_MS; ms > 0; ms = findBlocked(ms)) {
       dispatch();
-      LockSupport.parkNanos(ms * 1_000_000L);
+      LockSupport.parkNanos(MILLISECONDS.toNanos(ms));
     }
   }
 
@@ -293,7 +315,7 @@ public final class ElasticThreadPool implements Executor {
       }
     }
     isWatched = !busy.isEmpty() || !idle.isEmpty() || !ready.isEmpty();
-    return !isWatched ? 0 : suspects ? BlockedTaskDetector.FAST_MS : BlockedTaskDetector.SLOW_MS;
+    if (!isWatched) { return 0; } return suspects ? BlockedTaskDetector.FAST_MS : BlockedTaskDetector.SLOW_MS;
   }
 
   private final class Worker extends Thread {
@@ -303,16 +325,16 @@ public final class ElasticThreadPool implements Executor {
     private long enteredAt;
     private boolean isBlocked;
     private long taskId;
-    private volatile Runnable task;
+    private volatile @Nullable Runnable task;
 
     /** The ID of the task while it runs; otherwise 0. */
     private volatile long running;
 
-    Worker(int slot) {
-      super(null, null, String.valueOf(slot), 0, false);
-      this.slot = slot;
+    Worker(int slot, TaskQueue firstLane) {
+      super(/* group= */ null, null, String.valueOf(slot), /* stackSize= */ 0, INHERIT_THREAD_LOCALS); this.slot = slot; this.lane = firstLane;
     }
 
+    /** Counts this worker as busy in the lane, and gives it the lane's first task. The caller must hold the pool's lock. */
     void enter(TaskQueue next) {
       lane = next;
       lane.threads++;
@@ -322,8 +344,10 @@ public final class ElasticThreadPool implements Executor {
       take();
     }
 
+    /** Takes the first task of the current lane, and moves that lane behind the other waiting lanes. */
     private void take() {
-      taskId = ++startedTasks * MAX_THREADS + slot;
+      // The ID encodes the slot, so that the worker can be found from the ID without a lock.
+taskId = ++startedTasks * MAX_THREADS + slot;
       task = lane.tasks.remove();
       if (lane.isReady) {
         lane.isReady = false;
@@ -337,7 +361,7 @@ public final class ElasticThreadPool implements Executor {
       while (task != null || awaitTask()) {
         running = taskId;
         try {
-          task.run();
+          requireNonNull(task, "only the worker itself clears its task").run();
         } catch (Throwable e) {
           getUncaughtExceptionHandler().uncaughtException(this, e);
         }
@@ -350,7 +374,7 @@ public final class ElasticThreadPool implements Executor {
       }
     }
 
-    /** Takes the next task, if any. Returns whether there is work for another thread, too. */
+    /** Accounts for the finished task, and takes the next task or becomes idle. Returns whether there is also work for another thread. */
     private boolean finish() {
       synchronized (ElasticThreadPool.this) {
         if (!isBlocked
@@ -360,8 +384,7 @@ public final class ElasticThreadPool implements Executor {
           return false;
         }
         lane.threads--;
-        lane.blocked -= isBlocked ? 1 : 0;
-        working -= isBlocked ? 0 : 1;
+        if (isBlocked) { lane.blocked--; } else { working--; }
         isBlocked = false;
         task = null;
         busy.remove(this);
@@ -376,6 +399,7 @@ public final class ElasticThreadPool implements Executor {
       }
     }
 
+    /** Parks until a task is assigned. Returns false if the keep-alive time passes first, in which case the worker has left the pool. */
     private boolean awaitTask() {
       long until = System.nanoTime() + KEEP_ALIVE_NANOS;
       while (task == null) {

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 public final class PerEntitySequencer {
   private final Map<String, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
+  /** Starts the operation when all earlier operations for the persistence ID have completed, and returns its result. */
   public <T> CompletionStage<T> run(String persistenceId, Supplier<CompletionStage<T>> operation) {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     CompletableFuture<?> before = last.put(persistenceId, ended);

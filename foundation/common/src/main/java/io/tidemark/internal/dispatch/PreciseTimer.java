@@ -1,5 +1,6 @@
 package io.tidemark.internal.dispatch;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import akka.actor.typed.ActorRef;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,8 @@ public final class PreciseTimer<T> {
   private CompletableFuture<Boolean> running = CompletableFuture.completedFuture(false);
 
   /**
+   * Creates a timer that is not scheduled yet.
+   *
    * @param message the message to send; it is dropped if the actor has stopped
    */
   public PreciseTimer(ActorRef<T> actor, T message) {
@@ -48,10 +51,10 @@ public final class PreciseTimer<T> {
    * Schedules the message for the deadline, unless the timer is already set to fire earlier. A busy
    * actor moves its deadline with each message, and rescheduling each time would be wasteful.
    *
-   * @param deadline on the clock of {@code now}; {@code Long.MAX_VALUE} for never
+   * @param deadline the time to fire, on the same clock as {@code now}, or {@code NEVER} to schedule nothing
    */
   public void scheduleBy(long deadline, long now) {
-    if (deadline != Long.MAX_VALUE && (deadline < firesAt || running.isDone())) {
+    if (deadline != NEVER && (deadline < firesAt || running.isDone())) {
       firesAt = deadline;
       scheduleIn(deadline - now);
     }

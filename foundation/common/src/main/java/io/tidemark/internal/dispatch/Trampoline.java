@@ -1,5 +1,6 @@
 package io.tidemark.internal.dispatch;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -20,7 +21,7 @@ import java.util.function.LongSupplier;
  */
 public final class Trampoline {
   static final int MAX_TASKS = 32;
-  static final long MAX_NANOS = 1_000_000;
+  static final long MAX_NANOS = MILLISECONDS.toNanos(1);
 
   private static final ThreadLocal<Trampoline> OF_THREAD = ThreadLocal.withInitial(Trampoline::new);
 
@@ -29,7 +30,7 @@ public final class Trampoline {
   private final Queue<Task> queue = new ArrayDeque<>();
   private final Queue<Runnable> deferred = new ArrayDeque<>();
   private boolean open;
-  private LongSupplier nanos;
+  private LongSupplier nanos = System::nanoTime;
   private long openUntil;
 
   private Trampoline() {}
@@ -43,6 +44,8 @@ public final class Trampoline {
   }
 
   /**
+   * Runs the task and the tasks that it submitted, and measures the time limit with the given clock.
+   *
    * @param nanos a monotonic clock
    */
   static void run(Runnable first, LongSupplier nanos) {
@@ -118,6 +121,7 @@ public final class Trampoline {
     }
   }
 
+  /** Passes all queued tasks to their thread pools, because this thread has been busy for too long. */
   private void handOver() {
     int count = queue.size();
     for (int i = 0; i < count; i++) {
@@ -131,10 +135,7 @@ public final class Trampoline {
     }
   }
 
-  /**
-   * A task that fails is handled as in a pool: the thread's uncaught exception handler gets the
-   * exception. The other tasks still run.
-   */
+  /** Runs a task, and passes any exception to the thread's uncaught exception handler, as a pool would. The other tasks thus still run. */
   private static void runReportingFailure(Runnable task) {
     try {
       task.run();

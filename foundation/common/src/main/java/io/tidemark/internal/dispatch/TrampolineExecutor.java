@@ -17,13 +17,13 @@ import java.util.concurrent.TimeUnit;
  * actor sends a message to another, the receiver usually runs next on the sender's thread ({@link
  * Trampoline}). That saves the cost of waking another thread.
  *
- * <p>Use it only for actors that never block on one another. The task that completes an answer may
+ * <p>Use it only for actors that never block on one another. The task that completes a future may
  * be queued behind the task that waits for it, on the same thread.
  */
 public final class TrampolineExecutor extends ExecutorServiceConfigurator {
   private final ForkJoinExecutorConfigurator pools;
 
-  /** Akka calls this with the dispatcher's settings. */
+  /** Configures the underlying fork-join pool from the dispatcher's settings. Akka calls this constructor by reflection. */
   public TrampolineExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     pools = new ForkJoinExecutorConfigurator(config.getConfig("fork-join-executor"), prerequisites);

@@ -22,12 +22,14 @@ public record EarlierProducers(boolean areKnown, List<Long> ids) {
   public static final EarlierProducers NONE = new EarlierProducers(true, List.of());
   public static final EarlierProducers UNKNOWN = new EarlierProducers(false, List.of());
 
+  /** Returns the set of the given producer IDs, or {@link #UNKNOWN} if there are too many to store. */
   public static EarlierProducers of(Collection<Long> ids) {
     return ids.size() > MAX_IDS
         ? UNKNOWN
         : new EarlierProducers(true, ids.stream().sorted().toList());
   }
 
+  /** Returns whether the producer is in the set, or the set is unknown. */
   public boolean mayInclude(long producerId) {
     return !areKnown || Collections.binarySearch(ids, producerId) >= 0;
   }
@@ -42,6 +44,7 @@ public record EarlierProducers(boolean areKnown, List<Long> ids) {
     return out.flip();
   }
 
+  /** Reads a set that {@link #bytes} has encoded, and advances the buffer's position. */
   public static EarlierProducers get(ByteBuffer in) {
     int count = in.getInt();
     if (count < 0 || count > MAX_IDS) {

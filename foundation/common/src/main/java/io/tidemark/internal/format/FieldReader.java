@@ -19,6 +19,8 @@ public final class FieldReader {
   private int position;
 
   /**
+   * Creates a reader that starts at the buffer's position.
+   *
    * @param bytes the input, which is read in place without changing its position
    */
   public FieldReader(ByteBuffer bytes) {
@@ -66,10 +68,12 @@ public final class FieldReader {
     return values;
   }
 
+  /** Returns a view of all unread bytes, without consuming them. */
   public ByteBuffer rest() {
     return in.slice(position, in.limit() - position);
   }
 
+  /** Advances past the given number of bytes, and returns the position at which they begin. */
   private int skip(int length) {
     position += length;
     return position - length;
@@ -79,6 +83,7 @@ public final class FieldReader {
     return fitting(number());
   }
 
+  /** Checks that the given number of bytes is left to read, and returns that number. */
   private int fitting(long length) {
     int left = in.limit() - position;
     if (length < 0 || length > left) {

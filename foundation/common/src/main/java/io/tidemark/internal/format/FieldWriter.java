@@ -21,9 +21,6 @@ public final class FieldWriter {
     this(64);
   }
 
-  /**
-   * @param expectedBytes the initial capacity of the buffer
-   */
   public FieldWriter(int expectedBytes) {
     out = ByteBuffer.allocate(expectedBytes);
   }
@@ -65,6 +62,7 @@ public final class FieldWriter {
     return out.slice(0, out.position());
   }
 
+  /** Grows the buffer if it has no room for this many more bytes, and returns it. */
   private ByteBuffer room(int bytes) {
     if (out.remaining() < bytes) {
       int needed = Math.addExact(out.position(), bytes);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.format;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordReader;
@@ -25,12 +26,14 @@ public final class KeepFromHeader {
 
   private static final String NO_LAG_NAME = "tidemark.no-lag";
 
-  /** With this header, a record replaces older ones before the topic's minimum lag has passed. */
+  /** A header that lets compaction remove the superseded records before the topic's minimum compaction lag has passed. */
   public static final Header NO_LAG = new Header(NO_LAG_NAME, null);
 
   private KeepFromHeader() {}
 
   /**
+   * Creates a header that makes compaction keep the key's records from the given offset on. With offset 0, it keeps all of them.
+   *
    * @param offset the first offset that the record does not replace; with 0 it replaces nothing
    */
   public static Header header(long offset) {
@@ -59,17 +62,19 @@ public final class KeepFromHeader {
     return of(value, record.offset());
   }
 
-  private static long of(ByteBuffer value, long offset) {
+  private static long of(@Nullable ByteBuffer value, long offset) {
     if (value == null) {
       return offset;
     }
     return value.remaining() == Long.BYTES ? Math.min(value.getLong(0), offset) : 0;
   }
 
+  /** Returns whether the current record deletes its key, which it does if it has a key, no value and no keep-from header. */
   public static boolean isTombstone(RecordReader record) {
     return !record.hasValue() && record.hasKey() && !record.hasHeader(NAME);
   }
 
+  /** Returns whether the current record has the header {@link #NO_LAG}. */
   public static boolean hasNoLag(RecordReader record) {
     return record.hasHeader(NO_LAG_NAME);
   }

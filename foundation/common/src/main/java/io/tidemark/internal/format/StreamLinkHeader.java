@@ -1,5 +1,6 @@
 package io.tidemark.internal.format;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
@@ -30,17 +31,14 @@ public record StreamLinkHeader(long previous, long number) {
     return new Header(NAME, fields(0).flip());
   }
 
-  /**
-   * Returns the headers for a record of an internal topic that supersedes its key's records below
-   * an offset; with 0, none.
-   */
+  /** Returns the headers that link a record of an internal topic to its predecessor, and let compaction remove the key's records below the given offset. With offset 0, all records are kept. */
   public List<Header> headers(long keepFrom) {
     return keepFrom == 0
         ? List.of(new Header(KeepFromHeader.KEEP_ALL, fields(0).flip()))
         : List.of(header(), KeepFromHeader.header(keepFrom));
   }
 
-  /** Like {@link #headers(long)}, with one more header appended. */
+  /** Returns the headers of {@link #headers(long)}, followed by one more header. */
   public List<Header> headers(long keepFrom, Header other) {
     List<Header> all = new ArrayList<>(headers(keepFrom));
     all.add(other);
@@ -59,13 +57,14 @@ public record StreamLinkHeader(long previous, long number) {
   /** Returns a reader for the fields that follow the link. The headers must contain a link. */
   public static FieldReader laterFields(List<Header> headers) {
     FieldReader in = fieldsIn(headers);
-    in.number();
+    if (in == null) { throw missingLink(); }
+in.number();
     in.number();
     return in;
   }
 
   /** Returns the link in a record's headers, or null if it is missing or too short. */
-  public static StreamLinkHeader in(List<Header> headers) {
+  public static @Nullable StreamLinkHeader in(List<Header> headers) {
     FieldReader in = fieldsIn(headers);
     try {
       return in == null ? null : new StreamLinkHeader(in.number(), in.number());
@@ -74,7 +73,21 @@ public record StreamLinkHeader(long previous, long number) {
     }
   }
 
-  private static FieldReader fieldsIn(List<Header> headers) {
+  /**
+ * Returns the link of a record that is known to belong to a stream.
+ *
+ * @throws IllegalStateException if the headers have no link
+ */
+public static StreamLinkHeader requireIn(List<Header> headers) {
+StreamLinkHeader link = in(headers);
+if (link == null) { throw missingLink(); }
+return link;
+}
+
+private static IllegalStateException missingLink() { return new IllegalStateException("every record of a stream must have a link header"); }
+
+/** Returns a reader for the value of the header that holds the link, or null if there is none. */
+private static @Nullable FieldReader fieldsIn(List<Header> headers) {
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
       if ((header.key().equals(KeepFromHeader.KEEP_ALL) || header.key().equals(NAME))

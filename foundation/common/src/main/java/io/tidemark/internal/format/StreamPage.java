@@ -18,9 +18,9 @@ import java.util.List;
  * @param batch the records, of which only the first has the key; empty for none
  */
 public record StreamPage(long offset, long next, long minOffset, ByteBuffer batch) {
-  public static final StreamPage EMPTY = new StreamPage(-1, -1, 0, ByteBuffer.allocate(0));
+  public static final StreamPage EMPTY = new StreamPage(/* offset= */ -1, /* nextOffset= */ -1, /* minOffset= */ 0, ByteBuffer.allocate(0));
 
-  /** The records with their offsets in the log, and with their key. */
+  /** Decodes the page's records, newest first, and restores the key and the log offset of each. */
   public List<Record> records() {
     List<Record> records = new ArrayList<>();
     if (batch.hasRemaining()) {
@@ -30,7 +30,7 @@ public record StreamPage(long offset, long next, long minOffset, ByteBuffer batc
       for (Record record : parsed.records()) {
         ByteBuffer key = records.isEmpty() ? record.key() : records.get(0).key();
         records.add(new Record(at, record.timestamp(), key, record.value(), record.headers()));
-        at = StreamLinkHeader.in(record.headers()).previous();
+        at = StreamLinkHeader.requireIn(record.headers()).previous();
       }
     }
     return records;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.format;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -40,7 +41,7 @@ public record StreamWalk(
      * Returns the batch that covers an offset, or a part of it that does; null when the log has
      * none.
      */
-    RecordBatch at(long offset) throws IOException;
+    @Nullable RecordBatch at(long offset) throws IOException;
   }
 
   public boolean hasEnded() {
@@ -59,7 +60,7 @@ public record StreamWalk(
    *     has ended: a later record may have superseded the missing one, so start again at the key's
    *     latest record
    */
-  public StreamPage read(Batches log) throws IOException {
+  public @Nullable StreamPage read(Batches log) throws IOException {
     RecordBatchBuilder page = new RecordBatchBuilder(Compression.NONE, 1_024);
     Cursor cursor = new Cursor(log);
     ByteBuffer key = null;
@@ -67,9 +68,11 @@ public record StreamWalk(
     long next = offset;
     while (next >= 0 && page.count() < MAX_RECORDS && cursor.readBytes < MAX_READ_BYTES) {
       Record record = cursor.recordAt(next);
-      StreamLinkHeader link = record == null ? null : StreamLinkHeader.in(record.headers());
+      if (record == null) { return null; }
+StreamLinkHeader link = StreamLinkHeader.in(record.headers());
+boolean hasOtherKey = key != null && !key.equals(record.key());
       // A link must lead backwards to the same key, or the walk could loop or mix up two keys.
-      if (link == null || link.previous() >= next || key != null && !key.equals(record.key())) {
+      if (link == null || link.previous() >= next || hasOtherKey) {
         return null;
       }
       if (link.number() < minNumber) {
@@ -86,6 +89,7 @@ public record StreamWalk(
     return new StreamPage(offset, Math.max(-1, next), floor, batch);
   }
 
+  /** Appends the record to the page, truncating a value that is too long. Returns false if the page is full, which never happens for its first record. */
   private boolean add(Record record, RecordBatchBuilder page) {
     boolean isFirst = page.count() == 0;
     ByteBuffer key = isFirst ? record.key() : null;
@@ -104,13 +108,13 @@ public record StreamWalk(
   /** Finds records at decreasing offsets, and parses a batch at most twice. */
   private static final class Cursor {
     private final Batches log;
-    private RecordBatch batch;
+    private @Nullable RecordBatch batch;
 
     /** The offset of the batch's first record, which exceeds the base offset in a partial batch. */
     private long firstOffset;
 
     /** The batch's decoded records; null until a second record is needed from the same batch. */
-    private List<Record> records;
+    private @Nullable List<Record> records;
 
     private long readBytes;
 
@@ -118,9 +122,10 @@ public record StreamWalk(
       this.log = log;
     }
 
-    Record recordAt(long offset) throws IOException {
+    /** Returns the record at the offset, or null if it is missing or its batch is compressed. */
+    @Nullable Record recordAt(long offset) throws IOException {
       if (batch != null && offset >= firstOffset) {
-        records = records == null ? batch.records() : records;
+        if (records == null) { records = batch.records(); }
         int found = BinarySearch.first(records, it -> it.offset() >= offset);
         return found < records.size() && records.get(found).offset() == offset
             ? records.get(found)

@@ -1,5 +1,7 @@
 package io.tidemark.internal.invariant;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The invariants that a node checks in production, before the effects of a step leave its core.
  * docs/internals/protocol.md explains each of them.
@@ -61,7 +63,7 @@ public enum Invariant {
   STANDBY_LEADS_WITH_COMPLETE_STATE,
   SEQUENCE_NUMBER_NEVER_DECREASES;
 
-  /** Read only after a check has failed. It is never set on a node. */
+  /** Whether the simulator ignores violations on this thread. It is read only after a check has failed. */
   private static final ThreadLocal<Boolean> SUPPRESSED = ThreadLocal.withInitial(() -> false);
 
   public void check(boolean holds, String format, long first, long second) {
@@ -76,19 +78,19 @@ public enum Invariant {
     }
   }
 
-  public void check(boolean holds, String format, Object first, Object second) {
+  public void check(boolean holds, String format, @Nullable Object first, @Nullable Object second) {
     if (!holds) {
       violated(format, first, second);
     }
   }
 
-  public void check(boolean holds, String format, Object first, Object second, Object third) {
+  public void check(boolean holds, String format, @Nullable Object first, @Nullable Object second, @Nullable Object third) {
     if (!holds) {
       violated(format, first, second, third);
     }
   }
 
-  private void violated(String format, Object... values) {
+  private void violated(String format, Object.@Nullable .. values) {
     if (!SUPPRESSED.get()) {
       throw new InvariantError(name(), format.formatted(values));
     }

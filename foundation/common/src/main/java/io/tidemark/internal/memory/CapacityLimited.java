@@ -8,6 +8,6 @@ package io.tidemark.internal.memory;
 public interface CapacityLimited {
   CapacityLimit limit();
 
-  /** The fraction of the capacity that is in use, from 0 to 1. */
+  /** Returns the fraction of the capacity that is in use, from 0 to 1. */
   double usedRatio();
 }

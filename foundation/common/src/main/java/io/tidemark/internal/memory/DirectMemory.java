@@ -22,13 +22,15 @@ public final class DirectMemory {
       limitIn(ManagementFactory.getRuntimeMXBean().getInputArguments());
 
   /** Whether the limit is too small for Tidemark's buffer pools at their default sizes. */
-  public static final boolean IS_SCARCE = LIMIT < 256 << 20;
+  public static final boolean IS_SCARCE = LIMIT < (256 << 20);
 
   private static final int SLICE_BYTES = 16 << 10;
 
   /** One read or write of a channel. */
   public interface Transfer {
     /**
+     * Reads into or writes from the slice, and returns the number of bytes transferred, or -1 at the end of the input.
+     *
      * @param done how many bytes earlier slices have transferred
      */
     int apply(ByteBuffer slice, int done) throws IOException;
@@ -36,6 +38,7 @@ public final class DirectMemory {
 
   private DirectMemory() {}
 
+  /** Returns the value of the last {@code -XX:MaxDirectMemorySize} option in bytes, or {@link Long#MAX_VALUE} if there is none. */
   static long limitIn(List<String> jvmOptions) {
     return jvmOptions.stream()
         .filter(it -> it.matches(OPTION + "[0-9]+[kKmMgGtT]?"))
@@ -55,6 +58,7 @@ public final class DirectMemory {
     return IS_SCARCE ? inSlices(buffer, transfer) : transfer.apply(buffer, 0);
   }
 
+  /** Transfers the buffer slice by slice, and stops after the first incomplete slice. Returns the number of bytes transferred, or -1 if the input had already ended. */
   static int inSlices(ByteBuffer buffer, Transfer transfer) throws IOException {
     int done = 0;
     int bytes = SLICE_BYTES;

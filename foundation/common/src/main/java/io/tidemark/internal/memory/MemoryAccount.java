@@ -1,5 +1,6 @@
 package io.tidemark.internal.memory;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +18,7 @@ import java.util.function.Consumer;
 public final class MemoryAccount {
   /**
    * An owner may hold this multiple of the pool's free memory (Choudhury and Hahne's dynamic
-   * threshold). The largest owner is thus refused first, and no owner can exhaust the pool.
+   * threshold). The largest owner is thus rejected first, and no owner can exhaust the pool.
    */
   private static final int TIMES_FREE = 8;
 
@@ -33,7 +34,7 @@ public final class MemoryAccount {
   private final MemoryPool pool;
 
   /** The category's own limit within the pool; null if it may use the whole pool. */
-  private final MemoryPool categoryPool;
+  private final @Nullable MemoryPool categoryPool;
 
   private final Map<CapacityLimit, Double> reports = new ConcurrentHashMap<>();
   private final Consumer<MemoryAccount> onClose;
@@ -45,7 +46,7 @@ public final class MemoryAccount {
       String owner,
       AtomicLong ownerBytes,
       MemoryPool pool,
-      MemoryPool categoryPool,
+      @Nullable MemoryPool categoryPool,
       Consumer<MemoryAccount> onClose) {
     this.use = use;
     this.owner = owner;
@@ -65,6 +66,7 @@ public final class MemoryAccount {
         || (fits(categoryPool, more) && fits(pool, more));
   }
 
+  /** Returns whether the owner would stay within its share of the pool after taking this many more bytes. */
   private boolean fits(MemoryPool into, long more) {
     return ownerBytes.get() + more <= TIMES_FREE * (into.free() - more);
   }
@@ -86,10 +88,7 @@ public final class MemoryAccount {
     return reports.getOrDefault(limit, 0.0);
   }
 
-  /**
-   * Like {@link #hasRoom}, but an empty pool admits any size, so that oversized work is not refused
-   * forever.
-   */
+  /** Returns whether there is room for the bytes ({@link #hasRoom}) or the pool is empty. An empty pool admits any size, so that oversized work is not rejected forever. */
   public boolean admits(long more) {
     return hasRoom(more) || pool.used().get() == 0;
   }
@@ -105,6 +104,7 @@ public final class MemoryAccount {
         && bytes * TIMES_FREE * limiting.accounts().get() > limiting.limit().getAsLong();
   }
 
+  /** Returns the category's own pool if it has a limit of its own, and otherwise the shared pool. */
   private MemoryPool narrowest() {
     return categoryPool == null ? pool : categoryPool;
   }
@@ -124,6 +124,7 @@ public final class MemoryAccount {
     }
   }
 
+  /** Sets the number of bytes that this account has in use, even if that exceeds the limit. */
   public synchronized void set(long held) {
     add(held - bytes);
   }
@@ -132,7 +133,7 @@ public final class MemoryAccount {
     return bytes;
   }
 
-  /** The current limit of the whole pool, in bytes. */
+  /** Returns the current limit of the whole pool, in bytes. */
   public long limit() {
     return pool.limit().getAsLong();
   }
@@ -153,7 +154,7 @@ public final class MemoryAccount {
   public void close() {
     synchronized (this) {
       set(0);
-      narrowest().accounts().addAndGet(isClosed ? 0 : -1);
+      if (!isClosed) { narrowest().accounts().decrementAndGet(); }
       isClosed = true;
     }
     onClose.accept(this);

@@ -25,6 +25,8 @@ public final class MemoryAdmissionQueue {
   private final Queue<Waiting> waiting = new ArrayDeque<>();
 
   /**
+   * Creates an empty queue that charges its running tasks to the account.
+   *
    * @param memory an account that only this queue uses
    * @param executor starts the work that had to wait
    */
@@ -42,6 +44,7 @@ public final class MemoryAdmissionQueue {
                 free(bytes).forEach(turn -> executor.execute(() -> turn.complete(null))));
   }
 
+  /** Returns a stage that completes when the bytes have been reserved, after those of all earlier tasks. */
   private synchronized CompletionStage<Void> turn(long bytes) {
     if (waiting.isEmpty() && take(bytes)) {
       return CompletableFuture.completedFuture(null);
@@ -51,6 +54,7 @@ public final class MemoryAdmissionQueue {
     return last.turn();
   }
 
+  /** Releases the bytes, and reserves memory for the waiting tasks that now fit. Returns their futures, which the caller must complete outside the lock. */
   private synchronized List<CompletableFuture<Void>> free(long bytes) {
     memory.add(-bytes);
     List<CompletableFuture<Void>> due = new ArrayList<>();
@@ -62,7 +66,7 @@ public final class MemoryAdmissionQueue {
 
   private boolean take(long bytes) {
     boolean fits = memory.bytes() == 0 || memory.hasRoom(bytes);
-    memory.add(fits ? bytes : 0);
+    if (fits) { memory.add(bytes); }
     return fits;
   }
 }

@@ -57,7 +57,9 @@ public final class MemoryBudget {
   }
 
   /**
-   * @param owner a topic or a part of the node
+   * Opens an empty account in the category's pool. The caller must close it to release its bytes.
+   *
+   * @param owner the topic or the part of the node whose share of the pool the account counts towards
    */
   public synchronized MemoryAccount open(MemoryCategory category, String owner) {
     Share share = shares.computeIfAbsent(new ShareId(category.pool(), owner), it -> new Share());
@@ -66,7 +68,7 @@ public final class MemoryBudget {
             category,
             owner,
             share.bytes,
-            pools.get(category),
+            poolOf(category),
             categoryPools.get(category),
             this::closed);
     share.accounts.add(account);
@@ -74,9 +76,9 @@ public final class MemoryBudget {
   }
 
   private synchronized void closed(MemoryAccount account) {
-    shares.computeIfPresent(
-        new ShareId(account.use.pool(), account.owner),
-        (id, share) -> share.accounts.remove(account) && share.accounts.isEmpty() ? null : share);
+    ShareId id = new ShareId(account.use.pool(), account.owner);
+Share share = shares.get(id);
+if (share != null && share.accounts.remove(account) && share.accounts.isEmpty()) { shares.remove(id); }
   }
 
   public long total() {
@@ -84,18 +86,18 @@ public final class MemoryBudget {
   }
 
   /**
-   * The limit of this category's pool. For caches and buffers, it falls as the resident data grows.
+   * Returns the limit of this category's pool in bytes. For caches and buffers, it falls as the resident data grows.
    */
   public long limit(MemoryCategory category) {
-    return pools.get(category).limit().getAsLong();
+    return poolOf(category).limit().getAsLong();
   }
 
-  /** The bytes in use in this category's pool. */
+  /** Returns the bytes in use in this category's pool. */
   public long used(MemoryCategory category) {
-    return pools.get(category).used().get();
+    return poolOf(category).used().get();
   }
 
-  /** The bytes of each owner in this category. */
+  /** Returns the bytes that each owner uses in this category. */
   public synchronized Map<String, Long> byOwner(MemoryCategory category) {
     Map<String, Long> all = new TreeMap<>();
     shares.values().stream()
@@ -105,11 +107,11 @@ public final class MemoryBudget {
     return all;
   }
 
-  /** The used fraction of the resident pool or, if higher, of a category's own limit within it. */
+  /** Returns the used fraction of the resident pool or, if higher, of a category's own limit within it. */
   public double residentRatio() {
     return categoryPools.values().stream()
         .mapToDouble(MemoryPool::usedRatio)
-        .reduce(pools.get(MemoryCategory.INDEXES).usedRatio(), Math::max);
+        .reduce(poolOf(MemoryCategory.INDEXES).usedRatio(), Math::max);
   }
 
   /** Returns the highest fraction of this limit that any open account reports as used. */
@@ -120,4 +122,10 @@ public final class MemoryBudget {
         .max()
         .orElse(0);
   }
+
+private MemoryPool poolOf(MemoryCategory category) {
+MemoryPool pool = pools.get(category);
+if (pool == null) { throw new IllegalStateException("every category must have a pool, but " + category + " has none"); }
+return pool;
+}
 }

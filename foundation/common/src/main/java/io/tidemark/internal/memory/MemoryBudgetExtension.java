@@ -36,6 +36,8 @@ public final class MemoryBudgetExtension implements Extension {
   }
 
   /**
+   * Reads {@code tidemark.memory} in bytes. The value {@code auto} means half of the maximum heap.
+   *
    * @throws IllegalArgumentException if the setting is out of its range
    */
   public static long bytesIn(Config config) {

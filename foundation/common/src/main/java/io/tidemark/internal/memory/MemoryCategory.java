@@ -15,7 +15,7 @@ public enum MemoryCategory {
   TIMERS(0),
   /** The indexes that locate the last record of each state machine and entity. */
   INDEXES(0),
-  /** The replies that client sessions store in order to answer retries. */
+  /** The replies that client sessions store in order to respond to retries. */
   SESSIONS(0),
   /** The last batches of idempotent producers. */
   PRODUCERS(0),
@@ -46,7 +46,7 @@ public enum MemoryCategory {
   }
 
   /**
-   * The percentage of its pool that this category may use. State about clients is capped, so that
+   * Returns the percentage of its pool that this category may use. State about clients is capped, so that
    * many short-lived clients cannot take the memory needed for indexes.
    */
   int percentOfPool() {

@@ -40,7 +40,7 @@ public final class LatencyHistogram {
     return (exponent << STEPS_BITS) + (int) (nanos >>> exponent);
   }
 
-  /** The largest duration in the bucket. */
+  /** Returns the longest duration that falls into the bucket, in nanoseconds. */
   static long upperBound(int bucket) {
     if (bucket < STEPS) {
       return bucket;
@@ -50,7 +50,7 @@ public final class LatencyHistogram {
     return ((step + 1) << exponent) - 1;
   }
 
-  /** Number of recorded durations. */
+  /** Returns the number of recorded durations. */
   public long count() {
     return count;
   }
@@ -74,14 +74,13 @@ public final class LatencyHistogram {
     return sumNanos;
   }
 
-  /** The maximum in nanoseconds; 0 when nothing was recorded. */
+  /** Returns the longest recorded duration, or 0 if nothing was recorded. */
   public long maxNanos() {
     return maxNanos;
   }
 
   /**
-   * The duration that this percentage of all durations does not exceed; 0 when nothing was
-   * recorded.
+   * Returns the duration that the given percentage of the recorded durations does not exceed, or 0 if nothing was recorded.
    *
    * @param percentile above 0 and up to 100
    */

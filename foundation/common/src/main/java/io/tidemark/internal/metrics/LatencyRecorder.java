@@ -19,6 +19,8 @@ public final class LatencyRecorder {
   }
 
   /**
+   * Adds a duration, which must not be negative, to the histogram.
+   *
    * @param nanos the duration, which must not be negative
    */
   public void record(long nanos) {

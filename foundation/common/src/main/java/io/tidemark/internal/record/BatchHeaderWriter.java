@@ -33,7 +33,7 @@ record BatchHeaderWriter(ByteBuffer batch) {
     return this;
   }
 
-  /** Writes the remaining fields. It comes last, because the checksum covers the other fields. */
+  /** Writes the length, the magic byte, the attributes and the checksum. Call it last, because the checksum covers most of the other fields. */
   void seal(int attributes) {
     int size = batch.limit();
     batch.putInt(BatchLayout.LENGTH, size - BatchLayout.LENGTH_PREFIX);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -31,7 +32,7 @@ public final class BatchRewriter {
   private long base;
 
   /** The latest input batch, which supplies the leader epoch, and an empty batch's timestamp. */
-  private RecordBatch source;
+  private @Nullable RecordBatch source;
 
   private long lastOffset;
   private int count;
@@ -42,8 +43,9 @@ public final class BatchRewriter {
   private int attributes;
 
   /**
-   * @param start the first offset to cover
-   * @param batchBytes size of a merged batch before compression; a single record may exceed it
+   * Creates a rewriter whose first batch begins at the given offset.
+   *
+   * @param batchBytes the maximum size of a merged batch before compression, which only a single record may exceed
    */
   public BatchRewriter(long start, int batchBytes) {
     this.base = start;
@@ -65,7 +67,7 @@ public final class BatchRewriter {
       rewriter.add(record, record.offset() < offset ? ByteBuffer.allocate(3) : record.body());
     }
     rewriter.attributes = batch.attributes();
-    rewriter.finish(batch.nextOffset(), true);
+    rewriter.finish(batch.nextOffset(), /* withProducer= */ true);
     return rewriter.finished.remove();
   }
 
@@ -82,7 +84,7 @@ public final class BatchRewriter {
       if (batch.recordCount() == 1 && record.bodyBytes() > batchBytes) {
         // Copy a batch with one large record, because compressing it again would take time and
         // could make it larger than the topic allows.
-        copy(batch, false);
+        copy(batch, /* withProducer= */ false);
         return;
       }
       source = batch;
@@ -92,17 +94,18 @@ public final class BatchRewriter {
     source = batch;
   }
 
+  /** Finishes the current batch if the record cannot join it, because of its codec, timestamp, size or offset. */
   private void makeRoomFor(RecordReader record) {
     boolean fits =
-        attributes == attributesOf(source)
+        attributes == attributesOf(requireSource())
             && (!hasAppendTime() || record.timestamp() == maxTimestamp)
             && records.size() + record.bodyBytes() <= batchBytes
             && record.offset() - base < WIDEST;
     if (count > 0 && !fits) {
-      finish(lastOffset + 1, false);
+      finish(lastOffset + 1, /* withProducer= */ false);
     }
     while (record.offset() - base >= WIDEST) {
-      finish(base + WIDEST, false);
+      finish(base + WIDEST, /* withProducer= */ false);
     }
   }
 
@@ -115,7 +118,7 @@ public final class BatchRewriter {
     return (attributes & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
   }
 
-  /** Adds the survivors as one batch with the same offsets, producer and sequence. */
+  /** Adds a batch's surviving records as a batch of their own, which keeps the original's offset range, producer ID and sequence numbers. */
   public void keepHeader(RecordBatch batch, Predicate<RecordReader> survives) {
     begin(batch);
     for (RecordReader record = batch.reader(); record.next(); ) {
@@ -126,15 +129,15 @@ public final class BatchRewriter {
     if (count == batch.recordCount()) {
       records.clear();
       count = 0;
-      copy(batch, true);
+      copy(batch, /* withProducer= */ true);
     } else {
-      finish(batch.nextOffset(), true);
+      finish(batch.nextOffset(), /* withProducer= */ true);
     }
   }
 
   /** Adds a transaction marker as it is. */
   public void keepMarker(RecordBatch marker) {
-    copy(marker, true);
+    copy(marker, /* withProducer= */ true);
   }
 
   /**
@@ -143,7 +146,7 @@ public final class BatchRewriter {
    */
   public void keepPart(RecordBatch batch, long from, long until) {
     if (batch.baseOffset() >= from && batch.nextOffset() <= until) {
-      copy(batch, true);
+      copy(batch, /* withProducer= */ true);
       return;
     }
     source = batch;
@@ -152,9 +155,10 @@ public final class BatchRewriter {
         add(record);
       }
     }
-    finish(Math.min(until, batch.nextOffset()), false);
+    finish(Math.min(until, batch.nextOffset()), /* withProducer= */ false);
   }
 
+  /** Finishes the output up to the input batch's base offset, so that the next output batch begins there. */
   private void begin(RecordBatch batch) {
     if (source != null) {
       coverTo(batch.baseOffset());
@@ -163,6 +167,7 @@ public final class BatchRewriter {
     base = batch.baseOffset();
   }
 
+  /** Adds a batch without encoding its records again. It clears the transactional flag unless the batch is a transaction marker. */
   private void copy(RecordBatch batch, boolean withProducer) {
     begin(batch);
     ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
@@ -173,22 +178,21 @@ public final class BatchRewriter {
   /** Finishes batches until they cover all offsets below {@code end}, including removed ones. */
   public void coverTo(long end) {
     while (base < end) {
-      finish(base + Math.min(end - base, WIDEST), false);
+      finish(base + Math.min(end - base, WIDEST), /* withProducer= */ false);
     }
   }
 
-  /** Size of the batches that {@link #take} has not returned yet. */
+  /** Returns the size of the finished batches that {@link #take} has not returned yet. */
   public long finishedBytes() {
     return finishedBytes;
   }
 
-  /** Removes finished batches until they have at least this size, or none is left. */
+  /** Removes and returns the oldest finished batches, until they add up to at least the given size or none is left. */
   public ParsedBatches take(int bytes) {
     List<RecordBatch> taken = new ArrayList<>();
     long left = Math.max(0, finishedBytes - bytes);
     while (finishedBytes > left) {
-      finishedBytes -= finished.peek().sizeInBytes();
-      taken.add(finished.poll());
+      RecordBatch batch = finished.remove(); finishedBytes -= batch.sizeInBytes(); taken.add(batch);
     }
     return new ParsedBatches(RecordBatches.join(taken));
   }
@@ -201,7 +205,7 @@ public final class BatchRewriter {
     if (count++ == 0) {
       baseTimestamp = record.timestamp();
       maxTimestamp = baseTimestamp;
-      attributes = attributesOf(source);
+      attributes = attributesOf(requireSource());
     }
     maxTimestamp = Math.max(maxTimestamp, record.timestamp());
     lastOffset = record.offset();
@@ -215,26 +219,29 @@ public final class BatchRewriter {
     records.write(body);
   }
 
+  /** Compresses the collected records, if any, into a batch whose offset range ends just before the given offset. */
   private void finish(long end, boolean withProducer) {
     if (count == 0) {
       attributes = 0;
-      baseTimestamp = source.maxTimestamp();
+      baseTimestamp = requireSource().maxTimestamp();
       maxTimestamp = baseTimestamp;
     }
     GrowableByteArray packed = new GrowableByteArray(records.size(), RecordBatch.HEADER_BYTES);
     CompressionCodec.of(CompressionCodec.compressionOf(attributes)).compress(records, packed);
     BatchHeaderWriter header =
         new BatchHeaderWriter(packed.detachBuffer())
-            .range(base, (int) (end - 1 - base), source.leaderEpoch())
+            .range(base, (int) (end - 1 - base), requireSource().leaderEpoch())
             .records(count, baseTimestamp, maxTimestamp);
     records.clear();
     count = 0;
     emit(header, attributes, withProducer);
   }
 
+  /** Completes a batch's header and checksum, and adds it to the finished batches. */
   private void emit(BatchHeaderWriter header, int sealed, boolean withProducer) {
     if (withProducer) {
-      header.producer(source.producerId(), source.producerEpoch(), source.baseSequence());
+      RecordBatch input = requireSource();
+header.producer(input.producerId(), input.producerEpoch(), input.baseSequence());
     } else {
       header.producer(
           BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
@@ -245,4 +252,9 @@ public final class BatchRewriter {
     finishedBytes += batch.sizeInBytes();
     base = batch.nextOffset();
   }
+
+private RecordBatch requireSource() {
+if (source == null) { throw new IllegalStateException("an input batch must be added before any batch is written"); }
+return source;
+}
 }

@@ -29,7 +29,7 @@ final class ByteBufferInputStream extends InputStream {
     return taken;
   }
 
-  /** The gzip reader calls this to check whether another member follows. */
+  /** Returns the number of unread bytes, from which the gzip reader learns whether another gzip member follows. */
   @Override
   public int available() {
     return buffer.remaining();

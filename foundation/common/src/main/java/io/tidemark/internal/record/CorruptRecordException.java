@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
@@ -13,7 +14,7 @@ public class CorruptRecordException extends TidemarkException {
     super(ErrorCode.CORRUPT_MESSAGE, message);
   }
 
-  public CorruptRecordException(String message, Throwable cause) {
+  public CorruptRecordException(String message, @Nullable Throwable cause) {
     super(ErrorCode.CORRUPT_MESSAGE, message, cause);
   }
 
@@ -29,7 +30,7 @@ public class CorruptRecordException extends TidemarkException {
     return new CorruptRecordException(ErrorCode.INVALID_RECORD, this);
   }
 
-  static CorruptRecordException inBatch(long baseOffset, String reason, Throwable cause) {
+  static CorruptRecordException inBatch(long baseOffset, String reason, @Nullable Throwable cause) {
     return new CorruptRecordException(
         "batch at offset %s: %s".formatted(baseOffset, reason), cause);
   }

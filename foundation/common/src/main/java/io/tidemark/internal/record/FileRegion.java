@@ -37,7 +37,7 @@ public record FileRegion(Source file, long position, int bytes) {
    *
    * @param skipped the number of bytes that earlier calls have sent
    * @return the number of bytes that this call has sent
-   * @throws IOException also when a file was deleted or cut short
+   * @throws IOException if the transfer fails, for example because a file was deleted or truncated
    */
   public static int transfer(List<FileRegion> regions, int skipped, Target target)
       throws IOException {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.ByteArrayPool;
 import io.tidemark.internal.record.encoding.Utf8Length;
 import io.tidemark.internal.record.encoding.Varint;
@@ -25,18 +26,18 @@ public final class GrowableByteArray extends OutputStream {
 
   private final int start;
 
-  /** The pool for its arrays; null to allocate new ones. */
-  private final ByteArrayPool pool;
+  /** The pool that supplies the arrays, or null if they are allocated. */
+  private final @Nullable ByteArrayPool pool;
 
   private byte[] array;
   private int size;
 
-  /**
-   * Size of the last batch that was given away, used for the next array; 0 before the first one.
-   */
+  /** The size of the last detached batch, which is the minimum size of the next array, or 0 if there is none. */
   private int expected;
 
   /**
+   * Creates a buffer that allocates its own arrays.
+   *
    * @param start where writing begins; the bytes before it are for the header
    */
   public GrowableByteArray(int initialBytes, int start) {
@@ -58,12 +59,12 @@ public final class GrowableByteArray extends OutputStream {
     return start;
   }
 
-  /** The written size, including the space for the header. */
+  /** Returns the size in bytes, including the space for the header. */
   int size() {
     return size;
   }
 
-  /** The written size, without the space for the header. */
+  /** Returns the number of written bytes, without the space for the header. */
   public int written() {
     return size - start;
   }
@@ -116,7 +117,7 @@ public final class GrowableByteArray extends OutputStream {
     array = larger;
   }
 
-  /** Adds bytes that were written directly into {@link #array}. */
+  /** Increases the size by the number of bytes that the caller has written directly into {@link #array}. */
   void advance(int written) {
     size += written;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +13,12 @@ import java.util.List;
 public final class ParsedBatches {
   private final ByteBuffer buffer;
 
-  /** Null until it is needed. The list is immutable, so threads may race to set it. */
-  private List<RecordBatch> list;
+  /** The parsed batches, or null until they are needed. The list is immutable, so threads may race to set it. */
+  private @Nullable List<RecordBatch> list;
 
   /**
+   * Wraps a buffer of batches, which are parsed on first use. Neither the buffer's content nor its position may change afterwards.
+   *
    * @param buffer the batches; neither its content nor its position may change afterwards
    */
   public ParsedBatches(ByteBuffer buffer) {
@@ -23,6 +26,8 @@ public final class ParsedBatches {
   }
 
   /**
+   * Wraps a buffer that is already parsed. The list must contain exactly the buffer's batches.
+   *
    * @param list exactly the batches of the buffer
    */
   public ParsedBatches(ByteBuffer buffer, List<RecordBatch> list) {
@@ -49,17 +54,19 @@ public final class ParsedBatches {
     return new ParsedBatches(buffer.flip(), stamped);
   }
 
-  /** Like {@link #stamp}, but changes the batch's own bytes. */
+  /** Writes the base offset and the leader epoch into the batch's own bytes, instead of into a copy as {@link #stamp} does. */
   public static ParsedBatches stampInPlace(RecordBatch batch, long baseOffset, int leaderEpoch) {
     return new ParsedBatches(batch.stamp(baseOffset, leaderEpoch), List.of(batch));
   }
 
-  /** The bytes; read them through {@link ByteBuffer#duplicate()}. */
+  /** Returns the shared buffer. Read it through {@link ByteBuffer#duplicate()}, because its position must not change. */
   public ByteBuffer buffer() {
     return buffer;
   }
 
   /**
+   * Returns the individual batches, and parses them on the first call.
+   *
    * @throws CorruptRecordException if the bytes are not whole batches
    */
   public List<RecordBatch> list() {
@@ -86,7 +93,7 @@ public final class ParsedBatches {
     return buffer.remaining() + " bytes";
   }
 
-  /** Like {@link #stamp}, for batches that are not parsed yet. */
+  /** Parses a buffer of batches, and returns a copy in which they have consecutive offsets and the leader epoch. */
   public static ByteBuffer stampBuffer(ByteBuffer batches, long baseOffset, int leaderEpoch) {
     return stamp(RecordBatches.list(batches), baseOffset, leaderEpoch).buffer();
   }

@@ -32,7 +32,7 @@ public final class ProducerIds {
 
   /** Returns the producer ID with its principal number replaced by the given one. */
   public static long of(int principal, long producerId) {
-    return (long) principal << COUNTER_BITS | (producerId & ((1L << COUNTER_BITS) - 1));
+    return ((long) principal << COUNTER_BITS) | (producerId & ((1L << COUNTER_BITS) - 1));
   }
 
   public static int principalOf(long producerId) {
@@ -50,7 +50,7 @@ public final class ProducerIds {
     List<Long> most = List.of();
     for (List<Long> ids :
         new TreeMap<>(candidates.collect(groupingBy(ProducerIds::principalOf))).values()) {
-      most = ids.size() > most.size() ? ids : most;
+      if (ids.size() > most.size()) { most = ids; }
     }
     return most.stream()
         .map(id -> new Active(id, lastOffset.applyAsLong(id)))

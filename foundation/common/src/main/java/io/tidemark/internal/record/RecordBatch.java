@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.record.BatchLayout.ATTRIBUTES;
 import static io.tidemark.internal.record.BatchLayout.BASE_OFFSET;
 import static io.tidemark.internal.record.BatchLayout.BASE_SEQUENCE;
@@ -41,7 +42,7 @@ public final class RecordBatch {
   public static final int HEADER_BYTES = RECORDS;
 
   /**
-   * Large enough for any batch within a reasonable limit, and small enough to make a decompression
+   * The default limit on a batch's decompressed size. It is large enough for any reasonable batch, and small enough to make a decompression
    * bomb harmless.
    */
   static final int DEFAULT_MAX_DECOMPRESSED_BYTES = 64 * 1024 * 1024;
@@ -86,14 +87,14 @@ public final class RecordBatch {
     return new RecordBatch(rest.slice(0, (int) size));
   }
 
-  /** The producer ID of the buffer's first batch, unchecked; −1 when it has no whole header. */
+  /** Returns the producer ID of the buffer's first batch without validating it, or −1 if the buffer is shorter than a batch header. */
   public static long producerIdIn(ByteBuffer batches) {
     return batches.remaining() < HEADER_BYTES
         ? NO_PRODUCER_ID
         : batches.slice().getLong(PRODUCER_ID);
   }
 
-  /** Returns whether the buffer begins with the header of a compressed batch, unchecked. */
+  /** Returns whether the buffer's first batch is compressed, without validating it. */
   public static boolean isCompressedIn(ByteBuffer batches) {
     return batches.remaining() >= HEADER_BYTES
         && (batches.slice().getShort(ATTRIBUTES) & BatchLayout.COMPRESSION_MASK) != 0;
@@ -107,7 +108,7 @@ public final class RecordBatch {
     return bytes.capacity();
   }
 
-  /** The leader's epoch; −1 before a leader has set it. */
+  /** Returns the epoch of the leader that appended the batch, or −1 if no leader has set it yet. */
   public int leaderEpoch() {
     return bytes.getInt(LEADER_EPOCH);
   }
@@ -120,7 +121,7 @@ public final class RecordBatch {
     return bytes.getInt(CRC);
   }
 
-  /** Number of bytes, counted from the end of the batch, that its checksum covers. */
+  /** Returns the number of bytes, counted from the end of the batch, that its checksum covers. */
   public int coveredBytes() {
     return sizeInBytes() - ATTRIBUTES;
   }
@@ -161,9 +162,7 @@ public final class RecordBatch {
     return bytes.getInt(BASE_SEQUENCE);
   }
 
-  /**
-   * The sequence of the last record; −1 when the batch has none. Sequences wrap from 2³¹−1 to 0.
-   */
+  /** Returns the sequence number of the last record, or −1 if the batch has no sequence numbers. They wrap from 2³¹−1 to 0. */
   public int lastSequence() {
     int base = baseSequence();
     if (base == NO_SEQUENCE) {
@@ -179,6 +178,8 @@ public final class RecordBatch {
   }
 
   /**
+   * Returns the codec with which the records are compressed.
+   *
    * @throws CorruptRecordException if the codec is unknown
    */
   public Compression compression() {
@@ -217,14 +218,13 @@ public final class RecordBatch {
     compression();
   }
 
-  /** The bytes of exactly this batch, read-only. */
+  /** Returns a read-only view of exactly this batch's bytes. */
   public ByteBuffer buffer() {
     return bytes.asReadOnlyBuffer();
   }
 
   /**
-   * Returns whether this batch directly follows the other one in memory, as the batches of one
-   * event do.
+   * Returns whether this batch directly follows the other one in memory, as batches that were parsed from one buffer do.
    */
   public boolean isBehind(RecordBatch other) {
     return bytes.hasArray()
@@ -233,9 +233,7 @@ public final class RecordBatch {
         && bytes.arrayOffset() == other.bytes.arrayOffset() + other.sizeInBytes();
   }
 
-  /**
-   * The bytes of this batch and the given number of bytes after it in the same array, read-only.
-   */
+  /** Returns a read-only view of this batch and of the given number of bytes that follow it in the same array. */
   ByteBuffer bufferWith(int following) {
     return ByteBuffer.wrap(bytes.array(), bytes.arrayOffset(), sizeInBytes() + following)
         .slice()
@@ -317,10 +315,7 @@ public final class RecordBatch {
     return Collections.unmodifiableList(records);
   }
 
-  /**
-   * Returns whether the batch has a record at or after the offset, which must be in its range or
-   * before.
-   */
+  /** Returns whether the batch contains a record at or after the offset, which compaction may have made false even within its offset range. The offset must not exceed the batch's last offset. */
   public boolean hasRecordFrom(long offset) {
     if (recordCount() > Math.max(0, offset - baseOffset())) {
       return true;
@@ -333,7 +328,7 @@ public final class RecordBatch {
     return false;
   }
 
-  /** Like {@link #records()}, but decodes each record only when it is needed. */
+  /** Returns a reader that decodes the records one at a time, with the same size limit as {@link #records()}. */
   public RecordReader reader() {
     return reader(DEFAULT_MAX_DECOMPRESSED_BYTES);
   }
@@ -360,10 +355,11 @@ public final class RecordBatch {
     return corrupt(reason, null);
   }
 
-  private CorruptRecordException corrupt(String reason, Throwable cause) {
+  private CorruptRecordException corrupt(String reason, @Nullable Throwable cause) {
     return CorruptRecordException.inBatch(baseOffset(), reason, cause);
   }
 
+  /** Checks that the header's offsets are neither negative nor overflowing, and that the record count fits into their range. */
   private void checkNumbers() {
     if (baseOffset() < 0) {
       throw corrupt("negative base offset");

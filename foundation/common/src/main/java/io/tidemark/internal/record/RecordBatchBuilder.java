@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.encoding.ByteArrayPool;
@@ -22,8 +23,8 @@ public final class RecordBatchBuilder {
   private final Compression compression;
   private final GrowableByteArray records;
 
-  /** Created at the first use; stays null without compression. */
-  private GrowableByteArray packed;
+  /** The buffer for the compressed records, or null until the first compressed batch is built. */
+  private @Nullable GrowableByteArray packed;
 
   private int count;
   private long baseTimestamp;
@@ -33,6 +34,8 @@ public final class RecordBatchBuilder {
   private int baseSequence = BatchLayout.NO_SEQUENCE;
 
   /**
+   * Creates a builder that allocates its own arrays.
+   *
    * @param initialBytes initial size, including the header
    */
   public RecordBatchBuilder(Compression compression, int initialBytes) {
@@ -41,6 +44,8 @@ public final class RecordBatchBuilder {
   }
 
   /**
+   * Creates a builder that borrows its arrays from a pool.
+   *
    * @param pool provides the arrays of uncompressed batches; the receiver of such a batch returns
    *     its array
    * @param initialBytes initial size, including the header
@@ -58,19 +63,19 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Current size of the batch with its header, before compression. */
+  /** Returns the current size of the batch with its header, before compression. */
   public int estimatedBytes() {
     return records.size();
   }
 
-  /** Maximum size of a batch with only this record, with its header, before compression. */
-  public static int bytesOfOne(ByteBuffer key, ByteBuffer value, List<Header> headers) {
+  /** Returns the maximum size of a batch with only this record, with its header, before compression. */
+  public static int bytesOfOne(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
     long body = bodyBytes(Varint.MAX_LONG_BYTES, 0, key, value, headers);
     return (int) Math.min(Integer.MAX_VALUE, RecordBatch.HEADER_BYTES + Varint.sizeOf(body) + body);
   }
 
   /**
-   * Maximum size of the batch if another record is added.
+   * Returns the maximum size that the batch would have with one more record.
    *
    * @param bytesOfOne the result of {@link #bytesOfOne}
    */
@@ -86,13 +91,11 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * @param key null when absent
-   * @param value null when absent
-   * @param headers an empty list for none
-   * @throws RecordTooLargeException if the batch would not fit into an array; the record is then
-   *     not appended
+   * Encodes a record and adds it to the batch. A null key or value is stored as absent, which differs from empty.
+   *
+   * @throws RecordTooLargeException if the batch would not fit into an array. The record is then not appended
    */
-  public void append(long timestamp, ByteBuffer key, ByteBuffer value, List<Header> headers) {
+  public void append(long timestamp, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
     long delta = count == 0 ? 0 : timestamp - baseTimestamp;
     long body = bodyBytes(Varint.sizeOf(delta), count, key, value, headers);
     long total = estimatedBytes() + Varint.sizeOf(body) + body;
@@ -130,12 +133,12 @@ public final class RecordBatchBuilder {
     return build(baseOffset, leaderEpoch, 0);
   }
 
-  /** Like {@link #build}, but creates a control batch, which applications never see. */
+  /** Builds a control batch, which applications never see, from the appended records. */
   public ByteBuffer buildControl(long baseOffset, int leaderEpoch) {
     return build(baseOffset, leaderEpoch, BatchLayout.CONTROL_BIT);
   }
 
-  /** Like {@link #build}, for a batch that a producer sends in a transaction. */
+  /** Builds a batch for a producer's transaction from the appended records. The leader sets its offset and epoch. */
   public ByteBuffer buildTransactional() {
     return build(0, -1, BatchLayout.TRANSACTIONAL_BIT);
   }
@@ -154,6 +157,7 @@ public final class RecordBatchBuilder {
     return batch;
   }
 
+  /** Compresses the records if a codec is set, and returns the buffer that holds the result. */
   private GrowableByteArray pack() {
     if (compression == Compression.NONE) {
       return records;
@@ -176,7 +180,7 @@ public final class RecordBatchBuilder {
     producer(BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
   }
 
-  private void writeSized(ByteBuffer bytes) {
+  private void writeSized(@Nullable ByteBuffer bytes) {
     if (bytes == null) {
       records.writeVarint(-1);
     } else {
@@ -186,11 +190,11 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Size of the record without its length field. It is a long, because many headers can exceed an
+   * Returns the size of a record without its length field. It is a long, because many headers can exceed an
    * int.
    */
   private static long bodyBytes(
-      int deltaBytes, int number, ByteBuffer key, ByteBuffer value, List<Header> headers) {
+      int deltaBytes, int number, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
     long bytes = (long) ATTRIBUTE_BYTES + deltaBytes + Varint.sizeOf(number);
     bytes += sizedBytes(key) + sizedBytes(value) + Varint.sizeOf(headers.size());
     for (int i = 0; i < headers.size(); i++) {
@@ -200,7 +204,7 @@ public final class RecordBatchBuilder {
     return bytes;
   }
 
-  private static long sizedBytes(ByteBuffer bytes) {
+  private static long sizedBytes(@Nullable ByteBuffer bytes) {
     return bytes == null ? 1 : Varint.sizeOf(bytes.remaining()) + (long) bytes.remaining();
   }
 }

@@ -101,7 +101,7 @@ public final class RecordBatches {
    *     its checksum is right
    */
   public static List<RecordBatch> validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
-    return validateProduced(batches, maxRecordBatchBytes, false, bytes -> {});
+    return validateProduced(batches, maxRecordBatchBytes, /* needsKeys= */ false, bytes -> {});
   }
 
   /**
@@ -143,7 +143,7 @@ public final class RecordBatches {
   }
 
   /**
-   * The maximum size of a produced batch after decompression. This limit never rejects a batch that
+   * Returns the maximum size that a produced batch may have after decompression. This limit never rejects a batch that
    * would be accepted uncompressed.
    */
   public static int maxDecompressedBytes(int batchBytes, int maxRecordBatchBytes) {
@@ -172,7 +172,7 @@ public final class RecordBatches {
     }
   }
 
-  /** Returns the largest timestamp of the records. */
+  /** Checks that a producer's records have consecutive offsets, not too many headers and, if required, keys. Returns their largest timestamp. */
   private static long checkProducedRecords(
       RecordBatch batch, RecordReader reader, boolean needsKeys) {
     long maxTimestamp = Long.MIN_VALUE;

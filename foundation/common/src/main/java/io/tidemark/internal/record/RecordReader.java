@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.record.BatchLayout.MIN_RECORD_BYTES;
 
 import io.tidemark.common.Header;
@@ -35,7 +36,7 @@ public final class RecordReader {
   private int position;
   private int read;
 
-  /** Strictly increasing within the batch; −1 before the first record. */
+  /** The current record's offset relative to the base offset, or −1 before the first record. */
   private int offsetDelta = -1;
 
   private long timestampDelta;
@@ -54,6 +55,8 @@ public final class RecordReader {
   private List<Header> lastHeaders = List.of();
 
   /**
+   * Creates a reader that is positioned before the first record of a decompressed payload.
+   *
    * @param baseTimestamp with {@code logAppendTime}, the timestamp of all records
    */
   RecordReader(
@@ -113,7 +116,7 @@ public final class RecordReader {
     return true;
   }
 
-  /** Offset of the current record, relative to the batch's base offset. */
+  /** Returns the offset of the current record, relative to the batch's base offset. */
   int offsetDelta() {
     return offsetDelta;
   }
@@ -122,7 +125,7 @@ public final class RecordReader {
     return headerCount;
   }
 
-  /** The size of all records, after decompression. */
+  /** Returns the size of all records, after decompression. */
   int bytes() {
     return end;
   }
@@ -140,22 +143,33 @@ public final class RecordReader {
     return baseOffset + offsetDelta;
   }
 
-  /** In milliseconds since the epoch. */
+  /** Returns the current record's timestamp in milliseconds since the epoch. */
   public long timestamp() {
     return logAppendTime ? baseTimestamp : baseTimestamp + timestampDelta;
   }
 
-  /** A new read-only view of the current key; null when it is absent. */
-  public ByteBuffer key() {
+  /** Returns a new read-only view of the current record's key, or null if it has none. */
+  public @Nullable ByteBuffer key() {
     return view(keyAt, keyLength);
   }
 
-  /** A new read-only view of the current value; null when it is absent. */
-  public ByteBuffer value() {
+  /** Returns a new read-only view of the current record's value, or null if it has none. */
+  public @Nullable ByteBuffer value() {
     return view(valueAt, valueLength);
   }
 
-  public boolean hasKey() {
+  /**
+ * Returns the key of a record that is known to have one.
+ *
+ * @throws IllegalStateException if the current record has no key
+ */
+public ByteBuffer requireKey() {
+ByteBuffer key = key();
+if (key == null) { throw new IllegalStateException("the record at offset " + offset() + " must have a key"); }
+return key;
+}
+
+public boolean hasKey() {
     return keyLength != ABSENT;
   }
 
@@ -163,22 +177,22 @@ public final class RecordReader {
     return valueLength != ABSENT;
   }
 
-  /** Size of the current record's key, value and headers, as they are encoded. */
+  /** Returns the encoded size of the current record's key, value and headers. */
   public int bodyBytes() {
     return position - bodyAt;
   }
 
-  /** The current record's key, value and headers, as they are encoded. */
+  /** Returns the current record's key, value and headers in their encoded form. */
   ByteBuffer body() {
     return payload.slice(bodyAt, bodyBytes());
   }
 
   /**
-   * The value of the last header with this name; null without one, and empty if it has no value.
+   * Returns the value of the current record's last header with this name. The result is null if there is no such header, and empty if the header has no value.
    *
-   * @param name in ASCII
+   * @param name the header's name, which must be ASCII
    */
-  public ByteBuffer header(String name) {
+  public @Nullable ByteBuffer header(String name) {
     int at = find(name);
     if (at == ABSENT) {
       return null;
@@ -192,7 +206,9 @@ public final class RecordReader {
   }
 
   /**
-   * @param name in ASCII
+   * Returns whether the current record has a header with this name.
+   *
+   * @param name the header's name, which must be ASCII
    */
   public boolean hasHeader(String name) {
     return find(name) != ABSENT;
@@ -226,6 +242,7 @@ public final class RecordReader {
     return headerCount == 0 ? List.of() : readHeaders();
   }
 
+  /** Skips the current record's headers, and checks that their lengths fit into the record. */
   private void checkHeaders(int recordEnd) {
     headerCount = readVarint(recordEnd);
     // A header takes at least two bytes.
@@ -240,7 +257,7 @@ public final class RecordReader {
     }
   }
 
-  /** Reads the headers that {@link #checkHeaders} has checked, up to the same position. */
+  /** Decodes the current record's headers, which {@link #checkHeaders} has validated. The read position ends up where it was. */
   private List<Header> readHeaders() {
     int after = position;
     position = headersAt;
@@ -270,7 +287,7 @@ public final class RecordReader {
     return new Header(name, view(skip(length), length));
   }
 
-  private ByteBuffer view(int at, int length) {
+  private @Nullable ByteBuffer view(int at, int length) {
     return length == ABSENT ? null : payload.slice(at, length);
   }
 
@@ -283,6 +300,7 @@ public final class RecordReader {
     return length;
   }
 
+  /** Advances past a field, and returns the position at which it begins. An absent field, whose length is −1, takes no bytes. */
   private int skip(int length) {
     int at = position;
     position += Math.max(length, 0);
@@ -306,7 +324,7 @@ public final class RecordReader {
       return Varint.unzigzag(first);
     }
     int second = readByte(limit);
-    int raw = first & 0x7f | (second & 0x7f) << 7;
+    int raw = (first & 0x7f) | ((second & 0x7f) << 7);
     return second >= 0 ? Varint.unzigzag(raw) : readRestOfVarint(raw, limit);
   }
 

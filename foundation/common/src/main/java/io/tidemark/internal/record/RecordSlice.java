@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.BufferUnderflowException;
@@ -31,7 +32,7 @@ public record RecordSlice(
    * @param remainingBytes the distance from the start of the slice to the end of the batch
    */
   public record ContinuedBatch(long baseOffset, long baseTimestamp, int remainingBytes) {
-    public static final ContinuedBatch NONE = new ContinuedBatch(0, 0, 0);
+    public static final ContinuedBatch NONE = new ContinuedBatch(/* baseOffset= */ 0, /* baseTimestamp= */ 0, /* remainingBytes= */ 0);
   }
 
   /**
@@ -65,7 +66,7 @@ public record RecordSlice(
    * @param bytes the bytes of this slice, from position 0
    * @return null if the checksum is wrong, or the slice does not cover the offset
    */
-  public RecordBatch batchAt(ByteBuffer bytes, long offset) {
+  public @Nullable RecordBatch batchAt(ByteBuffer bytes, long offset) {
     if (offset < firstOffset
         || bytes.limit() != length
         || Crc32cCombiner.of(bytes, 0, length) != crc) {
@@ -79,18 +80,18 @@ public record RecordSlice(
     while (at < length && bytes.getLong(at + BatchLayout.BASE_OFFSET) <= offset) {
       int end = endOfBatch(bytes, at);
       int records = at + BatchLayout.RECORDS;
-      batch =
-          end <= length
-              ? RecordBatch.at(bytes, at)
-              : assemble(
+      if (end <= length) { batch = RecordBatch.at(bytes, at); } else {
+// The batch continues in the next slice.
+batch = assemble(
                   bytes.slice(records, length - records),
                   bytes.getLong(at + BatchLayout.BASE_OFFSET),
                   bytes.getLong(at + BatchLayout.BASE_TIMESTAMP));
-      at = end;
+      } at = end;
     }
     return batch != null && offset < batch.nextOffset() ? batch : null;
   }
 
+  /** Builds a valid batch from some of the encoded records of a larger batch, by giving them a new header. */
   private static RecordBatch assemble(ByteBuffer records, long baseOffset, long baseTimestamp) {
     int count = 0;
     int last = 0;
@@ -156,6 +157,7 @@ public record RecordSlice(
       return slices;
     }
 
+    /** Begins a new slice before the batch, or between its records, wherever the current slice would otherwise exceed the maximum size. */
     private void cutBatch(int batch, int end) {
       long baseOffset = bytes.getLong(batch + BatchLayout.BASE_OFFSET);
       int records = batch + BatchLayout.RECORDS;
@@ -166,12 +168,9 @@ public record RecordSlice(
         requireBetween(at + 1, next, end);
         if (next - start > maxBytes && at > start) {
           endSliceAt(at);
-          firstOffset = at == batch ? baseOffset : baseOffset + offsetDelta(bytes, at);
-          continued =
-              at == batch
-                  ? ContinuedBatch.NONE
-                  : new ContinuedBatch(
-                      baseOffset, bytes.getLong(batch + BatchLayout.BASE_TIMESTAMP), end - at);
+          if (at == batch) { firstOffset = baseOffset; continued = ContinuedBatch.NONE; } else {
+firstOffset = baseOffset + offsetDelta(bytes, at);
+continued = new ContinuedBatch(baseOffset, bytes.getLong(batch + BatchLayout.BASE_TIMESTAMP), end - at); }
         }
         at = next;
       }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -34,7 +35,7 @@ final class SnappyFormat {
     }
   }
 
-  /** Allocates the result only after checking that all declared sizes are possible. */
+  /** Decompresses a payload in either framing. It allocates the result only after checking that all declared sizes are possible. */
   static ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
     byte[] packed = new byte[payload.remaining()];
     payload.duplicate().get(packed);
@@ -48,10 +49,12 @@ final class SnappyFormat {
   }
 
   /**
-   * @param target null to compute only the size
-   * @return total size after decompression
+   * Checks the declared size of each block, and decompresses the blocks into the target.
+   *
+   * @param target the array to fill, or null to compute only the size
+   * @return the total size after decompression
    */
-  private static int eachBlock(byte[] packed, int maxBytes, byte[] target) throws IOException {
+  private static int eachBlock(byte[] packed, int maxBytes, byte @Nullable [] target) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(packed);
     boolean inBlocks = startsWithMagic(packed);
     if (inBlocks) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
@@ -42,19 +43,19 @@ public record TransactionMarker(
     return new TransactionMarker(
         batch.producerId(),
         batch.producerEpoch(),
-        record.key().slice().getShort(Short.BYTES) == COMMIT,
-        record.value().slice().getInt(Short.BYTES),
+        record.requireKey().slice().getShort(Short.BYTES) == COMMIT,
+        record.requireValue().slice().getInt(Short.BYTES),
         record.headers().stream()
             .filter(header -> header.key().equals(NUMBER))
-            .mapToLong(header -> header.value().slice().getLong())
+            .mapToLong(header -> requireNonNull(header.value(), "a marker's header holds its transaction number").slice().getLong())
             .findAny()
             .orElse(UNNUMBERED));
   }
 
   /**
-   * Creates a batch in Kafka's format. The leader sets its offset and epoch.
+   * Encodes this marker as a control batch in Kafka's format. The leader sets its offset and epoch.
    *
-   * @param timestamp ms since the epoch
+   * @param timestamp the marker's time in milliseconds since the epoch
    */
   public RecordBatch batch(long timestamp) {
     ByteBuffer key = ByteBuffer.allocate(4).putShort(VERSION).putShort(commit ? COMMIT : ABORT);

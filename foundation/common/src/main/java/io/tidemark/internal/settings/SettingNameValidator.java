@@ -1,5 +1,6 @@
 package io.tidemark.internal.settings;
 
+import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
@@ -72,16 +73,13 @@ public final class SettingNameValidator {
   /** A name with this many or more different letters is not suggested as a correction. */
   private static final int NEAR = 4;
 
-  /** The defaults of all libraries, or null before the first of the several checks at a start. */
-  private static Config cachedReference;
+  /** The defaults of all libraries, or null until they are first needed. They are cached because a start checks the settings several times. */
+  private static @Nullable Config cachedReference;
 
   private SettingNameValidator() {}
 
   /**
-   * Checks all paths in the configuration. Other system properties below {@code tidemark} are
-   * allowed, because they may belong to the whole process. But a property that is similar to a
-   * setting's name is reported too. A list may be given by the numbers of its elements, as in
-   * environment variables.
+   * Checks that each path below {@code tidemark} names a known setting. An unknown system property is allowed, because it may be meant for another part of the process, unless it looks like a misspelled setting. A list may be given by the indexes of its elements, as in environment variables.
    *
    * @param config an actor system's whole configuration
    * @throws IllegalArgumentException with each unknown path, and a similar setting if there is one
@@ -99,7 +97,7 @@ public final class SettingNameValidator {
       boolean isKnown =
           known.contains(path.replaceFirst("\\.\\d+$", ""))
               || isOfPlugin(path, reference)
-              || System.getProperty(path) != null && closestMatch(path, known).isEmpty();
+              || (System.getProperty(path) != null && closestMatch(path, known).isEmpty());
       if (!isKnown) {
         errors.add(
             missingModule(path, reference)
@@ -124,6 +122,7 @@ public final class SettingNameValidator {
     return cachedReference;
   }
 
+  /** Returns an error message that names the missing dependency, if the path belongs to a module whose defaults are not on the class path. */
   private static Optional<String> missingModule(String path, Config reference) {
     return MODULES.keySet().stream()
         .filter(block -> path.startsWith(block + ".") && !reference.hasPath(block))
@@ -134,6 +133,7 @@ public final class SettingNameValidator {
         .findAny();
   }
 
+  /** Returns whether the path is a setting that a plugin or dispatcher inherits from another block, or one whose name the application chooses. */
   private static boolean isOfPlugin(String path, Config reference) {
     for (Plugins plugins : PLUGINS) {
       String rest = path.replaceFirst("^" + plugins.block(), "");
@@ -148,6 +148,7 @@ public final class SettingNameValidator {
     return false;
   }
 
+  /** Returns a "did you mean" hint with the most similar known setting, or an empty string if none is similar enough. */
   private static String closestMatch(String path, Set<String> known) {
     String nearest = null;
     int least = NEAR;
@@ -161,7 +162,7 @@ public final class SettingNameValidator {
     return nearest == null ? "" : "; did you mean " + nearest + "?";
   }
 
-  /** The edit distance: how many letters must be added, removed or replaced. */
+  /** Returns the edit distance, that is, how many letters must be added, removed or replaced. */
   private static int distance(String one, String other) {
     int[] row = new int[other.length() + 1];
     for (int j = 0; j < row.length; j++) {

@@ -29,6 +29,11 @@ public final class SettingsReader {
     return read(path, "on, off", () -> config.getBoolean(path));
   }
 
+  /**
+   * Reads a list of strings, which must not be empty.
+   *
+   * @param allowed describes the allowed values in the error message
+   */
   public List<String> texts(String path, String allowed) {
     List<String> values = list(path, allowed);
     return values.isEmpty() ? fail(path, "[]", allowed) : values;
@@ -69,7 +74,7 @@ public final class SettingsReader {
     }
   }
 
-  /** All settings below a path as strings, by name. */
+  /** Reads all settings below a path as strings, keyed by their relative paths. */
   public Map<String, String> all(String path) {
     Map<String, String> values = new HashMap<>();
     config
@@ -109,6 +114,7 @@ public final class SettingsReader {
     T get();
   }
 
+  /** Calls the getter, and turns a missing or mistyped setting into an error that names the allowed values. */
   private <T> T read(String path, String allowed, Read<T> read) {
     try {
       return read.get();
@@ -120,7 +126,7 @@ public final class SettingsReader {
   }
 
   /**
-   * Always throws an exception.
+   * Rejects a setting's value by throwing an exception. The return type only lets callers use this method in an expression.
    *
    * @throws IllegalArgumentException with the path, the value and the allowed values
    */

@@ -61,6 +61,7 @@ public enum ActorFailurePolicy {
     };
   }
 
+  /** Wraps a behavior in a restarting supervisor, and lists each restart in {@link BackgroundFailures}. */
   private static <T> Behavior<T> restarting(Behavior<T> actor, SupervisorStrategy strategy) {
     return Behaviors.setup(
         spawned -> {

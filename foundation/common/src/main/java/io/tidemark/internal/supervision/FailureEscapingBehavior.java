@@ -18,12 +18,13 @@ import io.tidemark.internal.text.EscapedException;
 class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
   private Behavior<T> current = Behaviors.empty();
 
-  /** Called with the original exception, before Akka sees it. */
+  /** Lets a subclass react to the wrapped behavior's exception, before it is escaped and passed to Akka. */
   void failed(Throwable cause) {}
 
-  /** Called when the wrapped behavior stops itself. */
+  /** Lets a subclass react when the wrapped behavior stops itself. */
   void stopped(Behavior<T> last) {}
 
+  /** Starts the wrapped behavior. Returns this wrapper, or the stopped behavior if it stops at once. */
   final Behavior<T> start(TypedActorContext<T> context, Behavior<T> actor) {
     try {
       Behavior<T> started = become(context, Behavior.start(actor, context));
@@ -54,6 +55,7 @@ class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
     }
   }
 
+  /** Makes a handler's result the wrapped behavior, and returns the behavior to give to Akka. That keeps this wrapper in place unless the actor stops. */
   private Behavior<T> become(TypedActorContext<T> context, Behavior<T> result) {
     Behavior<T> next = Behavior.canonicalize(result, current, context);
     if (Behavior.isAlive(next)) {
@@ -64,6 +66,7 @@ class FailureEscapingBehavior<T> extends ExtensibleBehavior<T> {
     return next;
   }
 
+  /** Reports an exception, and throws an escaped copy if its text is unsafe. Otherwise the caller rethrows the original. */
   private void beforeRethrow(Throwable cause) {
     failed(cause);
     EscapedException.throwIfUnsafe(cause);

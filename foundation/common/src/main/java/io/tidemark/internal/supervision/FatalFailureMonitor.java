@@ -1,5 +1,6 @@
 package io.tidemark.internal.supervision;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractActor;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ActorPath;
@@ -50,7 +51,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   private volatile BooleanSupplier isLeaving = () -> false;
 
   /** The actor that watches the indispensable actors; null until the first one is registered. */
-  private ActorRef watcher;
+  private @Nullable ActorRef watcher;
 
   private FatalFailureMonitor(ExtendedActorSystem system) {
     this.system = system;
@@ -74,7 +75,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     failure.complete(new FatalFailure(reason, message));
   }
 
-  /** Fails the node, unless it is already shutting down. */
+  /** Logs the failure of a component and fails the node, unless the node is already shutting down. */
   public void failed(String part, Throwable cause) {
     if (!isEnding()) {
       LOG.error("Tidemark's {} has failed, and only a new actor system repairs that", part, cause);
@@ -83,6 +84,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     }
   }
 
+  /** Fails the node because a component has stopped, unless the node is already shutting down. */
   void stopped(String part) {
     if (!isEnding()) {
       failed(part, new IllegalStateException("it was stopped; see the errors before this one"));
@@ -105,7 +107,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     isLeaving = memberIsLeaving;
   }
 
-  /** Fails the node when this actor stops. For classic actors, which Akka restarts by itself. */
+  /** Watches an actor, and fails the node when it stops. This is meant for classic actors, which Akka restarts by itself after an exception. */
   public synchronized void watch(ActorRef actor) {
     if (watcher == null) {
       Props props =
@@ -115,7 +117,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
     watcher.tell(actor, ActorRef.noSender());
   }
 
-  /** A daemon thread that runs a {@link #vital} task. */
+  /** Creates a daemon thread that fails the node if its task throws. */
   @Override
   public Thread newThread(Runnable task) {
     Thread thread = new Thread(vital(task));

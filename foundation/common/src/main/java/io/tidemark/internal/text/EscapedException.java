@@ -1,5 +1,6 @@
 package io.tidemark.internal.text;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -54,7 +55,8 @@ public final class EscapedException extends RuntimeException {
     return isSafe(failure, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
-  private static boolean isSafe(Throwable failure, Set<Throwable> seen) {
+  /** Returns whether an exception, its causes and its suppressed exceptions can all be logged without escaping. */
+  private static boolean isSafe(@Nullable Throwable failure, Set<Throwable> seen) {
     if (failure == null || seen.contains(failure)) {
       return true;
     }
@@ -70,6 +72,7 @@ public final class EscapedException extends RuntimeException {
     }
   }
 
+  /** Marks an exception as visited. Returns false if it was visited before or too many have been, which ends cycles and very long chains. */
   private static boolean visit(Throwable failure, Set<Throwable> seen) {
     return seen.size() < MAX_EXCEPTIONS && seen.add(failure);
   }

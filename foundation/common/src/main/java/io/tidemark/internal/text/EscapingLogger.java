@@ -1,5 +1,6 @@
 package io.tidemark.internal.text;
 
+import org.jspecify.annotations.Nullable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -23,10 +24,10 @@ import org.slf4j.helpers.MessageFormatter;
 public final class EscapingLogger implements InvocationHandler {
   private final Logger backend;
 
-  /** Null if every line is written. */
-  private final LogThrottle throttle;
+  /** The throttle for repeated warnings and errors, or null if every line is written. */
+  private final @Nullable LogThrottle throttle;
 
-  private EscapingLogger(Logger backend, LogThrottle throttle) {
+  private EscapingLogger(Logger backend, @Nullable LogThrottle throttle) {
     this.backend = backend;
     this.throttle = throttle;
   }
@@ -58,7 +59,7 @@ public final class EscapingLogger implements InvocationHandler {
     return proxy(backend, throttle);
   }
 
-  private static Logger proxy(Logger backend, LogThrottle throttle) {
+  private static Logger proxy(Logger backend, @Nullable LogThrottle throttle) {
     return (Logger)
         Proxy.newProxyInstance(
             Logger.class.getClassLoader(),
@@ -67,7 +68,7 @@ public final class EscapingLogger implements InvocationHandler {
   }
 
   @Override
-  public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+  public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     switch (method.getName()) {
       case "trace" -> log(backend.isTraceEnabled(), backend::trace, method, arguments);
       case "debug" -> log(backend.isDebugEnabled(), backend::debug, method, arguments);
@@ -84,7 +85,8 @@ public final class EscapingLogger implements InvocationHandler {
     return null;
   }
 
-  private BiConsumer<String, Throwable> summarized(BiConsumer<String, Throwable> output) {
+  /** Wraps a logging method so that it summarizes repeated lines, if this logger has a throttle. */
+  private BiConsumer<String, @Nullable Throwable> summarized(BiConsumer<String, @Nullable Throwable> output) {
     LogThrottle repetitions = throttle;
     if (repetitions == null) {
       return output;
@@ -95,8 +97,9 @@ public final class EscapingLogger implements InvocationHandler {
             .ifPresent(summary -> output.accept(text + summary, cause));
   }
 
+  /** Formats the arguments of an intercepted SLF4J call, and writes the escaped message and exception if the level is enabled. */
   private static void log(
-      boolean isEnabled, BiConsumer<String, Throwable> output, Method method, Object[] arguments) {
+      boolean isEnabled, BiConsumer<String, @Nullable Throwable> output, Method method, Object[] arguments) {
     if (!isEnabled) {
       return;
     }
@@ -106,8 +109,9 @@ public final class EscapingLogger implements InvocationHandler {
             ? (Object[]) arguments[formatIndex + 1]
             : Arrays.copyOfRange(arguments, formatIndex + 1, arguments.length);
     FormattingTuple line = MessageFormatter.arrayFormat((String) arguments[formatIndex], values);
-    output.accept(
+    Throwable cause = line.getThrowable();
+output.accept(
         UntrustedText.escape(String.valueOf(line.getMessage())),
-        EscapedException.ifUnsafe(line.getThrowable()));
+        cause == null ? null : EscapedException.ifUnsafe(cause));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.text;
 
+import org.jspecify.annotations.Nullable;
 import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.Locale;
@@ -22,20 +23,20 @@ public record EscapingPrinter(PrintStream stream) {
     stream.println();
   }
 
-  /** Prints exactly one line. */
-  public void println(Object line) {
+  /** Prints the value as exactly one line, by escaping any line breaks in it. */
+  public void println(@Nullable Object line) {
     stream.println(UntrustedText.escape(String.valueOf(line)));
   }
 
-  /** Formats in the root locale. The format must be a constant, because it is not escaped. */
+  /** Prints formatted text in the root locale, and escapes the arguments. The format must be a constant, because it is not escaped. */
   @SuppressWarnings("AnnotateFormatMethod") // The library does not depend on that annotation.
-  public void printf(String format, Object... arguments) {
+  public void printf(String format, Object.@Nullable .. arguments) {
     stream.printf(
         Locale.ROOT, format, Arrays.stream(arguments).map(EscapingPrinter::escape).toArray());
   }
 
   /** Escapes an argument. A safe one keeps its type, which numeric and time specifiers need. */
-  private static Object escape(Object argument) {
+  private static @Nullable Object escape(@Nullable Object argument) {
     String text = String.valueOf(argument);
     return UntrustedText.isSafe(text) ? argument : UntrustedText.escape(text);
   }

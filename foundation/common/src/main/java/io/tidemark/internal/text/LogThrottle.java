@@ -1,5 +1,7 @@
 package io.tidemark.internal.text;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -11,9 +13,9 @@ import java.util.Optional;
  * thread-safe.
  */
 public final class LogThrottle {
-  static final long INTERVAL_NANOS = 60_000_000_000L;
+  static final long INTERVAL_NANOS = MINUTES.toNanos(1);
 
-  /** Beyond this number, the condition that has not occurred for longest is forgotten. */
+  /** The maximum number of conditions to remember. The least recently seen condition is evicted first. */
   static final int MAX_CONDITIONS = 100;
 
   private static final class Condition {
@@ -21,7 +23,7 @@ public final class LogThrottle {
     private long omitted;
   }
 
-  private final Map<String, Condition> conditions = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Condition> conditions = new LinkedHashMap<>(/* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
   /**
    * Records an occurrence of a condition. Returns nothing if its line should be omitted, and
@@ -44,7 +46,7 @@ public final class LogThrottle {
     if (previous == null || previous.omitted == 0) {
       return Optional.of("");
     }
-    long seconds = (now - previous.loggedAt) / 1_000_000_000;
+    long seconds = NANOSECONDS.toSeconds(now - previous.loggedAt);
     return Optional.of(
         " (%s more like this in the last %s s were not logged)"
             .formatted(previous.omitted, seconds));

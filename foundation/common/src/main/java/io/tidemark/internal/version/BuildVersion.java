@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public record BuildVersion(String version, int minLevel, int maxLevel) {
   /** Stands for the version of a node whose registration names no version. */
-  public static final BuildVersion UNKNOWN = new BuildVersion("", 0, 0);
+  public static final BuildVersion UNKNOWN = new BuildVersion(/* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
 
   /** The version of the running code. */
   public static final BuildVersion CURRENT =
@@ -34,7 +34,7 @@ public record BuildVersion(String version, int minLevel, int maxLevel) {
   }
 
   /**
-   * Says why this build cannot run at a level, and which versions can. Empty if it can.
+   * Explains why this release cannot run at a feature level, and which releases can. Returns nothing if it supports the level.
    *
    * @param owner names the cluster or directory that is at this level, as in "the cluster"
    */

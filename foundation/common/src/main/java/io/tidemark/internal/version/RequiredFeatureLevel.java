@@ -1,5 +1,6 @@
 package io.tidemark.internal.version;
 
+import org.jspecify.annotations.Nullable;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -51,7 +52,7 @@ public final class RequiredFeatureLevel {
   }
 
   /** Returns the level that a value needs, at least 1, searching records, collections and maps. */
-  public static int of(Object value) {
+  public static int of(@Nullable Object value) {
     if (value instanceof Collection<?> elements) {
       int level = 1;
       for (Object element : elements) {
@@ -79,7 +80,7 @@ public final class RequiredFeatureLevel {
     return level;
   }
 
-  private static Object read(Method accessor, Object record) {
+  private static @Nullable Object read(Method accessor, Object record) {
     try {
       return accessor.invoke(record);
     } catch (ReflectiveOperationException e) {
@@ -87,7 +88,8 @@ public final class RequiredFeatureLevel {
     }
   }
 
-  private static boolean isEmpty(Object value) {
+  /** Returns whether a field is null, false, zero or empty, so that nothing is lost if an older release drops it. */
+  private static boolean isEmpty(@Nullable Object value) {
     return value == null
         || Boolean.FALSE.equals(value)
         || "".equals(value)

@@ -16,6 +16,6 @@ import java.lang.annotation.Target;
 public @interface SinceFeatureLevel {
   int value();
 
-  /** Whether a field may have any value at each level, because older builds can safely drop it. */
+  /** Returns whether the field may also be set at lower levels, because older releases can safely drop it. */
   boolean ignorable() default false;
 }

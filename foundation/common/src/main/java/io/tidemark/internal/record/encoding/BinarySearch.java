@@ -10,10 +10,7 @@ import java.util.function.Predicate;
 public final class BinarySearch {
   private BinarySearch() {}
 
-  /**
-   * The index of the first element that fulfils the condition; the list's size when there is none.
-   * All elements after that one must fulfil it too.
-   */
+  /** Returns the index of the first element that satisfies the condition, or the list's size if none does. All later elements must satisfy the condition too. */
   public static <T> int first(List<T> list, Predicate<T> condition) {
     int low = 0;
     int high = list.size();

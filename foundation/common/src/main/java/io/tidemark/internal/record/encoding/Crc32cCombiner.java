@@ -31,7 +31,7 @@ public final class Crc32cCombiner {
 
   private Crc32cCombiner() {}
 
-  /** The checksum of a buffer's bytes between two absolute positions. */
+  /** Computes the checksum of a buffer's bytes between two absolute positions. */
   public static int of(ByteBuffer bytes, int from, int to) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.slice(from, to - from));
@@ -39,7 +39,7 @@ public final class Crc32cCombiner {
   }
 
   /**
-   * The checksum of two adjacent parts.
+   * Computes the checksum of two adjacent parts from their separate checksums.
    *
    * @param length length of the second part in bytes
    */
@@ -53,6 +53,7 @@ public final class Crc32cCombiner {
     return shifted ^ second;
   }
 
+  /** Multiplies two polynomials modulo Castagnoli's polynomial. */
   private static int multiply(int a, int b) {
     int product = 0;
     int shifted = b;

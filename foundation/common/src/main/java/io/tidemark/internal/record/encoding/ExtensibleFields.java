@@ -16,6 +16,8 @@ public final class ExtensibleFields {
   private ExtensibleFields() {}
 
   /**
+   * Writes a value's fields, preceded by their total length.
+   *
    * @param fields writes all fields, in an order that must never change
    */
   public static <T> void write(ByteBuffer out, T value, BiConsumer<ByteBuffer, T> fields) {
@@ -25,6 +27,8 @@ public final class ExtensibleFields {
   }
 
   /**
+   * Reads a value from its length-prefixed fields, and skips any fields that a later release has appended.
+   *
    * @param fields reads the fields from a buffer whose limit is at their end
    * @throws IllegalArgumentException when the buffer ends before the fields do
    */

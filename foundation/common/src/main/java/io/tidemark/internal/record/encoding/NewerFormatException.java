@@ -14,6 +14,8 @@ public final class NewerFormatException extends IllegalArgumentException {
   }
 
   /**
+   * Checks that this release can read the given version of a format.
+   *
    * @param what the name of the format, as in "log event"
    * @param known the latest version that this release can read
    * @throws NewerFormatException when the version is above the latest known one
@@ -27,6 +29,8 @@ public final class NewerFormatException extends IllegalArgumentException {
   }
 
   /**
+   * Creates the exception for an entry whose type tag this release does not know.
+   *
    * @param what the name of the format in which the unknown kind occurred, as in "log event"
    */
   public static NewerFormatException ofKind(String what, Object kind) {

@@ -60,12 +60,10 @@ public final class Varint {
     return sizeOfRaw(zigzag(value));
   }
 
-  /**
-   * One more than the highest bit's position divided by 7, computed with a multiplication and a
-   * shift.
-   */
+  /** Returns the number of bytes that a zig-zag encoded value takes. */
   private static int sizeOfRaw(long raw) {
     int highest = 63 - Long.numberOfLeadingZeros(raw | 1);
-    return (highest * 9 + 73) >>> 6;
+    // This equals the highest bit's position divided by 7, plus 1, but needs no division.
+return (highest * 9 + 73) >>> 6;
   }
 }
