@@ -90,7 +90,7 @@ public enum Invariant {
     }
   }
 
-  private void violated(String format, Object.@Nullable .. values) {
+  private void violated(String format, @Nullable Object... values) {
     if (!SUPPRESSED.get()) {
       throw new InvariantError(name(), format.formatted(values));
     }

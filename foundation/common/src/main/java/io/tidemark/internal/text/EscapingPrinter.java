@@ -30,7 +30,7 @@ public record EscapingPrinter(PrintStream stream) {
 
   /** Prints formatted text in the root locale, and escapes the arguments. The format must be a constant, because it is not escaped. */
   @SuppressWarnings("AnnotateFormatMethod") // The library does not depend on that annotation.
-  public void printf(String format, Object.@Nullable .. arguments) {
+  public void printf(String format, @Nullable Object... arguments) {
     stream.printf(
         Locale.ROOT, format, Arrays.stream(arguments).map(EscapingPrinter::escape).toArray());
   }
