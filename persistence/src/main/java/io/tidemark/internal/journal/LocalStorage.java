@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
@@ -98,6 +99,7 @@ public final class LocalStorage implements Extension {
   private final TrashDirectory trash;
   private final ReplicaLogRepairer repairer;
   private final WriteBufferPool buffers;
+  /** The writer threads of each journal plugin, by the plugin's configuration path. */
   private final ConcurrentMap<String, JournalWriterPool> writers = new ConcurrentHashMap<>();
   private final StorageThreads threads = StorageThreads.start();
   private final UnflushedLogs unflushedLogs = new UnflushedLogs(threads.background());
@@ -137,7 +139,7 @@ public final class LocalStorage implements Extension {
       this.space = new DiskSpaceMonitor(directory.path(), settings.minFreeBytes(), background);
     } catch (IOException e) {
       threads.shutdown();
-      closeDirectory(false);
+      closeDirectory(/* cleanShutdown= */ false);
       throw new StorageException(
           "Storage directory " + directory.path() + " cannot be used: " + e, e);
     }
@@ -158,6 +160,7 @@ public final class LocalStorage implements Extension {
     repeat(threads.watching(), settings.queue().maxWait().dividedBy(10), this::expireWaitingWrites);
   }
 
+  /** Runs an action periodically. An exception from the action counts as a fatal failure of the node. */
   private void repeat(ScheduledExecutorService on, Duration interval, Runnable action) {
     long millis = Math.max(1, interval.toMillis());
     on.scheduleWithFixedDelay(fatalFailures.vital(action), millis, millis, TimeUnit.MILLISECONDS);
@@ -185,7 +188,7 @@ public final class LocalStorage implements Extension {
     try {
       PluginSettings.check(config);
     } catch (IllegalArgumentException e) {
-      throw new StorageException(e.getMessage(), e);
+      throw new StorageException(String.valueOf(e.getMessage()), e);
     }
   }
 
@@ -194,11 +197,11 @@ public final class LocalStorage implements Extension {
       SettingNameValidator.check(config);
       return StorageSettings.from(config);
     } catch (IllegalArgumentException e) {
-      throw new StorageException(e.getMessage(), e);
+      throw new StorageException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  /** The storage directory, with its identity and the result of its last shutdown. */
+  /** Returns the storage directory, which knows its identity and how its last use ended. */
   public StorageDirectory directory() {
     return directory;
   }
@@ -211,32 +214,27 @@ public final class LocalStorage implements Extension {
     return directory.isComplete(PluginSettings.LOG_JOURNALS);
   }
 
-  /** Reads entries without blocking the writers. Do not call it on actor threads. */
+  /** Returns a reader for the serialized events of all logs. Its reads do not delay writes, but they block on the disk, so they must not run on actor threads. */
   public JournalEntrySource eventReader() {
     return logs;
   }
 
-  /**
-   * Why this node rejects records from producers: its disk is nearly full, and the remaining space
-   * is reserved for writes that free space. Null while there is enough space.
-   */
-  public String diskFull() {
+  /** Returns the error message with which to reject producers' records while the disk is nearly full, or null while there is enough space. The remaining space is kept for writes that free space. */
+  public @Nullable String diskFull() {
     return space.refusal();
   }
 
-  /**
-   * Returns the free disk space in bytes, minus the reserve. It is measured four times a second.
-   */
+  /** Returns the free disk space in bytes, minus the reserve that is kept for deleting records from a full disk. It is measured four times a second. */
   public long freeBytes() {
     return space.freeBytes();
   }
 
-  /** How much of the disk is used, from 0 to 100, as {@code df} counts it. Does not block. */
+  /** Returns how much of the disk is used, from 0 to 100, as {@code df} counts it. Does not block. */
   public int usedPercent() {
     return space.usedPercent();
   }
 
-  /** How long the oldest unfinished write or flush of a journal has lasted; 0 without one. */
+  /** Returns how long the oldest unfinished write or flush of any journal has been running, or 0 if there is none. A high value indicates a hanging disk. */
   public long busyNanos() {
     long longest = 0;
     for (JournalWriterPool each : writers.values()) {
@@ -247,7 +245,7 @@ public final class LocalStorage implements Extension {
     return longest;
   }
 
-  /** Whether the directory is deleted when the actor system terminates. */
+  /** Returns whether the storage directory is deleted when the actor system terminates. */
   public boolean isTemporary() {
     return settings.temporary();
   }
@@ -256,12 +254,12 @@ public final class LocalStorage implements Extension {
     return space;
   }
 
-  /** Statistics since the storage was opened. Reading them every second is cheap. */
+  /** Returns the statistics since the storage was opened. This is cheap enough to call every second. */
   public StorageCounters.Snapshot metrics() {
     return counters.snapshot();
   }
 
-  /** All persistence IDs that ever wrote here, including those whose events are all deleted. */
+  /** Lists the persistence IDs that have a log here, including those whose events are all deleted. */
   public List<String> persistenceIds() throws IOException {
     return logs.persistenceIds();
   }
@@ -290,6 +288,7 @@ public final class LocalStorage implements Extension {
     forget(persistenceId);
   }
 
+  /** Discards the cached state of a log that was deleted or quarantined. Also stops using the active write-ahead files, whose records must not be replayed into a new log with the same ID. */
   private void forget(String persistenceId) {
     states.forget(persistenceId);
     for (JournalWriterPool each : writers.values()) {
@@ -302,12 +301,12 @@ public final class LocalStorage implements Extension {
     trash.take(directory.quarantine().resolve(LogFolderNames.encode(persistenceId)));
   }
 
-  /** Leaves the damaged copy of a log to the operator. Blocks on the disk. */
+  /** Moves the damaged copy of a log to the folder {@code kept}, where it stays until an operator deletes it. Blocks on the disk. */
   public void keepQuarantined(String persistenceId) throws IOException {
     quarantine.keep(LogFolderNames.encode(persistenceId));
   }
 
-  /** The persistence IDs whose damaged logs {@link #quarantineLog} has moved aside. */
+  /** Lists the persistence IDs whose damaged logs {@link #quarantineLog} has moved aside. */
   public List<String> quarantinedLogs() throws IOException {
     return LogFolderNames.list(directory.quarantine());
   }
@@ -320,7 +319,7 @@ public final class LocalStorage implements Extension {
     return logs;
   }
 
-  /** Completes when the entries are deleted and their disk space is free. */
+  /** Deletes a log's entries up to and including the sequence number, in the background. The result completes when their disk space is free. */
   public CompletionStage<Void> delete(SegmentLog log, long toSequenceNr) {
     return deletions.delete(log, toSequenceNr);
   }
@@ -341,10 +340,7 @@ public final class LocalStorage implements Extension {
     return buffers;
   }
 
-  /**
-   * The writers of a plugin instance, created at the first call. They survive a restart of the
-   * plugin.
-   */
+  /** Returns the writer threads of a journal plugin, and starts them at the first call. They survive a restart of the plugin's actor. */
   public JournalWriterPool writers(String plugin, int count, FlushPolicy policy) {
     return writers.computeIfAbsent(
         plugin,
@@ -354,6 +350,8 @@ public final class LocalStorage implements Extension {
   }
 
   /**
+   * Starts a writer thread, which gets a write-ahead log if the policy flushes each commit.
+   *
    * @param name a unique name, also used for the writer's write-ahead files
    */
   private JournalWriter writer(String name, FlushPolicy policy) {
@@ -368,16 +366,18 @@ public final class LocalStorage implements Extension {
     return new JournalWriter(fatalFailures, name, commit, settings.queue());
   }
 
-  /** Sets the listener for damage that the scrub finds. Replaces the previous listener. */
+  /** Sets the listener that is notified when the background check finds a damaged file. Replaces the previous listener. */
   public void onDamage(DamageListener listener) {
     damageListener = listener;
   }
 
+  /** Fails the writes that have waited too long for space in a writer's queue. */
   private void expireWaitingWrites() {
     long now = System.nanoTime();
     writers.values().forEach(pool -> pool.all().forEach(writer -> writer.expireHeld(now)));
   }
 
+  /** Stops all threads, flushes all logs, and unlocks the directory. It records a clean shutdown if every flush succeeded. */
   private void close() {
     boolean clean = false;
     scrubber.stop();

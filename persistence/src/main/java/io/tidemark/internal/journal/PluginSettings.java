@@ -22,11 +22,14 @@ public final class PluginSettings {
   /** The snapshot store plugin for the logs of replicas. */
   public static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
 
+  /** The journal plugin for the controller quorum's metadata log. */
   public static final String QUORUM = "tidemark.journal.quorum";
 
   private PluginSettings() {}
 
   /**
+   * Validates the settings of all local journal and snapshot store plugins.
+   *
    * @param config an actor system's whole configuration
    * @throws IllegalArgumentException with the setting's name, its value and the allowed values
    */
@@ -47,6 +50,8 @@ public final class PluginSettings {
   }
 
   /**
+   * Reads a journal plugin's {@code flush-policy} setting.
+   *
    * @param config the configuration that contains the plugin's settings at this path
    */
   public static FlushPolicy flushPolicy(Config config, String path) {
@@ -55,11 +60,14 @@ public final class PluginSettings {
     return name.equals("os") ? FlushPolicy.OS : FlushPolicy.EACH_COMMIT;
   }
 
+  /** Reads how many writer threads a journal plugin has. */
   public static int writerCount(Config config, String path) {
     return new SettingsReader(config).number(path + ".writers", 1, 64);
   }
 
   /**
+   * Reads how many snapshots a snapshot store keeps for each persistence ID, where 0 means all.
+   *
    * @param config the configuration that contains the plugin's settings at this path
    */
   public static int snapshotsToKeep(Config config, String path) {

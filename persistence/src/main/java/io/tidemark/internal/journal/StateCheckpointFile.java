@@ -41,6 +41,8 @@ public final class StateCheckpointFile implements CheckpointStore {
   }
 
   /**
+   * Creates a store for a file whose path is resolved at each use.
+   *
    * @param location supplies the file's path, and is called only on the thread that uses the file
    */
   public StateCheckpointFile(Supplier<Path> location, BackgroundFailures failures) {
@@ -48,10 +50,7 @@ public final class StateCheckpointFile implements CheckpointStore {
     this.failures = failures;
   }
 
-  /**
-   * Only the first call returns the checkpoint. A second call means that the replica's state has
-   * failed, and the checkpoint could make it fail again and again.
-   */
+  /** Reads the checkpoint, or returns empty if the file is missing or unreadable. Every call after the first also returns empty: it means that the replica's state has failed, and the checkpoint could make it fail again and again. */
   @Override
   public synchronized Optional<StateCheckpoint> read() {
     if (wasRead) {
@@ -92,7 +91,7 @@ public final class StateCheckpointFile implements CheckpointStore {
   }
 
   /**
-   * Deletes a checkpoint that compaction has passed, because it may contain replies and IDs that
+   * Deletes the checkpoint if its offset is below the offset up to which the log is compacted, because it may contain replies and IDs that
    * the log has erased. The log's replica calls this, since the application may never start the
    * state machine type again. A race with a writer can at worst delete a newer checkpoint, which
    * only costs time at the next start.
@@ -117,7 +116,7 @@ public final class StateCheckpointFile implements CheckpointStore {
     }
   }
 
-  /** Returns 0 for an unreadable file, which is useless but may still contain erased data. */
+  /** Reads the log offset at which a checkpoint was taken. Returns 0 for an unreadable file, so that it gets deleted: it is useless, but may still contain erased data. */
   private static long offsetOf(Path file) throws NoSuchFileException {
     try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
       return StateCheckpoint.readOrigin(in).offset();

@@ -26,7 +26,7 @@ final class StorageDirectoryMonitor {
     this.space = space;
   }
 
-  /** Call this several times a second. */
+  /** Updates the measurement of the free disk space. Call this several times a second. */
   void checkDiskSpace() {
     try {
       // If the directory was removed or replaced, its path no longer leads to this node's files.
@@ -38,7 +38,7 @@ final class StorageDirectoryMonitor {
     }
   }
 
-  /** Call this once a second. */
+  /** Makes all further reads and writes fail if the storage directory has been removed or replaced. Call this once a second. */
   void checkDirectory() {
     if (directory.isGone() && logs.isUsable()) {
       String why =

@@ -108,7 +108,7 @@ record StorageSettings(
         : read.number(PATH + "max-open-files", 2, 1_000_000);
   }
 
-  /** Half of the process's limit, because the application needs open files too. */
+  /** Returns how many files the journal may keep open by default: half of the process's limit, because the application needs open files too, but between 64 and 8,192. */
   private static int automaticOpenFiles(OperatingSystemMXBean system) {
     long limit =
         system instanceof UnixOperatingSystemMXBean unix ? unix.getMaxFileDescriptorCount() : 1_024;

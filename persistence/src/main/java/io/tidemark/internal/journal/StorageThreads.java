@@ -37,9 +37,7 @@ record StorageThreads(
     return thread;
   }
 
-  /**
-   * Stops the threads after their submitted tasks. Tasks that are scheduled for later do not run.
-   */
+  /** Stops the threads, and waits up to a minute for each of the two that write to the disk. Periodic tasks do not run again. */
   void close() throws InterruptedException {
     shutdown();
     for (ExecutorService each : List.of(background, settling)) {
@@ -47,6 +45,7 @@ record StorageThreads(
     }
   }
 
+  /** Tells the threads to stop after their submitted tasks, without waiting for them. */
   void shutdown() {
     List.of(watching, background, settling).forEach(ExecutorService::shutdown);
   }

@@ -32,6 +32,7 @@ final class TemporaryDirectory {
     }
   }
 
+  /** Deletes the folder with all its content. A failure is only logged. */
   static void delete(Path folder) {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

@@ -17,7 +17,7 @@ final class TrashDirectory {
   private final Path directory;
   private final BackgroundDeleter deletions;
 
-  /** Also deletes the folders that an earlier process has left. */
+  /** Opens the trash, and schedules the deletion of any folders that an earlier process has left in it. */
   TrashDirectory(Path directory, BackgroundDeleter deletions) throws IOException {
     this.directory = directory;
     this.deletions = deletions;
@@ -32,7 +32,7 @@ final class TrashDirectory {
       Path renamed = directory.resolve(UUID.randomUUID() + SUFFIX);
       DurableFiles.rename(folder, renamed);
       try {
-        DurableFiles.forceDirectory(folder.getParent());
+        DurableFiles.forceDirectory(DurableFiles.parentOf(folder));
       } finally {
         deletions.delete(renamed);
       }

@@ -7,7 +7,7 @@ package io.tidemark.internal.journal.check;
 @FunctionalInterface
 public interface DamageListener {
   /**
-   * Reports an unreadable log or snapshot. Each scrub reports it again until it is repaired.
+   * Handles an unreadable log or snapshot. Each pass of the background check reports the damage again until it is repaired.
    *
    * @param damage the first damage in the log; later entries may be damaged too
    */

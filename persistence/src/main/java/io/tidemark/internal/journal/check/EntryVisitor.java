@@ -11,6 +11,8 @@ import java.nio.file.Path;
 @FunctionalInterface
 public interface EntryVisitor {
   /**
+   * Receives the next valid entry of the log.
+   *
    * @param position position of the entry in the segment file, in bytes
    */
   void entry(StoredEntry entry, Path file, long position) throws IOException;

@@ -31,10 +31,12 @@ public record LogCheckResult(
     int waiting,
     Optional<DamageReport> damage) {
 
+  /** Returns a copy that reports no interrupted or pending writes. This is for a running node, whose writes may still finish. */
   LogCheckResult withoutUnfinished() {
     return new LogCheckResult(deleted, highest, durable, entries, segments, bytes, 0, 0, damage);
   }
 
+  /** Returns a copy with the number of this log's records in the write-ahead files, and with the damage that replaying those records cannot remove. */
   LogCheckResult withWaiting(int records, Optional<DamageReport> left) {
     return new LogCheckResult(
         deleted, highest, durable, entries, segments, bytes, 0, records, left);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.check;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.log.DamagedLogException;
@@ -40,8 +41,10 @@ final class LogFileChecker {
   private final LongConsumer progress;
   private final List<Segment> segments = new ArrayList<>();
   private final List<Pending> pending = new ArrayList<>();
-  private LogCheckpoint checkpoint;
+  private LogCheckpoint checkpoint = LogCheckpoint.NONE;
+  /** The highest sequence number that is known to have been flushed. */
   private long durable;
+  /** The last sequence number of the last complete atomic write that was found. */
   private long highest;
   private long entries;
 
@@ -99,9 +102,10 @@ final class LogFileChecker {
       return result(0, missing.get());
     }
     if (segments.isEmpty()) {
-      return durable > checkpoint.deleted()
-          ? result(0, new DamageReport(folder, 0, checkpoint.deleted() + 1, "segments are missing"))
-          : result(0, null);
+      if (durable > checkpoint.deleted()) {
+return result(0, new DamageReport(folder, 0, checkpoint.deleted() + 1, "segments are missing"));
+}
+return result(0, null);
     }
     if (segments.get(0).header.previousSequenceNr() > checkpoint.deleted()) {
       return withoutBeginning();
@@ -129,7 +133,7 @@ final class LogFileChecker {
     return result(unfinished(), null);
   }
 
-  /** Returns whether a running node has written the missing entry since it was looked for. */
+  /** Returns whether the entry at which the scan stopped has become readable, because a running node has written it since. */
   private boolean hasGrown() throws IOException {
     Segment segment = segments.get(goodSegment);
     EntryCursor cursor = new EntryCursor(segment, badAt, segment.allocated());
@@ -138,7 +142,8 @@ final class LogFileChecker {
         && cursor.sequenceNr() >= badSequenceNr;
   }
 
-  private LogCheckResult result(long unfinished, DamageReport damage) {
+  /** Builds the result of the check from what the scan has found so far. */
+  private LogCheckResult result(long unfinished, @Nullable DamageReport damage) {
     long bytes = segments.stream().mapToLong(Segment::allocated).sum();
     return new LogCheckResult(
         checkpoint.deleted(),
@@ -152,6 +157,7 @@ final class LogFileChecker {
         Optional.ofNullable(damage));
   }
 
+  /** Opens the log's segment files in order. Returns a report for the first one whose header cannot be used, or empty if all were opened. */
   private Optional<DamageReport> openSegments(FileHandlePool files) throws IOException {
     if (!Files.isDirectory(folder)) {
       return Optional.empty();
@@ -183,19 +189,15 @@ final class LogFileChecker {
     return Optional.empty();
   }
 
+  /** Checks a log whose oldest segment is missing. That is damage if the missing entries had been flushed. Otherwise, all remaining segments count as an unfinished write. */
   private LogCheckResult withoutBeginning() throws IOException {
     goodSegment = 0;
     goodEnd = SegmentHeader.SIZE;
     scanBeyondLastValid();
-    return durable > checkpoint.deleted()
-        ? result(
-            0,
-            new DamageReport(
-                segments.get(0).file,
-                0,
-                checkpoint.deleted() + 1,
-                "the previous segment is missing"))
-        : result(segments.stream().mapToLong(Segment::allocated).sum(), null);
+    if (durable > checkpoint.deleted()) {
+return result(0, new DamageReport(segments.get(0).file, 0, checkpoint.deleted() + 1, "the previous segment is missing"));
+}
+return result(segments.stream().mapToLong(Segment::allocated).sum(), null);
   }
 
   /** Reads entries from the first segment on while they are valid and in sequence. */
@@ -213,6 +215,7 @@ final class LogFileChecker {
     }
   }
 
+  /** Reads one segment's entries while they are valid and in sequence, and passes each complete atomic write to the visitor. */
   private void scan(Segment segment) throws IOException {
     EntryCursor cursor = new EntryCursor(segment, SegmentHeader.SIZE, segment.allocated());
     long previous = highest;
@@ -237,6 +240,7 @@ final class LogFileChecker {
     progress.accept(segment.allocated() - reportedPosition);
   }
 
+  /** Passes the entries of an atomic write that has been read completely to the visitor, except those that are deleted or were visited before. */
   private void visitPending() throws IOException {
     for (Pending each : pending) {
       long sequenceNr = each.entry.sequenceNr();
@@ -251,9 +255,7 @@ final class LogFileChecker {
     pending.clear();
   }
 
-  /**
-   * Searches for entries after the last valid one. They can prove that the log was flushed further.
-   */
+  /** Searches for readable entries after the point where the scan stopped, and returns their number. Each entry records how far the log had been flushed, so they can prove that the gap is damage. */
   private long scanBeyondLastValid() throws IOException {
     long found = 0;
     for (int i = goodSegment; i < segments.size(); i++) {
@@ -269,6 +271,7 @@ final class LogFileChecker {
     return found;
   }
 
+  /** Returns how many bytes after the last complete atomic write a recovery would truncate. */
   private long unfinished() throws IOException {
     Segment last = segments.get(goodSegment);
     long bytes = last.hasBytesBehind(goodEnd) ? last.allocated() - goodEnd : 0;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.check;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.commit.WriteAheadReader;
 import io.tidemark.internal.journal.segment.EntryFormat;
 import java.io.IOException;
@@ -31,6 +32,7 @@ final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
 
   private PendingWriteAheadRecords() {}
 
+  /** Reads all write-ahead files below the folder, and counts the records of each log. */
   static PendingWriteAheadRecords in(Path ahead) throws IOException {
     PendingWriteAheadRecords waiting = new PendingWriteAheadRecords();
     for (Path file : WriteAheadReader.files(ahead)) {
@@ -46,13 +48,11 @@ final class PendingWriteAheadRecords implements WriteAheadReader.Visitor {
   }
 
   @Override
-  public void damaged(Path file, long position, WriteAheadReader.Entry entry) {
+  public void damaged(Path file, long position, WriteAheadReader.@Nullable LostWrite lostWrite) {
     damaged.putIfAbsent(file, position);
   }
 
-  /**
-   * Write-ahead files that lost data after it was flushed, with the position of the first damage.
-   */
+  /** Returns the write-ahead files that lost flushed data, each with the byte position of its first damage. */
   Map<Path, Long> damaged() {
     return damaged;
   }

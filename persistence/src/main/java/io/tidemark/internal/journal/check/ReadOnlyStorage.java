@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.check;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.internal.journal.directory.DirectoryLock;
@@ -47,7 +48,7 @@ public final class ReadOnlyStorage {
   /** The kernel's list of file locks, one per line; the sixth word is device:device:inode. */
   private static final Path LOCKS = Path.of("/proc/locks");
 
-  /** Attempts to read a file that another process may be changing. */
+  /** How often a check must find damage in a running node's log before it is reported. */
   private static final int MAX_ATTEMPTS = 4;
 
   /** How often a log's check may run into a concurrently deleted segment before it gives up. */
@@ -58,7 +59,7 @@ public final class ReadOnlyStorage {
   private final SnapshotFiles snapshots;
 
   /** The writes that are pending in the write-ahead files; null until they are first needed. */
-  private PendingWriteAheadRecords waiting;
+  private @Nullable PendingWriteAheadRecords waiting;
 
   private ReadOnlyStorage(Path path, DirectoryIdentity identity) {
     this.path = path;
@@ -72,6 +73,8 @@ public final class ReadOnlyStorage {
   }
 
   /**
+   * Opens a node's storage directory for reading.
+   *
    * @throws StorageException when this is not a storage directory, or a newer version wrote it
    * @throws IOException when the directory cannot be read
    */
@@ -83,11 +86,12 @@ public final class ReadOnlyStorage {
     return new ReadOnlyStorage(path, DirectoryIdentity.read(path));
   }
 
-  /** The directory's ID, broker and cluster. */
+  /** Returns the IDs of the directory, its broker and its cluster. */
   public DirectoryIdentity identity() {
     return identity;
   }
 
+  /** Determines whether a node is using the directory, and if not, whether it was closed cleanly. */
   public UsageState use() throws IOException {
     Path lock = path.resolve(DirectoryLock.FILE);
     if (Files.exists(lock) && isLocked(lock)) {
@@ -104,7 +108,7 @@ public final class ReadOnlyStorage {
    */
   private static boolean isLocked(Path file) throws IOException {
     if (!Files.isReadable(LOCKS)) {
-      return DirectoryLock.isHeld(file.toAbsolutePath().getParent());
+      return DirectoryLock.isHeld(DurableFiles.parentOf(file.toAbsolutePath()));
     }
     String inode = ":" + Files.getAttribute(file, "unix:ino");
     return Files.readAllLines(LOCKS).stream()
@@ -112,7 +116,7 @@ public final class ReadOnlyStorage {
         .anyMatch(words -> words.length > 5 && words[5].endsWith(inode));
   }
 
-  /** The persistence IDs that have a log or a snapshot, sorted. */
+  /** Lists the persistence IDs that have a log or a snapshot, in sorted order. */
   public List<String> persistenceIds() throws IOException {
     TreeSet<String> ids =
         new TreeSet<>(LogFolderNames.list(path.resolve(StorageDirectory.JOURNAL)));
@@ -120,7 +124,7 @@ public final class ReadOnlyStorage {
     return List.copyOf(ids);
   }
 
-  /** Folders with segments or snapshots whose persistence ID is unknown. */
+  /** Lists the folders that contain segments or snapshots, but whose persistence ID cannot be determined. */
   public List<Path> namelessFolders() throws IOException {
     List<Path> nameless = new ArrayList<>();
     for (String part : List.of(StorageDirectory.JOURNAL, StorageDirectory.SNAPSHOTS)) {
@@ -143,7 +147,7 @@ public final class ReadOnlyStorage {
             .anyMatch(name -> name.endsWith(SegmentFiles.SUFFIX) || name.endsWith(".snap"));
   }
 
-  /** Size of the ID's segment files in bytes, which is how much {@link #check} will read. */
+  /** Returns the total size of a log's segment files, which is how much {@link #check} will read. */
   public long bytes(String persistenceId) throws IOException {
     Path folder = journalFolder(persistenceId);
     long bytes = 0;
@@ -157,7 +161,7 @@ public final class ReadOnlyStorage {
     return bytes;
   }
 
-  /** Returns 0 when the file has been deleted meanwhile. */
+  /** Returns the file's size in bytes, or 0 if a running node has just deleted the file. */
   private static long sizeOf(Path file) throws IOException {
     try {
       return Files.size(file);
@@ -208,7 +212,7 @@ public final class ReadOnlyStorage {
   }
 
   /**
-   * Write-ahead files that lost data after it was flushed, with the position of the first damage.
+   * Returns the write-ahead files that lost flushed data, each with the byte position of its first damage, or none while a node is running.
    * If only the process died, the segments still have that data. After a power loss, some logs may
    * lack their last entries.
    */

@@ -54,6 +54,7 @@ public final class StorageScrubber {
   private final DamageListener listener;
   private final LongConsumer pause;
   private final CountDownLatch stopped = new CountDownLatch(1);
+  /** How long to pause for each byte read, so that the scrub is spread over its interval. */
   private double nanosForByte;
   private long bytesSincePause;
   private long bytesSinceSave;
@@ -71,6 +72,8 @@ public final class StorageScrubber {
   }
 
   /**
+   * Creates a scrubber whose pauses between reads a test can control.
+   *
    * @param pause waits for the given number of nanoseconds
    */
   StorageScrubber(
@@ -85,8 +88,7 @@ public final class StorageScrubber {
   }
 
   /**
-   * Repeats the scrub until it is stopped. The first one starts with a delay, because a starting
-   * node has other data to read.
+   * Checks all files once per interval, until {@link #stop} is called. The first pass starts with a delay, because a starting node has other data to read.
    *
    * @param positionFile stores the position from which the scrub continues after a restart
    */
@@ -123,8 +125,7 @@ public final class StorageScrubber {
   }
 
   /**
-   * Finishes the stored scrub, or reads everything once more if that scrub is finished and old
-   * enough.
+   * Continues the pass over all logs from the stored position. If that pass is already finished, and began at least one interval ago, runs a new pass instead.
    *
    * @return the time from {@code nowMs} until the next scrub
    */
@@ -158,10 +159,12 @@ public final class StorageScrubber {
     return interval.minus(elapsed);
   }
 
+  /** Lists the persistence IDs that sort after the given one, in the order in which they are checked. */
   private List<String> logsAfter(String lastLog) throws IOException {
     return logs.persistenceIds().stream().filter(id -> id.compareTo(lastLog) > 0).sorted().toList();
   }
 
+  /** Stores how far the pass has got, so that it can continue after a restart. A failure is only logged. */
   private void save(ScrubPosition position, Path file) {
     bytesSinceSave = 0;
     try {
@@ -188,6 +191,7 @@ public final class StorageScrubber {
     return bytes;
   }
 
+  /** Verifies the log and the snapshots of one persistence ID, and reports any damage. */
   private void check(String id) {
     try {
       try {
@@ -256,6 +260,7 @@ public final class StorageScrubber {
     }
   }
 
+  /** Logs the damage and notifies the listener, unless the damaged file has since been removed. */
   private void report(String id, DamageReport damage) throws IOException {
     if (damage.kind() != DamageReport.Kind.MISSING_FILE && !DurableFiles.exists(damage.file())) {
       // The file is gone, for example because the log was quarantined during the read. A report
@@ -271,6 +276,11 @@ public final class StorageScrubber {
     listener.damaged(id, damage);
   }
 
+  /**
+   * Counts bytes that have been read, and pauses after each MiB to limit the read rate.
+   *
+   * @throws CancellationException if the scrubber has been stopped
+   */
   private void pace(long bytes) {
     if (stopped.getCount() == 0) {
       throw new CancellationException();

@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.commit;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.log.SegmentLog;
@@ -45,10 +47,10 @@ public final class GroupCommit {
   private static final int MAX_PREZEROED_BYTES = 16 * 1024;
 
   /** If a write on the caller's thread takes longer than this, the disk counts as overloaded. */
-  private static final long SLOW_NANOS = 20_000_000;
+  private static final long SLOW_NANOS = MILLISECONDS.toNanos(20);
 
   /** How long callers leave all writes to the writer thread after one of theirs was slow. */
-  private static final long INLINE_PAUSE_NANOS = 200_000_000;
+  private static final long INLINE_PAUSE_NANOS = MILLISECONDS.toNanos(200);
 
   /** A log that receives at least this many bytes in one group bypasses the write-ahead file. */
   static final int LARGE = 128 * 1024;
@@ -61,23 +63,28 @@ public final class GroupCommit {
   static final int AHEAD_GROUPS = 16;
 
   /**
-   * Either a write (with entries) or an action that runs by itself (without entries).
+   * A unit of work for a journal writer: either a write, or another action such as a recovery.
    *
+   * @param entries the atomic writes, all for one persistence ID; empty for an action
+   * @param bytes the total size of the atomic writes
+   * @param action the action to run, or null for a write
    * @param done completes with the result of the write or the action
+   * @param deadlineNanos when the task fails if it is still waiting for space in the writer's queue
    */
   public record Task(
       List<EncodedAtomicWrite> entries,
       long bytes,
-      Callable<?> action,
+      @Nullable Callable<?> action,
       CompletableFuture<Object> done,
       long deadlineNanos) {
 
+    /** Returns whether this is a write that is small enough to be grouped with others. */
     boolean isSmall() {
       return action == null && bytes < LARGE;
     }
 
-    /** The persistence ID of all entries; null for an action. */
-    String persistenceId() {
+    /** Returns the persistence ID that this task writes to, or null if the task is not a write. */
+    @Nullable String persistenceId() {
       return action == null ? entries.get(0).persistenceId() : null;
     }
   }
@@ -85,14 +92,17 @@ public final class GroupCommit {
   private final SegmentLogRegistry logs;
   private final WriteBufferPool buffers;
   private final FlushPolicy policy;
-  private final WriteAheadLog writeAheadLog;
+  private final @Nullable WriteAheadLog writeAheadLog;
   private final Consumer<SegmentLog> onUnflushed;
   private final StorageMetrics metrics;
   private final DiskOperationTimer progress = new DiskOperationTimer();
+  /** How many more groups use the write-ahead file even if they write to only one log. */
   private int aheadGroupsLeft;
   private long inlinePausedUntilNanos = System.nanoTime();
 
   /**
+   * Creates the group commit of one writer thread.
+   *
    * @param writeAheadLog the write-ahead file; null if the policy does not flush
    * @param onUnflushed receives each log that was acknowledged without a flush
    */
@@ -100,7 +110,7 @@ public final class GroupCommit {
       SegmentLogRegistry logs,
       WriteBufferPool buffers,
       FlushPolicy policy,
-      WriteAheadLog writeAheadLog,
+      @Nullable WriteAheadLog writeAheadLog,
       Consumer<SegmentLog> onUnflushed,
       StorageMetrics metrics) {
     this.logs = logs;
@@ -116,19 +126,21 @@ public final class GroupCommit {
 
   /** The group's writes to one log. */
   private static final class Written {
-    final List<UnflushedWrite> placed = new ArrayList<>();
+    final SegmentLog log;
+final List<UnflushedWrite> placed = new ArrayList<>();
     int entries;
     long bytes;
     long lastSequenceNr;
-    Throwable failure;
-  }
+    @Nullable Throwable failure;
 
-  /** Writes the group, and completes its tasks. */
+Written(SegmentLog log) { this.log = log; } }
+
+  /** Appends the tasks' entries, flushes them if the policy requires it, and completes each task's future. */
   public void commit(List<Task> tasks) {
     write(tasks).run();
   }
 
-  /** Writes the group, and returns the action that completes its tasks. */
+  /** Appends the tasks' entries, flushes them if the policy requires it, and makes them visible to readers. Returns an action that completes the tasks' futures, which the caller must run. */
   Runnable write(List<Task> tasks) {
     Map<SegmentLog, Written> group = new LinkedHashMap<>();
     IdentityHashMap<Task, Throwable> refused = new IdentityHashMap<>();
@@ -138,7 +150,7 @@ public final class GroupCommit {
     long forceNanos = 0;
     if (policy == FlushPolicy.EACH_COMMIT) {
       long began = System.nanoTime();
-      force(group);
+      force(group.values());
       forceNanos = System.nanoTime() - began;
     } else {
       group.keySet().forEach(onUnflushed);
@@ -194,7 +206,7 @@ public final class GroupCommit {
   }
 
   /**
-   * Commits writes on the caller's thread. The caller must have checked them with {@code isQuick}.
+   * Commits writes on the caller's thread. The caller must have checked them with {@link #isQuick}.
    *
    * @throws IOException as for {@link SegmentLog#append}
    */
@@ -234,7 +246,7 @@ public final class GroupCommit {
             log.append(
                 entries,
                 policy == FlushPolicy.EACH_COMMIT || entries.size() <= MAX_PREZEROED_BYTES);
-        Written written = group.computeIfAbsent(log, it -> new Written());
+        Written written = group.computeIfAbsent(log, Written::new);
         written.lastSequenceNr = entries.lastSequenceNr();
         if (placed != null) {
           written.placed.add(placed);
@@ -247,35 +259,36 @@ public final class GroupCommit {
     }
   }
 
-  private void force(Map<SegmentLog, Written> group) {
-    List<SegmentLog> alone = new ArrayList<>();
-    List<SegmentLog> together = new ArrayList<>();
-    group.forEach((log, written) -> (written.bytes < LARGE ? together : alone).add(log));
-    boolean usesAhead = together.size() > 1 || aheadGroupsLeft > 0;
-    aheadGroupsLeft = together.size() > 1 ? AHEAD_GROUPS : Math.max(0, aheadGroupsLeft - 1);
-    if (usesAhead) {
-      together.forEach(log -> attempt(group.get(log), log::forceNames));
-      together.removeIf(log -> group.get(log).failure != null);
-    }
-    if (usesAhead && writeAhead(group, together)) {
-      for (SegmentLog log : together) {
-        attempt(group.get(log), () -> log.isAhead(group.get(log).lastSequenceNr));
-      }
-    } else {
-      alone.addAll(together);
-    }
-    for (SegmentLog log : alone) {
-      attempt(group.get(log), log::force);
-    }
-  }
+  /** Makes the group's writes durable: small writes to several logs with one flush of the write-ahead file, and all others by flushing their own logs. */
+private void force(Collection<Written> group) {
+List<Written> flushSeparately = new ArrayList<>();
+List<Written> small = new ArrayList<>();
+for (Written written : group) {
+if (written.bytes < LARGE) { small.add(written); } else { flushSeparately.add(written); }
+}
+boolean usesWriteAhead = small.size() > 1 || aheadGroupsLeft > 0;
+if (small.size() > 1) { aheadGroupsLeft = AHEAD_GROUPS; } else if (aheadGroupsLeft > 0) { aheadGroupsLeft--; }
+if (usesWriteAhead) {
+// A replay can restore a segment's bytes, but not a file that a power loss has removed.
+small.forEach(written -> attempt(written, written.log::forceNames));
+small.removeIf(written -> written.failure != null);
+}
+if (usesWriteAhead && writeAhead(small)) {
+for (Written written : small) { attempt(written, () -> written.log.isAhead(written.lastSequenceNr)); }
+} else { flushSeparately.addAll(small); }
+for (Written written : flushSeparately) { attempt(written, written.log::force); }
+}
 
-  private boolean writeAhead(Map<SegmentLog, Written> group, List<SegmentLog> together) {
-    List<UnflushedWrite> all = new ArrayList<>();
-    together.forEach(log -> all.addAll(group.get(log).placed));
-    progress.stepBegins();
-    return writeAheadLog.write(all);
-  }
+/** Copies the writes to the write-ahead file and flushes it. Returns false if that file is unavailable, so that the caller must flush each log. */
+private boolean writeAhead(List<Written> group) {
+if (writeAheadLog == null) { throw new IllegalStateException("A writer that flushes each commit needs a write-ahead log"); }
+List<UnflushedWrite> all = new ArrayList<>();
+group.forEach(written -> all.addAll(written.placed));
+progress.stepBegins();
+return writeAheadLog.write(all);
+}
 
+  /** Runs a disk operation for one log. An exception is recorded as the failure of that log's writes, so that the rest of the group can still succeed. */
   private void attempt(Written written, DiskOperation step) {
     progress.stepBegins();
     try {
@@ -285,11 +298,12 @@ public final class GroupCommit {
     }
   }
 
+  /** Completes a task's future, exceptionally if its append or the flush of its log has failed. */
   private void complete(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
     Throwable failure = refused.get(task);
     for (EncodedAtomicWrite entries : task.entries()) {
       Written written = group.get(logs.log(entries.persistenceId()));
-      failure = failure == null && written != null ? written.failure : failure;
+      if (failure == null && written != null) { failure = written.failure; }
     }
     if (failure == null) {
       task.done().complete(null);
@@ -313,20 +327,21 @@ public final class GroupCommit {
     return progress;
   }
 
-  /** See {@link WriteAheadLog#retire}. */
+  /** Stops using the active write-ahead file, if there is one, and deletes it once its logs are flushed. Call this after a log has been deleted or reset. */
   public void retireAhead() {
     if (writeAheadLog != null) {
       writeAheadLog.retire();
     }
   }
 
-  /** See {@link WriteAheadLog#close}. */
+  /** Closes the write-ahead files, if there are any, and deletes them if all logs have been flushed. */
   void closeAhead(boolean settled) throws IOException {
     if (writeAheadLog != null) {
       writeAheadLog.close(settled);
     }
   }
 
+  /** Opens a log, unless it is open and has not failed, and returns its highest sequence number. */
   public long recover(String persistenceId) throws IOException {
     return logs.log(persistenceId).recover();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.commit;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.journal.commit.GroupCommit.Task;
 import io.tidemark.internal.journal.log.SegmentLog;
@@ -41,7 +42,7 @@ public final class JournalWriter {
    * @param small small writes, committed as a group
    * @param last a large write or an action that runs after them; null if there is none
    */
-  private record Round(List<Task> small, Task last) {
+  private record Round(List<Task> small, @Nullable Task last) {
     boolean isEmpty() {
       return small.isEmpty() && last == null;
     }
@@ -52,13 +53,14 @@ public final class JournalWriter {
   private final Thread thread;
 
   private final Deque<Task> queue = new ArrayDeque<>();
+  /** The tasks that are waiting for space in the queue, oldest first. */
   private final Deque<Task> overflow = new ArrayDeque<>();
   private final Runnable wakeUp = this::wakeUp;
   private int queuedEntries;
   private long queuedBytes;
   private boolean closed;
 
-  /** Whether the writer's thread, or a caller of commitNow, is using the logs. */
+  /** Whether the writer's thread, or a caller of {@link #commitNow}, is using the logs. */
   private boolean busy;
 
   /** Creates a writer and starts its thread. */
@@ -72,7 +74,7 @@ public final class JournalWriter {
     thread.start();
   }
 
-  /** Completes when all entries are acknowledged; fails when one of them fails. */
+  /** Queues atomic writes of one persistence ID. The result completes when all of them are stored as the flush policy requires, and fails if any of them fails. */
   public CompletionStage<Object> write(List<EncodedAtomicWrite> entries) {
     long bytes = 0;
     for (EncodedAtomicWrite entry : entries) {
@@ -130,8 +132,13 @@ public final class JournalWriter {
     return done;
   }
 
+  /**
+   * Adds a task to the queue, or to the overflow queue if the queue is full. Rejects the task if both are full or the writer is closed.
+   *
+   * @param action the work to run, or null to write the entries
+   */
   private synchronized CompletionStage<Object> submit(
-      List<EncodedAtomicWrite> entries, long bytes, Callable<?> action) {
+      List<EncodedAtomicWrite> entries, long bytes, @Nullable Callable<?> action) {
     Task task =
         new Task(
             entries,
@@ -151,10 +158,11 @@ public final class JournalWriter {
     return task.done();
   }
 
+  /** Returns whether the queue has room for the task. An empty queue accepts any task, because one that exceeds the limits could otherwise never run. */
   private boolean fits(Task task) {
     return queue.isEmpty()
-        || queuedEntries + task.entries().size() <= limits.entries()
-            && queuedBytes + task.bytes() <= limits.bytes();
+        || (queuedEntries + task.entries().size() <= limits.entries()
+            && queuedBytes + task.bytes() <= limits.bytes());
   }
 
   private void enqueue(Task task) {
@@ -193,11 +201,13 @@ public final class JournalWriter {
     }
   }
 
+  /** Fails a task without running it, and returns its buffers to the pool. */
   private void abandon(Task task, String why) {
     commit.recycle(task);
     task.done().completeExceptionally(new WriteRejectedException("Write rejected: " + why));
   }
 
+  /** Runs the writer thread's loop, until the writer is closed and its queue is empty. */
   private void run() {
     for (Round round = take(); !round.isEmpty(); round = take()) {
       if (round.last == null) {
@@ -210,24 +220,20 @@ public final class JournalWriter {
               endRound();
             });
       } else {
-        run(round);
+        runRound(round.small, round.last);
         endRound();
       }
     }
   }
 
-  private void run(Round round) {
-    if (!round.small.isEmpty()) {
-      writeGroup(round.small).run();
-    }
-    if (round.last.action() != null) {
-      commit.progress().stepBegins();
-      act(round.last);
-    } else {
-      writeGroup(List.of(round.last)).run();
-    }
-  }
+  /** Commits the small writes as one group, and then runs a single large write or other task. */
+private void runRound(List<Task> smallWrites, Task finalTask) {
+if (!smallWrites.isEmpty()) { writeGroup(smallWrites).run(); }
+Callable<?> action = finalTask.action();
+if (action != null) { commit.progress().stepBegins(); runAction(action, finalTask.done()); } else { writeGroup(List.of(finalTask)).run(); }
+}
 
+  /** Marks the writer as idle after a set of tasks, so that writes may bypass the queue again. */
   private void endRound() {
     commit.progress().idle();
     synchronized (this) {
@@ -251,12 +257,9 @@ public final class JournalWriter {
     }
   }
 
-  /**
-   * Waits for at least one task. Returns an empty round when the writer is closed and its queue is
-   * empty.
-   */
+  /** Waits until there is work, and returns the tasks to run next. The result is empty once the writer is closed and its queue is drained. */
   private synchronized Round take() {
-    while (queue.isEmpty() && !closed || busy) {
+    while ((queue.isEmpty() && !closed) || busy) {
       try {
         wait();
       } catch (InterruptedException e) {
@@ -271,10 +274,7 @@ public final class JournalWriter {
     return next;
   }
 
-  /**
-   * Takes the next round from the queue. Small writes may overtake the large writes of other logs,
-   * but never an action such as a recovery.
-   */
+  /** Removes the tasks to run next from the queue: small writes, and at most one other task. Small writes may overtake the large writes of other logs, but never an action such as a recovery. */
   private Round next() {
     List<Task> small = new ArrayList<>();
     Task last = null;
@@ -287,7 +287,8 @@ public final class JournalWriter {
       if (task.isSmall() && !waiting.contains(task.persistenceId())) {
         small.add(task);
       } else {
-        waiting.add(task.persistenceId());
+        // Later writes of this persistence ID must stay queued, or they would overtake this one.
+waiting.add(task.persistenceId());
         if (last != null) {
           continue;
         }
@@ -300,11 +301,7 @@ public final class JournalWriter {
     return new Round(small, last);
   }
 
-  private static void act(Task task) {
-    try {
-      task.done().complete(task.action().call());
-    } catch (Exception | Error e) {
-      task.done().completeExceptionally(e);
+  private static void runAction(Callable<?> action, CompletableFuture<Object> result) { try { result.complete(action.call()); } catch (Exception | Error e) { result.completeExceptionally(e);
     }
   }
 

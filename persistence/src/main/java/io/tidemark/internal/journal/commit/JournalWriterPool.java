@@ -24,7 +24,7 @@ public record JournalWriterPool(List<JournalWriter> all) {
     }
   }
 
-  /** See {@link WriteAheadLog#close}. */
+  /** Closes the write-ahead files of all writers, and deletes them if all logs have been flushed. */
   public void closeAhead(boolean settled) throws IOException {
     for (JournalWriter writer : all) {
       writer.commit().closeAhead(settled);

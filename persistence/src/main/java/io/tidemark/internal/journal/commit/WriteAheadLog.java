@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.commit;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.log.DamagedLogException;
@@ -63,7 +64,9 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private final List<Path> unsettledFiles = new CopyOnWriteArrayList<>();
 
   private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
-  private Segment active;
+  /** The file that receives writes, or null if the next write has to start one. */
+  private @Nullable Segment active;
+  /** The logs that have writes in the active file. */
   private Set<SegmentLog> activeLogs = new LinkedHashSet<>();
 
   /** Number of the last record, and of the last flushed record. */
@@ -78,8 +81,9 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private String lastOwner = "/0";
 
   /** The settled file that is ready for reuse, or null. Its suffix excludes it from replay. */
-  private Path spare;
+  private @Nullable Path spare;
 
+  /** Whether the background thread is flushing the logs of the file that will be reused next. */
   private boolean settling;
 
   /** Whether the file that is settling must be deleted instead of reused. */
@@ -89,6 +93,8 @@ public final class WriteAheadLog implements LostWriteReplayer {
   private long retryAtNanos = System.nanoTime();
 
   /**
+   * Creates the write-ahead log of one writer thread, without touching the disk yet.
+   *
    * @param folder the writer's own folder; created at the first write
    * @param capacity size of each of the two files
    */
@@ -99,7 +105,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   }
 
   /**
-   * Writes and flushes the group.
+   * Appends copies of the writes to the active write-ahead file, and flushes that file.
    *
    * @return false if that is not possible now; the caller then flushes each log separately
    */
@@ -109,14 +115,13 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
     ByteBuffer records = encode(group);
     try {
-      if (!makeRoom(records.remaining())) {
-        return false;
-      }
-      group.forEach(it -> activeLogs.add(it.log()));
-      EntryFormat.seal(records, active.header.salt(), active.end(), last, lastFlushed);
-      active.append(records, true);
-      last += group.size();
-      active.force();
+      Segment file = fileWithRoomFor(records.remaining());
+if (file == null) { return false; }
+group.forEach(it -> activeLogs.add(it.log()));
+EntryFormat.seal(records, file.header.salt(), file.end(), last, lastFlushed);
+file.append(records, /* preallocate= */ true);
+last += group.size();
+file.force();
       lastFlushed = last;
       return true;
     } catch (IOException | RuntimeException | Error e) {
@@ -128,6 +133,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
   }
 
+  /** Encodes each write as one write-ahead record. Records reuse the format of journal entries: the manifest holds the name of the target segment, and the timestamp holds the position in it. */
   private ByteBuffer encode(List<UnflushedWrite> group) {
     EntryEncoder encoder = new EntryEncoder(buffers, 64 << 10);
     long number = last;
@@ -136,12 +142,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
       ByteBuffer data = placed.bytes();
       encoder.add(
           ++number,
-          placed.position(),
-          0,
-          segment,
-          lastOwner,
-          "",
-          false,
+          /* timestamp= */ placed.position(), /* serializerId= */ 0, /* manifest= */ segment, /* eventManifest= */ lastOwner, /* writerUuid= */ "", /* continuesAtomicWrite= */ false,
           into -> into.put(data.duplicate()));
       lastOwner = segment.substring(0, segment.indexOf('/') + 1) + placed.lastSequenceNr();
     }
@@ -155,16 +156,13 @@ public final class WriteAheadLog implements LostWriteReplayer {
    */
   void retire() {
     if (active != null) {
-      settle(active, activeLogs, false);
+      settle(active, activeLogs, /* reusable= */ false);
       active = null;
       activeLogs = new LinkedHashSet<>();
     }
   }
 
-  /**
-   * Deletes all files as soon as their logs are flushed. A reused file would keep old records until
-   * new ones overwrite them, which may be never.
-   */
+  /** Deletes all write-ahead files as soon as their logs are flushed, so that no copy of erased data remains. A reused file would keep old records until new ones overwrite them, which may be never. */
   void erase() {
     retire();
     synchronized (this) {
@@ -192,11 +190,13 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
   }
 
-  private boolean makeRoom(long bytes) throws IOException {
+  /** Returns the file to append the bytes to, after trying to switch files if the active one is full. Returns null if no file has room. */
+private @Nullable Segment fileWithRoomFor(long bytes) throws IOException {
     if (active == null || active.end() + bytes > capacity) {
       switchFiles();
     }
-    return active != null && active.end() + bytes <= GROWTH * capacity;
+    boolean hasRoom = active != null && active.end() + bytes <= GROWTH * capacity;
+return hasRoom ? active : null;
   }
 
   /** Switches to the other file, unless some of its logs are not flushed yet. */
@@ -213,7 +213,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
     Segment next = begin(used);
     if (active != null) {
-      settle(active, activeLogs, true);
+      settle(active, activeLogs, /* reusable= */ true);
       activeLogs = new LinkedHashSet<>();
     }
     active = next;
@@ -224,7 +224,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
    * faster, because the disk space is already allocated. The new name and checksum salt invalidate
    * the old records.
    */
-  private Segment begin(Path used) throws IOException {
+  private Segment begin(@Nullable Path used) throws IOException {
     SegmentHeader header = SegmentHeader.create(last + 1, lastFlushed, GROWTH * capacity);
     Path file = folder.resolve(header.fileName());
     DurableFiles.createDirectory(folder);
@@ -248,10 +248,12 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
   }
 
+  /** Returns the name under which this write-ahead log's failures appear in the cluster's status. */
   private String work() {
     return "The write-ahead file in " + folder;
   }
 
+  /** Reports a failure of the write-ahead file, and backs off for a second before starting a new file. */
   private synchronized void failed(Throwable why) {
     failures.reportBriefly(work(), why);
     LOG.warn(
@@ -277,16 +279,23 @@ public final class WriteAheadLog implements LostWriteReplayer {
    */
   private void settleAll(Segment file, Set<SegmentLog> logs, boolean reusable) {
     List<SegmentLog> left = unsettled(logs);
-    Path settled = reusable && left.isEmpty() ? rename(file) : null;
-    if (reusable && !keepAsSpare(settled) && settled != null) {
-      delete(settled);
-    }
+    Path settled = null;
+if (reusable) {
+if (left.isEmpty()) { settled = rename(file); }
+boolean kept = keepAsSpare(settled);
+if (!kept && settled != null) { delete(settled); }
+}
     if (settled == null) {
       removeWhenSettled(file, left);
     }
   }
 
-  private synchronized boolean keepAsSpare(Path settled) {
+  /**
+   * Ends the settling of a file, and keeps the file for reuse. Returns false if {@link #erase} was called meanwhile, so that the caller must delete the file.
+   *
+   * @param settled the settled file, or null if it cannot be reused
+   */
+  private synchronized boolean keepAsSpare(@Nullable Path settled) {
     boolean kept = !erasing;
     spare = kept ? settled : null;
     settling = false;
@@ -297,7 +306,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
   /**
    * Renames a settled file so that it is not replayed. Returns the new path, or null on failure.
    */
-  private Path rename(Segment file) {
+  private @Nullable Path rename(Segment file) {
     Path settled = file.file.resolveSibling(file.file.getFileName() + WriteAheadReplay.SETTLED);
     try {
       DurableFiles.rename(file.file, settled);
@@ -310,6 +319,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     }
   }
 
+  /** Flushes the logs, and returns those whose flush failed and must be retried. A damaged log is not retried. */
   private static List<SegmentLog> unsettled(Iterable<SegmentLog> logs) {
     List<SegmentLog> left = new ArrayList<>();
     for (SegmentLog log : logs) {
@@ -328,6 +338,7 @@ public final class WriteAheadLog implements LostWriteReplayer {
     return left;
   }
 
+  /** Deletes a write-ahead file once the given logs have been flushed, retrying their flush every second. */
   private void removeWhenSettled(Segment file, List<SegmentLog> logs) {
     if (logs.isEmpty()) {
       unsettledFiles.remove(file.file);

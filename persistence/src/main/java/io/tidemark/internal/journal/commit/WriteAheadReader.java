@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.commit;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.segment.EntryCursor;
@@ -31,7 +32,7 @@ public final class WriteAheadReader {
    * One write, with the place in the segment where it belongs.
    *
    * @param folder name of the log's folder
-   * @param segment name of the segment file; empty when only the log is known
+   * @param segment name of the segment file
    * @param lastSequenceNr last sequence number in the data
    * @param position position in the segment
    * @param data the bytes; valid only until the visitor returns
@@ -49,36 +50,41 @@ public final class WriteAheadReader {
           record.payload());
     }
 
-    /** Returns the log and sequence number of the previous write, which each record repeats. */
-    private static Entry before(StoredEntry record) {
-      int slash = record.eventManifest().indexOf('/');
-      return new Entry(
-          record.eventManifest().substring(0, slash),
-          "",
-          Long.parseLong(record.eventManifest().substring(slash + 1)),
-          0,
-          null);
     }
-  }
 
+/**
+ * Identifies a write whose write-ahead record is unreadable.
+ *
+ * @param folderName the name of the log's folder
+ * @param lastSequenceNr the sequence number of the write's last entry
+ */
+public record LostWrite(String folderName, long lastSequenceNr) {
+/** Identifies the write before a record, whose log and sequence number the record repeats. */
+private static LostWrite preceding(StoredEntry record) {
+String previous = record.eventManifest();
+int slash = previous.indexOf('/');
+return new LostWrite(previous.substring(0, slash), Long.parseLong(previous.substring(slash + 1)));
+} }
+
+  /** Receives the writes of a write-ahead file in order, and the damage between them. */
   public interface Visitor {
+    /** Receives the next readable write. */
     void on(Entry entry) throws IOException;
 
     /**
-     * Reports that records from this position on were flushed but cannot be read.
+     * Handles records from this position on that were flushed but cannot be read.
      *
-     * @param entry identifies the affected log, without data, if only one record is unreadable;
-     *     null when the log is unknown
+     * @param lostWrite the affected write if only one record is unreadable, and otherwise null, because the affected logs are then unknown
      */
-    void damaged(Path file, long position, Entry entry) throws IOException;
+    void damaged(Path file, long position, @Nullable LostWrite lostWrite) throws IOException;
   }
 
   /** A missing record. It is damage only if a later record proves that it was flushed. */
-  private record Missing(long number, long position, Entry entry) {}
+  private record Missing(long number, long position, @Nullable LostWrite lostWrite) {}
 
   private WriteAheadReader() {}
 
-  /** The files of all writers, with each writer's files in order. */
+  /** Lists the write-ahead files of all writer threads, with each writer's files from oldest to newest. */
   public static List<Path> files(Path ahead) throws IOException {
     List<Path> files = new ArrayList<>();
     for (Path writer : DurableFiles.listFolders(ahead)) {
@@ -103,11 +109,11 @@ public final class WriteAheadReader {
         StoredEntry record = cursor.entry();
         long lost = cursor.previousSequenceNr() - last;
         if (lost > 0) {
-          missing.add(new Missing(last + 1, end, lost == 1 ? Entry.before(record) : null));
+          missing.add(new Missing(last + 1, end, lost == 1 ? LostWrite.preceding(record) : null));
         }
         while (!missing.isEmpty() && missing.peek().number <= cursor.durableSequenceNr()) {
           Missing damage = missing.poll();
-          visitor.damaged(file, damage.position, damage.entry);
+          visitor.damaged(file, damage.position, damage.lostWrite);
         }
         last = cursor.sequenceNr();
         visitor.on(Entry.of(record));

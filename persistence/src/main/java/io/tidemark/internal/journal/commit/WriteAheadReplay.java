@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.commit;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.journal.commit.WriteAheadReader.LostWrite;
 import io.tidemark.internal.journal.commit.WriteAheadReader.Entry;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.files.DurableFiles;
@@ -23,6 +25,7 @@ import org.slf4j.Logger;
  * <p>Replay is idempotent, because it writes the original bytes to their original positions.
  */
 public final class WriteAheadReplay implements WriteAheadReader.Visitor {
+  /** The suffix of a write-ahead file that needs no replay, because its logs have been flushed. */
   static final String SETTLED = ".settled";
 
   private static final Logger LOG = EscapingLogger.of(WriteAheadReplay.class);
@@ -33,10 +36,11 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
   /** Whether each segment that a record names still exists. */
   private final Map<Path, Boolean> segments = new HashMap<>();
 
-  /** The last entry that could not be replayed, by log folder. */
+  /** The highest sequence number that could not be replayed, by log folder. */
   private final Map<Path, Long> lost = new HashMap<>();
 
   private long bytes;
+  /** Whether the affected log is known for all damage that was found so far. */
   private boolean complete = true;
 
   private WriteAheadReplay(Path journal, FileHandlePool files) {
@@ -87,7 +91,7 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
    * Replays the files for one log. The caller makes sure that no other thread writes to that log.
    */
   static void one(Path folder, List<Path> ahead, FileHandlePool files) throws IOException {
-    WriteAheadReplay replay = new WriteAheadReplay(folder.getParent(), files);
+    WriteAheadReplay replay = new WriteAheadReplay(DurableFiles.parentOf(folder), files);
     String folderName = folder.getFileName().toString();
     for (Path file : ahead) {
       WriteAheadReader.read(
@@ -101,9 +105,7 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
             }
 
             @Override
-            public void damaged(Path of, long position, Entry entry) {
-              if (entry != null && entry.folder().equals(folderName)) {
-                replay.damaged(of, position, entry);
+            public void damaged(Path damagedFile, long position, @Nullable LostWrite lostWrite) { if (lostWrite != null && lostWrite.folderName().equals(folderName)) { replay.damaged(damagedFile, position, lostWrite);
               }
             }
           });
@@ -125,44 +127,25 @@ public final class WriteAheadReplay implements WriteAheadReader.Visitor {
       return;
     }
     bytes += entry.data().remaining();
-    files.use(
-        segment,
-        Access.WRITE,
-        channel -> {
-          DurableFiles.writeFully(channel, entry.data(), entry.position());
-          return null;
-        });
+    files.run(segment, Access.WRITE, channel -> DurableFiles.writeFully(channel, entry.data(), entry.position()));
   }
 
   @Override
-  public void damaged(Path file, long position, Entry entry) {
-    LOG.error(
-        "Write-ahead file {} is damaged at position {}: {}",
-        file,
-        position,
-        entry == null
-            ? "any log may have lost its last entries"
-            : "log folder "
-                + entry.folder()
-                + " has lost entries, unless its segments have all entries up to sequence number "
-                + entry.lastSequenceNr());
-    if (entry == null) {
-      complete = false;
-    } else {
-      lost.merge(journal.resolve(entry.folder()), entry.lastSequenceNr(), Math::max);
-    }
-  }
+  public void damaged(Path file, long position, @Nullable LostWrite lostWrite) {
+LOG.error("Write-ahead file {} is damaged at position {}: {}", file, position, describeLoss(lostWrite));
+if (lostWrite == null) { complete = false; } else { lost.merge(journal.resolve(lostWrite.folderName()), lostWrite.lastSequenceNr(), Math::max); }
+}
 
+private static String describeLoss(@Nullable LostWrite lostWrite) {
+if (lostWrite == null) { return "any log may have lost its last entries"; }
+return "log folder " + lostWrite.folderName() + " has lost entries, unless its segments have all entries up to sequence number " + lostWrite.lastSequenceNr();
+}
+
+  /** Flushes the segments that the replay has written to. Writes that could not be replayed are recorded in their logs' checkpoints, so that recovery notices if they are missing. */
   private void force() throws IOException {
     for (Map.Entry<Path, Boolean> segment : segments.entrySet()) {
       if (segment.getValue()) {
-        files.use(
-            segment.getKey(),
-            Access.WRITE,
-            channel -> {
-              channel.force(true);
-              return null;
-            });
+        files.run(segment.getKey(), Access.WRITE, channel -> channel.force(true));
       }
     }
     for (Map.Entry<Path, Long> claim : lost.entrySet()) {

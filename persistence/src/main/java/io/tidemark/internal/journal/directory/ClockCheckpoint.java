@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.directory;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,8 +20,8 @@ public record ClockCheckpoint(long trustedTimeMs, long pausedMs) {
   /** Stands in for an unreadable checkpoint. Any current time then counts as a jump. */
   public static final ClockCheckpoint UNKNOWN = new ClockCheckpoint(0, 0);
 
-  private static final long TIME_STEP_MS = 600_000;
-  private static final long PAUSE_STEP_MS = 10_000;
+  private static final long TIME_STEP_MS = MINUTES.toMillis(10);
+  private static final long PAUSE_STEP_MS = SECONDS.toMillis(10);
 
   /** Returns whether this checkpoint differs enough from the stored one to be worth a write. */
   public boolean supersedes(ClockCheckpoint stored) {
@@ -32,6 +34,7 @@ public record ClockCheckpoint(long trustedTimeMs, long pausedMs) {
         + (pausedMs == 0 ? "" : " " + Duration.ofMillis(pausedMs));
   }
 
+  /** Parses the output of {@link #format}, or returns {@link #UNKNOWN} if the text is damaged. */
   static ClockCheckpoint parse(String text) {
     String[] fields = text.split(" ", 2);
     try {

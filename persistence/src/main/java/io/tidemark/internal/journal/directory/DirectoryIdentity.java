@@ -122,7 +122,7 @@ public record DirectoryIdentity(
     return joined;
   }
 
-  /** Writes the identity with this ID and generation. */
+  /** Stores and returns a copy of this identity with the given directory ID and quorum generation. */
   DirectoryIdentity with(Path directory, UUID id, long newGeneration) throws IOException {
     DirectoryIdentity next =
         new DirectoryIdentity(
@@ -131,6 +131,7 @@ public record DirectoryIdentity(
     return next;
   }
 
+  /** Stores and returns a copy of this identity that names a forced quorum recovery which this node must not join. */
   DirectoryIdentity refusing(Path directory, long refused) throws IOException {
     var next =
         new DirectoryIdentity(
@@ -139,7 +140,7 @@ public record DirectoryIdentity(
     return next;
   }
 
-  /** Writes a new identity that assigns the directory to another cluster. */
+  /** Stores and returns a new identity that assigns the directory to another cluster. */
   DirectoryIdentity forked(Path directory, UUID id, UUID cluster, long newGeneration)
       throws IOException {
     var next =
@@ -149,7 +150,7 @@ public record DirectoryIdentity(
     return next;
   }
 
-  /** Writes the identity with this level. */
+  /** Stores and returns a copy of this identity with the given feature level. */
   DirectoryIdentity with(Path directory, FeatureLevel newLevel) throws IOException {
     DirectoryIdentity next =
         new DirectoryIdentity(
@@ -180,7 +181,7 @@ public record DirectoryIdentity(
   }
 
   /**
-   * Says why this build does not support the directory's feature level; empty if it does.
+   * Returns an error message if this release does not support the directory's feature level, and otherwise empty.
    *
    * @throws StorageException when this build does not support its format, or it cannot be read
    */
@@ -194,6 +195,7 @@ public record DirectoryIdentity(
         .map(misfit -> misfit + ". No file was changed.");
   }
 
+  /** Reads the file and verifies its format version and checksum, but not its feature level. */
   private static DirectoryIdentity parse(Path directory) throws IOException {
     Path file = directory.resolve(META);
     Properties meta = new Properties();
@@ -302,6 +304,7 @@ public record DirectoryIdentity(
     }
   }
 
+  /** Creates the exception for a property that is missing or invalid. */
   private static StorageException unreadable(Path file, String key) {
     return new StorageException(
         file + " has no valid " + key + ". Restore this file from a backup of the directory.");

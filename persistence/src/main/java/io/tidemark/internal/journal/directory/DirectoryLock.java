@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.directory;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.text.EscapingLogger;
@@ -43,7 +44,7 @@ public final class DirectoryLock implements AutoCloseable {
    * The lock file's file key, which reveals that the file has been replaced; null if the file
    * system has no such keys.
    */
-  private final Object key;
+  private final @Nullable Object key;
 
   private DirectoryLock(Path directory, FileChannel channel) throws IOException {
     this.directory = directory;
@@ -52,6 +53,8 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
+   * Locks a storage directory for exclusive use, without waiting.
+   *
    * @param directory must exist
    * @throws StorageException when another process or ActorSystem holds it
    */
@@ -63,7 +66,7 @@ public final class DirectoryLock implements AutoCloseable {
     FileChannel channel = null;
     try {
       channel = DurableFiles.openOrCreate(directory.resolve(FILE));
-      if (!tryLock(channel, false)) {
+      if (!tryLock(channel, /* shared= */ false)) {
         throw inUse(directory);
       }
       return new DirectoryLock(real, channel);
@@ -86,7 +89,7 @@ public final class DirectoryLock implements AutoCloseable {
       return true;
     }
     try (FileChannel channel = FileChannel.open(real.resolve(FILE))) {
-      return !tryLock(channel, true);
+      return !tryLock(channel, /* shared= */ true);
     } finally {
       HELD_HERE.remove(real);
     }
@@ -110,16 +113,17 @@ public final class DirectoryLock implements AutoCloseable {
             + " node its own directory (tidemark.storage.directory).");
   }
 
-  private static Object keyOf(Path file) throws IOException {
+  /** Returns the file system's identifier for a file, such as its inode, or null if there is none. */
+  private static @Nullable Object keyOf(Path file) throws IOException {
     return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  /** The real path of the locked directory. */
+  /** Returns the path of the locked directory, with symbolic links resolved. */
   Path directory() {
     return directory;
   }
 
-  /** The text that the last process stored; empty if there is none. */
+  /** Reads the text in the lock file, which is empty if no process has stored any. */
   String read() throws IOException {
     ByteBuffer content = ByteBuffer.allocate(MAX_BYTES);
     DurableFiles.readFully(channel, content, 0);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.directory;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.text.EscapingLogger;
@@ -54,9 +55,12 @@ public final class DiskSpaceMonitor {
   private boolean warned;
   private volatile long freeBytes;
   private volatile int usedPercent;
-  private volatile String refusal;
+  /** The error message for producers, or null while there is enough space. */
+  private volatile @Nullable String refusal;
 
   /**
+   * Creates a monitor, and takes the first measurement.
+   *
    * @param minFreeBytes bytes that producers must leave free; less on a small disk
    * @param background creates the reserve file
    */
@@ -111,10 +115,12 @@ public final class DiskSpaceMonitor {
     }
   }
 
+  /** Returns whether space is scarce enough to need the reserve file, while twice its size is still free. */
   private boolean isWorthReserving(long free) {
     return free >= 2 * reserved && free <= Math.max(SCARCE * reserved, total / SCARCE_SHARE);
   }
 
+  /** Starts to write the reserve file in the background, unless that is in progress. The first call also warns that the disk is nearly full. */
   private synchronized void createReserve(long free) {
     if (!warned) {
       warned = true;
@@ -149,7 +155,8 @@ public final class DiskSpaceMonitor {
         .formatted(Math.max(0, left) / MIB, total / MIB, directory, minFreeBytes / MIB);
   }
 
-  private void report(String next) {
+  /** Sets the error message for producers, or clears it if the argument is null. Logs when the node starts or stops rejecting records. */
+  private void report(@Nullable String next) {
     String before = refusal;
     refusal = next;
     if (before == null && next != null) {
@@ -159,8 +166,8 @@ public final class DiskSpaceMonitor {
     }
   }
 
-  /** Why producers are rejected; null while there is enough space. */
-  public String refusal() {
+  /** Returns the error message with which to reject producers' records, or null while there is enough space. */
+  public @Nullable String refusal() {
     return refusal;
   }
 

@@ -37,10 +37,12 @@ record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
     lossy = Set.copyOf(lossy);
   }
 
+  /** Returns a copy that lists the journal plugin as acknowledging writes before flushing them. */
   LastRunState withUnflushed(String journal) {
     return new LastRunState(bootId, with(unflushed, Set.of(journal)), lossy);
   }
 
+  /** Returns a copy that lists the journal plugins as possibly having lost writes. */
   LastRunState withLossy(Set<String> journals) {
     return new LastRunState(bootId, unflushed, with(lossy, journals));
   }
@@ -60,7 +62,7 @@ record LastRunState(String bootId, Set<String> unflushed, Set<String> lossy) {
     return ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Returns empty when the text is damaged. */
+  /** Parses the content of a lock file, or returns empty if its checksum is missing or wrong. */
   static Optional<LastRunState> decode(String text) {
     // The file is overwritten in place, so the rest of an older text may follow the checksum.
     int end = text.indexOf("\n" + CHECKSUM) + 1;

@@ -33,12 +33,12 @@ public final class LogFolderManifest {
 
   /** Adds the folder of a new log. */
   public static synchronized void add(Path folder) throws IOException {
-    append(folder, "", false);
+    append(folder, "", /* flush= */ false);
   }
 
   /** Records that the log may lack entries, even if a later flush succeeds. Flushes the file. */
   public static synchronized void suspect(Path folder) throws IOException {
-    append(folder, SUSPECT, true);
+    append(folder, SUSPECT, /* flush= */ true);
   }
 
   private static void append(Path folder, String mark, boolean forced) throws IOException {
@@ -98,6 +98,7 @@ public final class LogFolderManifest {
     return List.copyOf(known);
   }
 
+  /** Returns the folder name in a line of the file, without any leading {@code !}. */
   static String folderIn(String line) {
     return line.startsWith(SUSPECT) ? line.substring(SUSPECT.length()) : line;
   }

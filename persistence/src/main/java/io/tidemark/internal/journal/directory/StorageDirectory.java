@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.directory;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.LogFolderNames;
@@ -86,6 +87,7 @@ public final class StorageDirectory implements AutoCloseable {
     return open(path, brokerId, kernelBootId());
   }
 
+  /** Opens and locks the directory as if the kernel had the given boot ID, which lets tests simulate a reboot. An empty ID means that it is unknown. */
   public static StorageDirectory open(Path path, OptionalInt brokerId, String bootId) {
     DirectoryLock lock = null;
     try {
@@ -110,6 +112,7 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
+  /** Determines how the previous run ended, and then records on disk that a new run has begun. */
   private static StorageDirectory open(
       DirectoryLock lock, DirectoryIdentity identity, String bootId) throws IOException {
     Path path = lock.directory();
@@ -126,7 +129,7 @@ public final class StorageDirectory implements AutoCloseable {
         runState);
   }
 
-  /** Returns the last recorded checkpoint of the clock, which a new directory lacks. */
+  /** Reads the wall-clock time that the node recorded last, which is used to detect a clock jump across a restart. Returns empty if none was recorded. */
   public Optional<ClockCheckpoint> recordedTime() {
     Path file = path.resolve(CLOCK);
     try {
@@ -138,17 +141,15 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Records the time for {@link #recordedTime}. File modification times cannot be used instead,
-   * because a wrong clock sets them, too.
-   */
+  /** Stores the wall-clock time, so that the next start can detect a clock jump. File modification times cannot be used instead, because a wrong clock sets them, too. */
   public synchronized void recordTime(ClockCheckpoint checkpoint) throws IOException {
     if (open) {
       DurableFiles.replace(path.resolve(CLOCK), StandardCharsets.UTF_8.encode(checkpoint.format()));
     }
   }
 
-  private static void release(DirectoryLock lock, StorageException reason) {
+  /** Releases the lock, if it was acquired, after opening the directory has failed. */
+  private static void release(@Nullable DirectoryLock lock, StorageException reason) {
     try {
       if (lock != null) {
         lock.close();
@@ -172,6 +173,7 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
+  /** Determines how the previous run ended, from the marker file of a clean shutdown and the kernel's boot ID in the lock file. */
   private static StartCondition lastShutdownKind(Path path, String bootId, String lockFile)
       throws IOException {
     if (DurableFiles.exists(path.resolve(CLEAN_MARKER))) {
@@ -187,10 +189,7 @@ public final class StorageDirectory implements AutoCloseable {
     return same && !bootId.isEmpty() ? StartCondition.SAME_BOOT : StartCondition.UNCLEAN;
   }
 
-  /**
-   * Carries possible losses over from the last run, until {@link #acceptStart} confirms that they
-   * have been reported.
-   */
+  /** Returns the state to store in the lock file for this run. It carries possible losses of writes over from the last run, until {@link #acceptStart} confirms that they have been reported. */
   private static LastRunState nextRunState(
       StartCondition lastShutdown, String bootId, String lockFile) {
     String boot = bootId.isEmpty() ? LastRunState.UNKNOWN : bootId;
@@ -208,6 +207,7 @@ public final class StorageDirectory implements AutoCloseable {
     return lastShutdown == StartCondition.UNCLEAN ? next.withLossy(last.unflushed()) : next;
   }
 
+  /** Returns the ID that Linux generates at each boot, or an empty string on other systems. */
   private static String kernelBootId() {
     try {
       return Files.readString(KERNEL_BOOT_ID).trim();
@@ -220,12 +220,12 @@ public final class StorageDirectory implements AutoCloseable {
     return path;
   }
 
-  /** A random ID, created with the directory. A different ID means a different disk. */
+  /** Returns the directory's random ID. The cluster treats a different ID as a different disk. */
   public UUID directoryId() {
     return identity().directoryId();
   }
 
-  /** The directory's ID, and its broker and cluster if they are known. */
+  /** Returns the directory's ID, together with its broker and cluster if they are known. */
   public DirectoryIdentity identity() {
     return identity;
   }
@@ -241,7 +241,7 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  /** Records a generation of the controller quorum, unless the directory has a higher one. */
+  /** Records the controller quorum's generation, which increases with each forced recovery of the quorum, unless the directory has a higher one. */
   public synchronized void recordGeneration(long generation) throws IOException {
     if (open && generation > identity.generation()) {
       identity = identity.with(path, identity.directoryId(), generation);
@@ -278,6 +278,7 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
+  /** Returns how the directory's previous use ended, for example with a clean shutdown. */
   public StartCondition start() {
     return start;
   }
@@ -322,7 +323,7 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /**
-   * The persistence IDs whose logs may lack acknowledged entries. Either their folder was removed
+   * Returns the persistence IDs whose logs may lack acknowledged entries. Either their folder was removed
    * since an earlier start, or the disk failed to store some entries.
    */
   public List<String> missingLogs() {
@@ -351,12 +352,11 @@ public final class StorageDirectory implements AutoCloseable {
     return path.resolve(JOURNAL);
   }
 
-  /** The folder of the write-ahead files. */
   public Path ahead() {
     return path.resolve(AHEAD);
   }
 
-  /** The folder of damaged logs, which stay there until other replicas have restored them. */
+  /** Returns the folder in which damaged logs stay until other replicas have restored them. */
   public Path quarantine() {
     return path.resolve(QUARANTINE);
   }

@@ -32,13 +32,17 @@ import java.util.Set;
 public final class DurableFiles {
   private DurableFiles() {}
 
+  /** Returns the attributes that give a new file POSIX permissions such as {@code rw-------}, or none if its file system does not support them. */
   public static FileAttribute<?>[] permissions(Path path, String posix) {
-    return path.getFileSystem().supportedFileAttributeViews().contains("posix")
-        ? new FileAttribute<?>[] {
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix))
-        }
-        : new FileAttribute<?>[0];
-  }
+    if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) { return new FileAttribute<?>[0]; }
+return new FileAttribute<?>[] { PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(posix)) }; }
+
+/** Returns the parent of a path that is known to have one, such as a file in the storage directory. */
+public static Path parentOf(Path path) {
+Path parent = path.getParent();
+if (parent == null) { throw new IllegalArgumentException(path + " has no parent directory"); }
+return parent;
+}
 
   /**
    * Creates the directory and its missing parents with mode 0700, and flushes their entries. If the
@@ -106,16 +110,14 @@ public final class DurableFiles {
     }
   }
 
-  /** The directory's content without {@link StrayFiles}, sorted; empty if it does not exist. */
+  /** Lists a directory in sorted order, without hidden files and others that file managers leave behind ({@link StrayFiles}). The list is empty if the directory does not exist. */
   public static List<Path> list(Path directory) throws IOException {
     return listAll(directory).stream()
         .filter(it -> !StrayFiles.isStray(it.getFileName().toString()))
         .toList();
   }
 
-  /**
-   * The subdirectories that are not hidden, sorted. Fails if the type of an entry cannot be read.
-   */
+  /** Lists the subdirectories that are not hidden, in sorted order. Fails if the type of an entry cannot be read. */
   public static List<Path> listFolders(Path directory) throws IOException {
     List<Path> folders = new ArrayList<>();
     for (Path entry : listAll(directory)) {
@@ -131,7 +133,7 @@ public final class DurableFiles {
     return folders;
   }
 
-  /** Like {@link #list}, but includes stray files. */
+  /** Lists a directory in sorted order, including hidden files. The list is empty if the directory does not exist. */
   public static List<Path> listAll(Path directory) throws IOException {
     List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
@@ -171,7 +173,7 @@ public final class DurableFiles {
     }
   }
 
-  /** Deletes an unfinished file, which would otherwise use space on a full disk. */
+  /** Deletes a file whose write has failed, because it would waste space on a full disk. If the deletion fails too, its exception is added to {@code failure} as suppressed. */
   public static void discard(Path unfinished, IOException failure) {
     try {
       Files.deleteIfExists(unfinished);
@@ -180,7 +182,7 @@ public final class DurableFiles {
     }
   }
 
-  /** The temporary file for the next content. It is never read if a crash leaves it behind. */
+  /** Returns the temporary path at which a file's new content is written before it is renamed into place. Such a file is never read if a crash leaves it behind. */
   public static Path next(Path file) {
     return file.resolveSibling(file.getFileName() + ".next");
   }
@@ -198,9 +200,10 @@ public final class DurableFiles {
     }
   }
 
+  /** Renames a file atomically, and flushes the target directory so that the rename survives a power loss. */
   public static void moveIntoPlace(Path from, Path to) throws IOException {
     rename(from, to);
-    forceDirectory(to.toAbsolutePath().getParent());
+    forceDirectory(parentOf(to.toAbsolutePath()));
   }
 
   /**
@@ -225,14 +228,12 @@ public final class DurableFiles {
     }
   }
 
-  /** Reads a whole file. */
+  /** Reads a whole file, and reports a disk error as an {@link UnreadableFileException}. */
   public static byte[] read(Path file) throws IOException {
     return UnreadableFileException.reading(file, 0, () -> readAllBytes(file));
   }
 
-  /**
-   * Like {@link Files#readAllBytes}, which would take as much direct memory as the file is long.
-   */
+  /** Reads a whole file. Unlike {@link Files#readAllBytes}, it does not need as much direct memory as the file is long. */
   public static byte[] readAllBytes(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(channel.size()));

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.files;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
@@ -30,11 +31,20 @@ public final class FileHandlePool implements AutoCloseable {
     WRITE
   }
 
+  /** Computes a result from a pooled channel, which it must neither close nor keep. */
   public interface Action<T> {
     T on(FileChannel channel) throws IOException;
   }
 
-  public interface Opening<T> {
+  /** An action without a result. It extends {@link Action} so that a write allocates no adapter. */
+public interface VoidAction extends Action<Boolean> {
+void run(FileChannel channel) throws IOException;
+
+@Override default Boolean on(FileChannel channel) throws IOException { run(channel); return true; }
+}
+
+/** Computes a result from files that it opens itself. */
+public interface Opening<T> {
     T run() throws IOException;
   }
 
@@ -56,10 +66,11 @@ public final class FileHandlePool implements AutoCloseable {
   private final int configuredLimit;
   private int limit;
   private long raiseAtNanos;
-  private final Map<Key, Handle> handles = new LinkedHashMap<>(64, 0.75f, true);
+  private final Map<Key, Handle> handles = new LinkedHashMap<>(64, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
   private final Set<Path> unpooledFolders = ConcurrentHashMap.newKeySet();
-  private volatile IOException unusable;
+  /** The reason why all file access fails, or null while the pool is usable. */
+  private volatile @Nullable IOException unusable;
 
   public FileHandlePool(int limit) {
     this.configuredLimit = limit;
@@ -76,7 +87,9 @@ public final class FileHandlePool implements AutoCloseable {
   }
 
   /**
-   * @throws IOException when file access is blocked
+   * Checks that file access is still allowed.
+   *
+   * @throws IOException if {@link #markUnusable} has been called
    */
   public void check() throws IOException {
     IOException cause = unusable;
@@ -114,6 +127,7 @@ public final class FileHandlePool implements AutoCloseable {
     raiseAtNanos = System.nanoTime() + REDUCED_LIMIT_NANOS;
   }
 
+  /** Doubles a lowered limit, at most once a minute, until it is back at the configured value. */
   private void raiseLimit() {
     if (limit < configuredLimit && System.nanoTime() - raiseAtNanos > 0) {
       limit = Math.min(configuredLimit, limit * 2);
@@ -133,6 +147,7 @@ public final class FileHandlePool implements AutoCloseable {
         retire(key, handle);
         throw e;
       } catch (ClosedChannelException e) {
+// An interrupt of another thread may have closed the shared channel, so a read retries once.
         retire(key, handle);
         if (!retry) {
           throw e;
@@ -143,7 +158,11 @@ public final class FileHandlePool implements AutoCloseable {
     }
   }
 
-  private synchronized Handle acquire(Key key) throws IOException {
+  /** Runs an action without a result on the file's channel, which stays open until it returns. */
+public void run(Path file, Access access, VoidAction action) throws IOException { use(file, access, action); }
+
+/** Returns a handle for the file, opening it if necessary. The caller must release the handle. */
+private synchronized Handle acquire(Key key) throws IOException {
     Handle handle = handles.get(key);
     if (handle == null) {
       handle = new Handle(opening(() -> open(key)));
@@ -164,7 +183,7 @@ public final class FileHandlePool implements AutoCloseable {
         : FileChannel.open(key.file, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
-  /** Returns whether any handle was closed. */
+  /** Closes unused handles, least recently used first, until the pool has shrunk to the given size. Returns whether any handle was closed. */
   private synchronized boolean closeUnusedAbove(int kept) throws IOException {
     boolean closed = false;
     Iterator<Handle> oldestFirst = handles.values().iterator();
@@ -190,6 +209,7 @@ public final class FileHandlePool implements AutoCloseable {
     }
   }
 
+  /** Removes a handle from the pool, so that its last user closes it. */
   private synchronized void retire(Key key, Handle handle) {
     handle.retired = true;
     handles.remove(key, handle);
@@ -208,7 +228,7 @@ public final class FileHandlePool implements AutoCloseable {
     }
   }
 
-  /** Like {@link #forget}, for all files of a folder that was moved or deleted. */
+  /** Closes the handles of all files in a moved or deleted folder, as soon as nobody uses them. */
   public void forgetAllIn(Path folder) throws IOException {
     for (Path file : filesIn(folder)) {
       forget(file);
@@ -234,7 +254,7 @@ public final class FileHandlePool implements AutoCloseable {
    * Removes a handle from the pool, and returns it for the caller to close. Returns null if there
    * is no handle, or if its last user will close it.
    */
-  private synchronized Handle takeUnused(Key key) {
+  private synchronized @Nullable Handle takeUnused(Key key) {
     Handle handle = handles.get(key);
     if (handle == null) {
       return null;

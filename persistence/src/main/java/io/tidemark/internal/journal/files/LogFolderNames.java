@@ -45,7 +45,7 @@ public final class LogFolderNames {
     for (int i = 0; i < utf8.length; i++) {
       char c = (char) (utf8[i] & 0xff);
       // Windows drops a trailing dot, so "a." would share the folder of "a".
-      boolean isSpecial = i == 0 && isReserved(persistenceId) || i == utf8.length - 1 && c == '.';
+      boolean isSpecial = (i == 0 && isReserved(persistenceId)) || (i == utf8.length - 1 && c == '.');
       if (isPlain(c) && !isSpecial) {
         name.append(c);
       } else {
@@ -73,7 +73,7 @@ public final class LogFolderNames {
   }
 
   private static boolean isPlain(char c) {
-    return c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || "-_.~".indexOf(c) >= 0;
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || "-_.~".indexOf(c) >= 0;
   }
 
   private static String sha256(byte[] bytes) {
@@ -84,12 +84,14 @@ public final class LogFolderNames {
     }
   }
 
-  /** Creates the ID's folder in the parent, with the file that stores a long ID. */
+  /** Creates a persistence ID's folder durably. If the folder's name is a hash, also stores the ID in a file inside it. */
   public static void create(Path folder, String persistenceId) throws IOException {
-    create(folder, persistenceId, true);
+    create(folder, persistenceId, /* flush= */ true);
   }
 
   /**
+   * Creates a persistence ID's folder. If the folder's name is a hash, also stores the ID in a file inside it.
+   *
    * @param forced whether to flush the folder before returning; if false, the parent must exist,
    *     and the caller flushes it
    */
@@ -106,7 +108,7 @@ public final class LogFolderNames {
     }
   }
 
-  /** The persistence IDs that have a folder in the parent; empty when the parent does not exist. */
+  /** Lists the persistence IDs that have a folder in the parent, or none if the parent does not exist. */
   public static List<String> list(Path parent) throws IOException {
     List<String> ids = new ArrayList<>();
     for (Path folder : DurableFiles.listFolders(parent)) {
@@ -115,7 +117,7 @@ public final class LogFolderNames {
     return ids;
   }
 
-  /** Returns the folder's ID; empty for a foreign folder, or one whose creation was interrupted. */
+  /** Returns the folder's persistence ID, or empty if the journal did not create the folder or was interrupted while doing so. */
   private static Optional<String> idOf(Path folder) throws IOException {
     String name = folder.getFileName().toString();
     String id;

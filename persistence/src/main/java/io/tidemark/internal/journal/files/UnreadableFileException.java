@@ -46,7 +46,7 @@ public final class UnreadableFileException extends IOException implements LogDam
     return file;
   }
 
-  /** Where the failed read began, in bytes. */
+  /** Returns the byte position at which the failed read began. */
   public long position() {
     return position;
   }

@@ -40,6 +40,8 @@ public final class BackgroundDeleter {
   private boolean failing;
 
   /**
+   * Creates a deleter that runs all its file operations on the given executor.
+   *
    * @param background must have a single thread
    */
   public BackgroundDeleter(ScheduledExecutorService background, BackgroundFailures failures) {
@@ -47,7 +49,7 @@ public final class BackgroundDeleter {
     this.background = background;
   }
 
-  /** Completes when the entries are deleted and their disk space is free. */
+  /** Deletes a log's entries up to and including the sequence number. The result completes when the segment files that held only those entries have been removed. */
   public CompletionStage<Void> delete(SegmentLog log, long toSequenceNr) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     run(0, done, () -> deleteTo(log, toSequenceNr, done));
@@ -74,6 +76,7 @@ public final class BackgroundDeleter {
         });
   }
 
+  /** Deletes the last path of a folder's listing, in which files follow their parent directories. Returns false if no path is left. */
   private static boolean removeLast(Deque<Path> files) throws IOException {
     if (files.isEmpty()) {
       return false;
@@ -90,10 +93,11 @@ public final class BackgroundDeleter {
   }
 
   private interface Removal {
-    /** Returns whether there was a file to remove. */
+    /** Removes one file, or returns false if none is left. */
     boolean next() throws IOException;
   }
 
+  /** Schedules a step of a deletion, and retries it every second after an I/O error. A damaged log or any other exception fails {@code done} instead. */
   private void run(long inNanos, CompletableFuture<Void> done, DiskOperation step) {
     try {
       background.schedule(
@@ -115,7 +119,7 @@ public final class BackgroundDeleter {
     }
   }
 
-  /** Logs only the first failure until a deletion succeeds. */
+  /** Reports a failed deletion in the cluster's status. Only the first failure is logged, until a deletion succeeds again. */
   private void logFailure(IOException failure) {
     if (!failing) {
       LOG.warn(
@@ -126,6 +130,7 @@ public final class BackgroundDeleter {
     failures.reportBriefly("The deletion of files", failure);
   }
 
+  /** Removes the remaining files one at a time, with a pause after each, and then completes {@code done}. */
   private void removeNext(Removal files, CompletableFuture<Void> done) throws IOException {
     long began = System.nanoTime();
     if (began - pausedUntilNanos < 0) {

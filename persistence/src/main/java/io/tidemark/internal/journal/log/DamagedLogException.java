@@ -21,7 +21,7 @@ public final class DamagedLogException extends IOException implements LogDamage 
 
   DamagedLogException(
       String persistenceId, Path file, long position, long sequenceNr, String what) {
-    this(persistenceId, file, position, sequenceNr, what, false);
+    this(persistenceId, file, position, sequenceNr, what, /* fileMissing= */ false);
   }
 
   private DamagedLogException(
@@ -53,7 +53,7 @@ public final class DamagedLogException extends IOException implements LogDamage 
 
   static DamagedLogException missing(String persistenceId, Segment segment) {
     return new DamagedLogException(
-        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), "missing file", true);
+        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), "missing file", /* fileMissing= */ true);
   }
 
   public String what() {
@@ -64,12 +64,12 @@ public final class DamagedLogException extends IOException implements LogDamage 
     return file;
   }
 
-  /** Position of the first unreadable entry in the file, in bytes. */
+  /** Returns the byte position of the first unreadable entry in the file. */
   public long position() {
     return position;
   }
 
-  /** The first unreadable sequence number. */
+  /** Returns the first unreadable sequence number. */
   public long sequenceNr() {
     return sequenceNr;
   }

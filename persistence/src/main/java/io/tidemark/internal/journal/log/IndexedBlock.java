@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.log;
 
+import io.tidemark.internal.record.RecordSlice;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.segment.EntryCursor;
 import io.tidemark.internal.journal.segment.IndexFile;
 import io.tidemark.internal.journal.segment.IndexRow;
@@ -21,8 +23,8 @@ import java.nio.ByteBuffer;
  */
 record IndexedBlock(Segment segment, IndexRow row) {
 
-  /** Returns null if no index has a row at or before the offset. */
-  static IndexedBlock find(LogView log, OffsetSearch search) {
+  /** Looks up the block that should contain the searched offset in the segments' indexes. Returns null if no index has a row at or before that offset. */
+  static @Nullable IndexedBlock find(LogView log, OffsetSearch search) {
     IndexedBlock found = null;
     for (var entry = log.segments().floorEntry(search.from());
         entry != null && entry.getKey() < search.until();
@@ -38,11 +40,12 @@ record IndexedBlock(Segment segment, IndexRow row) {
     return found;
   }
 
-  /** Returns null if the block is unreadable, or does not have the batch. */
-  RecordBatch read(OffsetSearch search) {
+  /** Reads the batch with the searched offset. Returns null if the block is unreadable or does not contain that batch. */
+  @Nullable RecordBatch read(OffsetSearch search) {
     ByteBuffer buffer = ByteBuffer.allocate(row.length());
     try {
-      return row.slice() == null ? readEntries(search, buffer) : readSlice(search, buffer);
+      RecordSlice slice = row.slice();
+return slice == null ? readEntries(search, buffer) : readSlice(slice, search, buffer);
     } catch (IOException e) {
       // Compaction or a repair may have replaced the file. If the file is really unreadable, the
       // caller's slower fallback read reports the error.
@@ -50,13 +53,15 @@ record IndexedBlock(Segment segment, IndexRow row) {
     }
   }
 
-  private RecordBatch readSlice(OffsetSearch search, ByteBuffer buffer) throws IOException {
-    segment.read(buffer, row.position() + row.slice().position());
-    RecordBatch batch = row.slice().batchAt(buffer.flip(), search.offset());
+  /** Reads a block that is a part of one large journal entry. Returns the records around the searched offset as a batch, or null if they are damaged or no longer part of the log. */
+  private @Nullable RecordBatch readSlice(RecordSlice slice,OffsetSearch search, ByteBuffer buffer) throws IOException {
+    segment.read(buffer, row.position() + slice.position());
+    RecordBatch batch = slice.batchAt(buffer.flip(), search.offset());
     return batch != null && search.matches(row.sequenceNr(), batch, row.cleaned()) ? batch : null;
   }
 
-  private RecordBatch readEntries(OffsetSearch search, ByteBuffer buffer) throws IOException {
+  /** Reads a block that consists of whole journal entries. Returns the batch with the searched offset, or null if none of them has it. */
+  private @Nullable RecordBatch readEntries(OffsetSearch search, ByteBuffer buffer) throws IOException {
     var cursor = new EntryCursor(segment, row.position(), row.position() + row.length(), buffer);
     while (cursor.advance()) {
       ByteBuffer event = cursor.payload();

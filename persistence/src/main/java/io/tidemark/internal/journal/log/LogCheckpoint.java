@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.segment.Segment;
 import io.tidemark.internal.journal.segment.SegmentHeader;
@@ -27,7 +28,8 @@ import java.util.zip.CRC32C;
  * @param salt the random number that identifies that segment
  */
 public record LogCheckpoint(long deleted, long durable, long position, int salt) {
-  public static final LogCheckpoint NONE = new LogCheckpoint(0, 0, 0, 0);
+  /** The checkpoint of a log that has no checkpoint file. */
+  public static final LogCheckpoint NONE = new LogCheckpoint(/* deletedSequenceNr= */ 0, /* durableSequenceNr= */ 0, /* position= */ 0, /* salt= */ 0);
   public static final String FILE = "marks";
   private static final int MAGIC = 0x544d4d4b;
   private static final int VERSION = 1;
@@ -36,6 +38,11 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
   /** A larger file is damaged, whichever release has written it, and is not read into memory. */
   private static final int MAX_SIZE = 4_096;
 
+  /**
+   * Reads the checkpoint in a log's folder, or returns {@link #NONE} if there is none.
+   *
+   * @throws DamagedLogException if the file is corrupt
+   */
   public static LogCheckpoint read(String persistenceId, Path folder) throws IOException {
     Path file = folder.resolve(FILE);
     if (!DurableFiles.exists(file)) {
@@ -57,11 +64,11 @@ public record LogCheckpoint(long deleted, long durable, long position, int salt)
   }
 
   /**
-   * The checkpoint of a log that is completely flushed.
+   * Creates a checkpoint at the current end of a log. The log must be flushed before the checkpoint is stored.
    *
    * @param last the log's last segment; null if there is none
    */
-  static LogCheckpoint of(long deleted, long durable, Segment last) {
+  static LogCheckpoint of(long deleted, long durable, @Nullable Segment last) {
     return last == null
         ? new LogCheckpoint(deleted, durable, SegmentHeader.SIZE, 0)
         : new LogCheckpoint(deleted, durable, last.end(), last.header.salt());

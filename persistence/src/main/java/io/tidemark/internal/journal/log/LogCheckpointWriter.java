@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.files.LogFolderNames;
@@ -24,7 +25,7 @@ final class LogCheckpointWriter {
   private volatile LogCheckpoint checkpoint = LogCheckpoint.NONE;
 
   /** The segment whose file is being removed; kept until the removal succeeds. */
-  private Segment removing;
+  private @Nullable Segment removing;
 
   LogCheckpointWriter(String persistenceId, Path folder, FileHandlePool files) {
     this.persistenceId = persistenceId;
@@ -54,7 +55,7 @@ final class LogCheckpointWriter {
    *
    * @param assumed the checkpoint to write, or null to write the current checkpoint
    */
-  void restore(LogCheckpoint assumed) throws IOException {
+  void restore(@Nullable LogCheckpoint assumed) throws IOException {
     LogCheckpoint restored = assumed == null ? checkpoint : assumed;
     if (restored.durable() > 0) {
       write(restored);
@@ -68,10 +69,12 @@ final class LogCheckpointWriter {
   }
 
   /**
-   * @param deletedSegment takes the next deleted segment from the log; null if there is none
+   * Removes the file of one segment whose entries are all deleted. After a failure, the next call retries the same segment.
+   *
+   * @param deletedSegment detaches the next such segment from the log, or returns null if there is none
    * @return whether a segment was removed
    */
-  boolean remove(Supplier<Segment> deletedSegment) throws IOException {
+  boolean remove(Supplier<@Nullable Segment> deletedSegment) throws IOException {
     if (removing == null) {
       removing = deletedSegment.get();
     }

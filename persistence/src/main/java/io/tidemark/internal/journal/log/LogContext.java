@@ -35,6 +35,8 @@ final class LogContext {
   private volatile BackgroundFailures failures = new BackgroundFailures(System::nanoTime);
 
   /**
+   * Creates the shared resources of one storage directory.
+   *
    * @param folder holds the folders of all logs
    */
   LogContext(
@@ -61,7 +63,7 @@ final class LogContext {
     }
   }
 
-  /** Returns the number of a newly created log folder, for {@link #forceFolder}. */
+  /** Counts a newly created log folder, and returns the number to pass to {@link #forceFolder} to make it durable. */
   long folderMade() {
     return foldersMade.incrementAndGet();
   }
@@ -98,7 +100,7 @@ final class LogContext {
     return metrics;
   }
 
-  /** Runs work that writers should not wait for. */
+  /** Returns the executor for disk work that writers should not wait for. */
   Executor background() {
     return background;
   }

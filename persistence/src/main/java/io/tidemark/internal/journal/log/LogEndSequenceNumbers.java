@@ -4,10 +4,10 @@ package io.tidemark.internal.journal.log;
  * Tracks how far the journal entries of one persistence ID ({@link SegmentLog}) have got on their
  * way to the disk. An entry is first appended in the page cache ({@code highest}), then flushed in
  * either the write-ahead file that many logs share or its segment file ({@code durable}), and
- * finally flushed in its segment file ({@code settled}). Readers see it once it is {@code
+ * finally flushed in its segment file ({@code flushedInSegment}). Readers see it once it is {@code
  * acknowledged}, which the flush policy may allow before any flush.
  *
- * <p>Invariant: settled ≤ durable ≤ highest. Callers hold the log's lock, except to read {@link
+ * <p>Invariant: flushedInSegment ≤ durable ≤ highest. Callers hold the log's lock, except to read {@link
  * #acknowledged}.
  */
 final class LogEndSequenceNumbers {
@@ -17,13 +17,10 @@ final class LogEndSequenceNumbers {
   /** The sequence number of the last appended entry. */
   private long highest;
 
-  /**
-   * Everything up to here survives a power loss: it is flushed in its segment or in a write-ahead
-   * file.
-   */
+  /** The last sequence number that survives a power loss, because it is flushed in its segment or in a write-ahead file. */
   private long durable;
 
-  /** Everything up to here is flushed in its segment. */
+  /** The last sequence number that is flushed in its segment. */
   private long settled;
 
   /** The first sequence number of the next write. It is above highest + 1 after rejected events. */
@@ -45,11 +42,12 @@ final class LogEndSequenceNumbers {
     highest = last;
   }
 
+  /** Requires the next write to begin directly after this sequence number. */
   void expectAfter(long last) {
     expected = last + 1;
   }
 
-  /** Entries up to this sequence number are flushed in a write-ahead file. */
+  /** Records that the entries up to this sequence number are flushed in a write-ahead file. */
   void ahead(long sequenceNr) {
     durable = Math.max(durable, Math.min(sequenceNr, highest));
   }
@@ -59,6 +57,7 @@ final class LogEndSequenceNumbers {
     settled = upTo;
   }
 
+  /** Makes the appended entries up to this sequence number visible to readers. */
   void acknowledge(long sequenceNr) {
     acknowledged = Math.max(acknowledged, Math.min(sequenceNr, highest));
   }
@@ -96,7 +95,7 @@ final class LogEndSequenceNumbers {
     }
   }
 
-  /** The last entry that this process knows to have been in the log. */
+  /** Returns the highest sequence number that was acknowledged or flushed, and that a recovery must therefore find. */
   long known() {
     return Math.max(acknowledged, durable);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +18,8 @@ final class LogFailure {
 
   private final String persistenceId;
   private final Path folder;
-  private volatile Throwable cause;
+  /** The first failure since the last recovery, or null if there was none. */
+  private volatile @Nullable Throwable cause;
   private boolean repaired;
 
   LogFailure(String persistenceId, Path folder) {
@@ -41,6 +43,7 @@ final class LogFailure {
     return new IOException("Log of [" + persistenceId + "] failed: " + failure, failure);
   }
 
+  /** Throws if a write or flush has failed since the log's last recovery. */
   void refuse() throws WriteRejectedException {
     if (cause != null) {
       throw new WriteRejectedException(

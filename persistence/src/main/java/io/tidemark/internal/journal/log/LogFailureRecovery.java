@@ -73,9 +73,10 @@ final class LogFailureRecovery {
     return files.opening(() -> LogRecovery.recover(persistenceId, folder, files, known, settled));
   }
 
+  /** Logs the damage, unless it is the same as the damage that was logged last. */
   private void report(DamagedLogException damage) {
-    if (!damage.getMessage().equals(reported)) {
-      reported = damage.getMessage();
+    String message = String.valueOf(damage.getMessage());
+if (!message.equals(reported)) { reported = message;
       LOG.error(reported);
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.files.WindowsFiles;
 import io.tidemark.internal.journal.segment.RepairedSegment;
@@ -24,8 +25,8 @@ final class LogFiles {
   private final LogContext context;
   private final LogFailureRecovery recovery;
 
-  /** Null until the files are open. */
-  private volatile SegmentChain segments;
+  /** The log's segments, or null while the files are not open. */
+  private volatile @Nullable SegmentChain segments;
 
   private long cutBytes;
 
@@ -36,21 +37,33 @@ final class LogFiles {
     this.recovery = new LogFailureRecovery(persistenceId, folder, context);
   }
 
-  /** Null until the files are open. */
-  SegmentChain segments() {
+  /** Returns the log's segments, or null if the files have not been opened or were moved away. */
+  @Nullable SegmentChain segments() {
     return segments;
   }
 
-  /** Number of bytes of unfinished writes that were truncated. */
+/** Returns the segments of a log that the caller has opened. */
+SegmentChain requireSegments() {
+SegmentChain chain = segments;
+if (chain == null) { throw new IllegalStateException("Log of [" + persistenceId + "] is not open"); }
+return chain;
+}
+
+  /** Returns how many bytes of unfinished writes recoveries of this log have truncated. */
   long cutBytes() {
     return cutBytes;
   }
 
-  /** Recovers the files and flushes what is valid. */
+  /**
+   * Finds the log's valid end, truncates what follows it, and flushes the rest.
+   *
+   * @param end is set to the last sequence number that was found
+   * @param opened receives the log's stored checkpoint
+   */
   void open(LogEndSequenceNumbers end, Consumer<LogCheckpoint> opened) throws IOException {
     long began = System.nanoTime();
-    LogRecovery.Recovered recovered =
-        segments == null ? recovery.open() : recovery.reopen(end.known(), end.settled());
+    LogRecovery.Recovered recovered;
+if (segments == null) { recovered = recovery.open(); } else { recovered = recovery.reopen(end.known(), end.settled()); }
     context.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
     cutBytes += recovered.truncatedBytes();
     opened.accept(recovered.checkpoint());
@@ -64,7 +77,7 @@ final class LogFiles {
     end.acknowledgeOnly(recovered.highest());
   }
 
-  /** Runs the rename of the folder, which Windows refuses while a file in the folder is open. */
+  /** Runs an operation that renames the log's folder. On Windows, it first closes the folder's files, because the rename would otherwise fail. */
   void moveAway(DiskOperation rename) throws IOException {
     if (WindowsFiles.isWindows(folder)) {
       context.files().withoutPooling(folder, rename);
@@ -73,7 +86,7 @@ final class LogFiles {
     }
   }
 
-  /** Closes and forgets the files, which were moved away. */
+  /** Closes the log's files after they have been moved away. The next use opens the log anew. */
   void forget() throws IOException {
     SegmentChain old = segments;
     forget(null);
@@ -92,13 +105,15 @@ final class LogFiles {
     forget(new SegmentChain(persistenceId, folder, context, List.of()));
   }
 
-  private void forget(SegmentChain next) {
+  /** Replaces the log's segments, and subtracts the old ones from the metrics. Null marks the log as not open. */
+  private void forget(@Nullable SegmentChain next) {
     if (segments != null) {
       context.metrics().segments(-segments.all().size());
     }
     segments = next;
   }
 
+  /** Moves a repaired segment into the place of the damaged one, on disk and, if the log is open, in memory. */
   void replace(RepairedSegment repaired) throws IOException {
     Segment segment = repaired.moveIntoPlace(context.files());
     if (segments != null) {
@@ -106,6 +121,7 @@ final class LogFiles {
     }
   }
 
+  /** Records on disk that a flush has failed, so that a later start knows that the log may lack acknowledged entries. */
   void flushFailed() {
     recovery.flushFailed();
   }

@@ -51,6 +51,7 @@ public final class LogRecovery {
   private final String persistenceId;
   private final Path folder;
   private final FileHandlePool files;
+  /** The last sequence number that is flushed in its segment. Later entries are written again, because the kernel may have dropped them after a failed flush. */
   private final long settled;
   private final LogCheckpoint checkpoint;
   private final List<Segment> segments = new ArrayList<>();
@@ -71,7 +72,7 @@ public final class LogRecovery {
   private long durable;
 
   /**
-   * The index of the segment in which the valid entries end. {@code goodEnd} is the byte position
+   * The index of the segment in which the valid entries end. {@link #goodEnd} is the byte position
    * after the last complete atomic write in that segment.
    */
   private int goodSegment;
@@ -82,6 +83,7 @@ public final class LogRecovery {
   private boolean endsInZeros;
 
   private long scanned;
+  /** The last sequence number of the last complete atomic write that was found. */
   private long highest;
 
   private LogRecovery(
@@ -97,7 +99,7 @@ public final class LogRecovery {
   }
 
   /**
-   * Recovers the log.
+   * Finds the log's valid end, truncates any interrupted write, and flushes the remaining entries.
    *
    * @param acknowledged the last entry that this process knows to have been acknowledged; 0 at a
    *     start
@@ -128,6 +130,7 @@ public final class LogRecovery {
     endsInZeros = !last.hasBytesBehind(goodEnd);
     scanBeyond();
     if (highest < checkpoint.deleted() && durable <= checkpoint.deleted()) {
+// After a power loss, segments of a completely deleted log can reappear.
       return drop(0);
     }
     if (highest < durable) {
@@ -166,6 +169,7 @@ public final class LogRecovery {
     return new Recovered(List.of(), checkpoint, checkpoint.durable(), truncatedBytes, scanned);
   }
 
+  /** Opens the log's segment files in order, and deletes the temporary files and fully deleted segments that a crash has left behind. */
   private void openSegments() throws IOException {
     List<Path> found = new ArrayList<>();
     List<Path> all = DurableFiles.list(folder);
@@ -203,6 +207,7 @@ public final class LogRecovery {
     Files.deleteIfExists(SegmentFiles.indexOf(segment));
   }
 
+  /** Opens one segment file. A damaged header is reconstructed from the file's name, and is rewritten at the end of the recovery. */
   private Segment openSegment(Path file) throws IOException {
     ByteBuffer bytes = SegmentHeader.bytesIn(file);
     long size = Files.size(file);
@@ -231,11 +236,13 @@ public final class LogRecovery {
     return index;
   }
 
+  /** Returns whether all entries before the segment with this header are known to be flushed. */
   private boolean isCompleteBefore(SegmentHeader header) {
     return Math.max(header.durableSequenceNr(), checkpoint.checked())
         >= header.previousSequenceNr();
   }
 
+  /** Verifies the segments from the given index on, until one does not continue where its predecessor ends. */
   private void scan(int first) throws IOException {
     goodSegment = first;
     goodEnd = SegmentHeader.SIZE;
@@ -251,10 +258,7 @@ public final class LogRecovery {
     }
   }
 
-  /**
-   * Reads only entries after the position that an earlier start has checked. Older ones are checked
-   * when they are read.
-   */
+  /** Verifies and indexes a segment's entries, up to the first invalid one. Entries before the log's checkpoint are skipped, and are verified only when somebody reads them. */
   private void scan(Segment segment) throws IOException {
     goodEnd = SegmentHeader.SIZE;
     if (checkpoint.endIn(segment)) {
@@ -282,9 +286,7 @@ public final class LogRecovery {
     scanned += cursor.position() - began;
   }
 
-  /**
-   * Searches for entries after the last valid one. They can prove that the log was flushed further.
-   */
+  /** Searches for readable entries after the point where the scan stopped. Each entry records how far the log had been flushed, so they can prove that the gap is damage. */
   private void scanBeyond() throws IOException {
     for (int i = goodSegment; i < segments.size(); i++) {
       Segment segment = segments.get(i);
@@ -300,6 +302,7 @@ public final class LogRecovery {
     }
   }
 
+  /** Removes everything after the last complete atomic write, and flushes the segments from the given index on. Returns the number of bytes removed. */
   private long truncateAndFlush(int first) throws IOException {
     Segment last = segments.get(goodSegment);
     long truncatedBytes = endsInZeros ? 0 : last.allocated() - goodEnd;

@@ -43,11 +43,13 @@ public record LogView(
 
   /** Passes the entries from the sequence number on to the reader, in order. */
   void read(long fromSequenceNr, Reader reader) throws IOException {
-    read(fromSequenceNr, false, reader);
+    read(fromSequenceNr, /* smallRead= */ false, reader);
   }
 
   /**
-   * @param little whether the reader needs only a few KiB
+   * Passes the entries from the sequence number on to the reader, in order.
+   *
+   * @param little whether the reader needs only a few KiB, so that reading far ahead would be wasted
    */
   void read(long fromSequenceNr, boolean little, Reader reader) throws IOException {
     long from = Math.max(fromSequenceNr, deleted + 1);
@@ -66,9 +68,8 @@ public record LogView(
       } catch (NoSuchFileException e) {
         Map.Entry<Long, Segment> now = segments.floorEntry(at.getKey());
         if (now != null) {
-          throw now.getValue() == at.getValue()
-              ? DamagedLogException.missing(persistenceId, at.getValue())
-              : new IOException("A repair has replaced " + at.getValue().file + "; read again", e);
+          if (now.getValue() == at.getValue()) { throw DamagedLogException.missing(persistenceId, at.getValue()); }
+throw new IOException("A repair has replaced " + at.getValue().file + "; read again", e);
         }
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
@@ -99,6 +100,7 @@ public record LogView(
     }
   }
 
+  /** Passes one segment's entries between two sequence numbers, both included, to the reader. Returns false if the reader has stopped the read. */
   private boolean read(
       Segment segment, long from, long last, ByteBuffer buffer, boolean little, Reader reader)
       throws IOException {
@@ -111,7 +113,7 @@ public record LogView(
     boolean atStart = start == SegmentHeader.SIZE;
     long previous = atStart ? segment.header.previousSequenceNr() : UNKNOWN;
     while (previous < last) {
-      if (!cursor.advance() || previous != UNKNOWN && cursor.previousSequenceNr() != previous) {
+      if (!cursor.advance() || (previous != UNKNOWN && cursor.previousSequenceNr() != previous)) {
         throw new DamagedLogException(
             persistenceId,
             segment.file,

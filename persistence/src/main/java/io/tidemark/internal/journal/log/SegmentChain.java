@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.ByteBuffer;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
@@ -41,8 +43,8 @@ final class SegmentChain {
   /** Bytes that were appended since {@link #hasMuchUnforced} last returned true. */
   private long unforcedBytes;
 
-  /** The last segment, cached because each write needs it. */
-  private volatile Segment last;
+  /** The last segment, or null if there is none. It is cached because each write needs it. */
+  private volatile @Nullable Segment last;
 
   SegmentChain(String persistenceId, Path folder, LogContext context, List<Segment> recovered) {
     this.persistenceId = persistenceId;
@@ -58,13 +60,13 @@ final class SegmentChain {
     context.metrics().segments(segments.size());
   }
 
-  /** The segments by first sequence number. They may be read while the map changes. */
+  /** Returns the segments by their first sequence number. The map is live, and safe to read concurrently. */
   NavigableMap<Long, Segment> all() {
     return segments;
   }
 
-  /** The segment that receives writes; null when there is none. */
-  Segment last() {
+  /** Returns the segment that receives writes, or null if the log has no segments. */
+  @Nullable Segment last() {
     return last;
   }
 
@@ -72,16 +74,16 @@ final class SegmentChain {
    * Fills in the entries' checksums, and returns the segment to which the caller must append them.
    * A new segment is durable when its first entries and its {@link #names} are flushed.
    */
-  Segment prepareAppend(EncodedAtomicWrite write, LogEndSequenceNumbers end) throws IOException {
+  Segment prepareAppend(EncodedAtomicWrite write, ByteBuffer entries, LogEndSequenceNumbers end) throws IOException {
     Segment segment = context.files().opening(() -> segmentFor(write, end));
     EntryFormat.seal(
-        write.bytes(), segment.header.salt(), segment.end(), end.highest(), end.durable());
+        entries, segment.header.salt(), segment.end(), end.highest(), end.durable());
     unforced.add(segment);
     unforcedBytes += write.size();
     return segment;
   }
 
-  /** Returns a segment with enough space for the bytes. */
+  /** Returns the segment for a write. Starts a new segment if the last one is full, or if the write must begin a new file. */
   private Segment segmentFor(EncodedAtomicWrite write, LogEndSequenceNumbers end)
       throws IOException {
     int bytes = write.size();
@@ -94,20 +96,22 @@ final class SegmentChain {
       }
       return last;
     }
-    long before = last == null ? 0 : last.header.capacity();
-    // If a segment is rolled before it is half full, base the next size on the bytes used.
-    // Otherwise, frequent early rolls would create ever larger, mostly empty files.
-    long capacity =
-        Math.max(
-            sizes.next(rollsEarly && last.end() <= before / 2 ? last.end() : before),
-            SegmentHeader.SIZE + bytes);
+    long previousSize = last == null ? 0 : last.header.capacity();
+// If a segment is rolled before it is half full, base the next size on the bytes used.
+// Otherwise, frequent early rolls would create ever larger, mostly empty files.
+if (last != null && rollsEarly && last.end() <= previousSize / 2) { previousSize = last.end(); }
+return roll(Math.max(sizes.next(previousSize), SegmentHeader.SIZE + bytes), end);
+}
+
+/** Finishes the last segment, if there is one, and creates the segment for the next writes. */
+private Segment roll(long capacity, LogEndSequenceNumbers end) throws IOException {
     if (last == null) {
-      LogFolderNames.create(folder, persistenceId, false);
+      LogFolderNames.create(folder, persistenceId, /* flush= */ false);
       if (end.highest() == 0) {
         names.ofFolder();
       }
     } else if (last.isEmpty()) {
-      removeTooSmall();
+      removeTooSmall(last);
     } else {
       // Recovery assumes that all durable entries before the last segment are flushed in their
       // segments.
@@ -135,11 +139,7 @@ final class SegmentChain {
    * Removes an empty segment that is too small, before its successor is created. Two segments must
    * never begin with the same sequence number.
    */
-  private void removeTooSmall() throws IOException {
-    unforced.remove(last);
-    last.remove();
-    DurableFiles.forceDirectory(folder);
-    segments.remove(last.header.firstSequenceNr());
+  private void removeTooSmall(Segment empty) throws IOException { unforced.remove(empty); empty.remove(); DurableFiles.forceDirectory(folder); segments.remove(empty.header.firstSequenceNr());
     context.metrics().segments(-1);
   }
 
@@ -148,12 +148,12 @@ final class SegmentChain {
    * too much at once would delay all other writes. Returns true only once for the same bytes.
    */
   boolean hasMuchUnforced() {
-    boolean much = unforcedBytes >= EARLY_FLUSH_BYTES;
-    unforcedBytes = much ? 0 : unforcedBytes;
-    return much;
+    if (unforcedBytes < EARLY_FLUSH_BYTES) { return false; }
+unforcedBytes = 0;
+return true;
   }
 
-  /** Returns the segments that the caller must flush to make all writes durable. */
+  /** Returns the segments with unflushed writes, and stops tracking them. The caller must flush them. */
   List<Segment> takeUnforced() {
     List<Segment> taken = new ArrayList<>(unforced);
     unforced.clear();
@@ -161,6 +161,7 @@ final class SegmentChain {
     return taken;
   }
 
+  /** Makes the next write begin a new segment. */
   void seal() {
     if (last != null) {
       last.seal();
@@ -189,9 +190,7 @@ final class SegmentChain {
     }
   }
 
-  /**
-   * The directory entries of new files, which must be flushed in addition to the files' content.
-   */
+  /** Returns the directory entries of new files, which must be flushed in addition to the files' content. */
   UnflushedDirectoryEntries names() {
     return names;
   }
@@ -204,14 +203,14 @@ final class SegmentChain {
    * @param highest sequence number of the last entry
    * @return null when there is no segment to remove
    */
-  Segment takeDeleted(long deleted, long highest) {
+  @Nullable Segment takeDeleted(long deleted, long highest) {
     Map.Entry<Long, Segment> oldest = segments.firstEntry();
     if (oldest == null) {
       return null;
     }
     Map.Entry<Long, Segment> second = segments.higherEntry(oldest.getKey());
     long end = second == null ? highest : second.getValue().header.previousSequenceNr();
-    if (end > deleted || second == null && oldest.getValue().isEmpty()) {
+    if (end > deleted || (second == null && oldest.getValue().isEmpty())) {
       return null;
     }
     segments.remove(oldest.getKey());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DiskOperation;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.IndexFile;
@@ -26,7 +27,7 @@ public final class SegmentLog {
    * An atomic write that is in its segment in the page cache, but not flushed.
    *
    * @param position position of its entries in the segment
-   * @param bytes the sealed entries; the buffer is reused after the group commit
+   * @param bytes the encoded entries with their checksums; the buffer is reused after the group commit
    * @param lastSequenceNr sequence number of the last entry
    */
   public record UnflushedWrite(
@@ -81,10 +82,7 @@ public final class SegmentLog {
     }
   }
 
-  /**
-   * Flushes all acknowledged entries in their segments, even after earlier failures. A failed log
-   * still rejects writes until its persistent actor has recovered.
-   */
+  /** Flushes all acknowledged entries in their segment files. After an earlier I/O error, it first checks the files and restores lost writes. Such a log still rejects writes until its persistent actor has recovered. */
   public void settle() throws IOException {
     synchronized (flushLock) {
       if (!failure.isPresent()) {
@@ -98,7 +96,7 @@ public final class SegmentLog {
     }
   }
 
-  /** The caller must hold both locks. */
+  /** Recovers the log's files if they are not open or have failed, and removes segments whose entries are all deleted. The caller must hold both the flush lock and this object's lock. */
   private void openFiles() throws IOException {
     if (files.segments() == null || failure.needsRepair()) {
       files.open(end, checkpoints::opened);
@@ -146,22 +144,22 @@ public final class SegmentLog {
     }
   }
 
-  /** How many bytes of unfinished writes recoveries of this log have truncated. */
+  /** Returns how many bytes of unfinished writes recoveries of this log have truncated. */
   public synchronized long cutBytes() {
     return files.cutBytes();
   }
 
   /**
-   * Appends the entries in the page cache.
+   * Appends the entries to the last segment, without flushing them or making them visible to readers.
    *
    * @param zeroAhead whether to fill the file with zeros beyond the write, which makes flushes
    *     after each write faster
-   * @return where the entries were written; null for a write that the plugin rejected
+   * @return where the entries were written; null if the events could not be serialized, so that the write only uses up their sequence numbers
    * @throws WriteRejectedException when the write does not follow the last sequence number, or the
    *     log has failed before; nothing was written
    * @throws IOException when the write failed; recovery then finds out how much of it is on disk
    */
-  public UnflushedWrite append(EncodedAtomicWrite write, boolean zeroAhead) throws IOException {
+  public @Nullable UnflushedWrite append(EncodedAtomicWrite write, boolean zeroAhead) throws IOException {
     open();
     synchronized (this) {
       failure.refuse();
@@ -169,19 +167,22 @@ public final class SegmentLog {
         throw new WriteRejectedException("Log of [" + persistenceId + "] was deleted");
       }
       end.refuseUnlessNext(persistenceId, write.firstSequenceNr());
-      UnflushedWrite placed = write.bytes() == null ? null : place(write, zeroAhead);
+      ByteBuffer entries = write.bytes();
+UnflushedWrite placed = null;
+if (entries != null) { placed = place(write, entries, zeroAhead); }
       end.expectAfter(write.lastSequenceNr());
       return placed;
     }
   }
 
-  private UnflushedWrite place(EncodedAtomicWrite write, boolean zeroAhead) throws IOException {
+  /** Writes encoded entries to a segment, and adds them to its index. Any error marks the log as failed. */
+  private UnflushedWrite place(EncodedAtomicWrite write, ByteBuffer entries, boolean zeroAhead) throws IOException {
     try {
-      Segment segment = files.segments().prepareAppend(write, end);
-      long position = segment.append(write.bytes(), zeroAhead);
-      segment.index.add(write.bytes(), position);
+      Segment segment = files.requireSegments().prepareAppend(write, entries, end);
+      long position = segment.append(entries, zeroAhead);
+      segment.index.add(entries, position);
       UnflushedWrite placed =
-          new UnflushedWrite(this, segment, position, write.bytes(), write.lastSequenceNr());
+          new UnflushedWrite(this, segment, position, entries, write.lastSequenceNr());
       end.appended(write.lastSequenceNr());
       return placed;
     } catch (IOException | RuntimeException | Error e) {
@@ -202,7 +203,7 @@ public final class SegmentLog {
       synchronized (this) {
         open();
         failure.refuse();
-        chain = files.segments();
+        chain = files.requireSegments();
         dirty = chain.takeUnforced();
         upTo = end.highest();
       }
@@ -229,7 +230,7 @@ public final class SegmentLog {
     return end.hasMoreAcknowledged();
   }
 
-  /** See {@link SegmentChain#hasMuchUnforced}. */
+  /** Returns whether so many bytes are unflushed that the caller should start a flush before the periodic one. Returns true only once for the same bytes. */
   synchronized boolean hasMuchUnforced() {
     SegmentChain open = files.segments();
     return open != null && open.hasMuchUnforced();
@@ -241,7 +242,7 @@ public final class SegmentLog {
    */
   public void forceNames() throws IOException {
     try {
-      files.segments().names().force();
+      files.requireSegments().names().force();
     } catch (IOException | RuntimeException | Error e) {
       throw failed(e);
     }
@@ -253,6 +254,7 @@ public final class SegmentLog {
     end.ahead(sequenceNr);
   }
 
+  /** Marks the log as failed, so that it rejects further writes, and returns the exception to throw. */
   private synchronized IOException failed(Throwable cause) {
     return failure.note(cause, end.acknowledged());
   }
@@ -280,10 +282,7 @@ public final class SegmentLog {
     return last != null && last.hasRoomFor(bytes);
   }
 
-  /**
-   * Returns how this log's writer is chosen. The first proposal is final, because a change of the
-   * writer could let a recovery overtake a queued write.
-   */
+  /** Decides which of the journal's writer threads serves this log, and returns the decision. The first proposal is final, because a change of the thread could let a recovery overtake a queued write. */
   public WriterChoice chooseWriter(WriterChoice proposed) {
     WriterChoice earlier = writerChoice.compareAndExchange(null, proposed);
     return earlier == null ? proposed : earlier;
@@ -297,18 +296,18 @@ public final class SegmentLog {
     return folder;
   }
 
-  /** The last sequence number that readers can see. Opens the log if necessary. */
+  /** Returns the last sequence number that readers can see. Opens the log if necessary. */
   public long acknowledged() throws IOException {
     open();
     return end.acknowledged();
   }
 
-  /** The highest deleted sequence number; 0 when there is none or the log is not open. */
+  /** Returns the highest deleted sequence number, or 0 if there is none or the log is not open. */
   public long deleted() {
     return checkpoints.deleted();
   }
 
-  /** Like {@link #deleted}, but opens the log if necessary. */
+  /** Returns the highest deleted sequence number, or 0 if there is none. Opens the log if necessary. */
   public long findDeleted() throws IOException {
     open();
     return deleted();
@@ -322,10 +321,7 @@ public final class SegmentLog {
     deleteTo(0);
   }
 
-  /**
-   * Deletes entries up to the sequence number permanently, together with a checkpoint. {@link
-   * #removeDeleted} frees their disk space, even after a restart.
-   */
+  /** Flushes the log, and records durably that the entries up to the sequence number are deleted. {@link #removeDeleted} frees their disk space later, even after a restart. */
   void deleteTo(long sequenceNr) throws IOException {
     synchronized (flushLock) {
       open();
@@ -333,7 +329,7 @@ public final class SegmentLog {
       LogCheckpoint reached;
       synchronized (this) {
         long highest = end.highest();
-        last = files.segments().last();
+        last = files.requireSegments().last();
         reached =
             LogCheckpoint.of(Math.max(deleted(), Math.min(sequenceNr, highest)), highest, last);
       }
@@ -357,12 +353,13 @@ public final class SegmentLog {
     }
   }
 
-  private synchronized Segment takeDeletedSegment() {
-    return files.segments().takeDeleted(deleted(), end.highest());
+  /** Detaches and returns the oldest segment if all its entries are deleted, and otherwise returns null. */
+  private synchronized @Nullable Segment takeDeletedSegment() {
+    return files.requireSegments().takeDeleted(deleted(), end.highest());
   }
 
-  /** Null until the log is open. */
-  SegmentChain segments() {
+  /** Returns the log's segments, or null if the log is not open. */
+  @Nullable SegmentChain segments() {
     return files.segments();
   }
 
@@ -374,11 +371,12 @@ public final class SegmentLog {
     view().read(fromSequenceNr, reader);
   }
 
+  /** Returns a view for reading the entries that are acknowledged now. Opens the log if necessary. */
   LogView view() throws IOException {
     long upTo = acknowledged();
     return new LogView(
         persistenceId,
-        files.segments().all(),
+        files.requireSegments().all(),
         checkpoints.deleted(),
         upTo,
         context.indexCache(),
@@ -398,13 +396,13 @@ public final class SegmentLog {
   /**
    * Flushes the log, and makes the next write begin a new segment.
    *
-   * @return the last entry of the segments that can be replaced now
+   * @return the last sequence number in the finished segments, which a repair can now replace
    */
   public long seal() throws IOException {
     long last;
     synchronized (this) {
       last = end.highest();
-      files.segments().seal();
+      files.requireSegments().seal();
     }
     settle();
     return last;
@@ -427,10 +425,11 @@ public final class SegmentLog {
     synchronized (flushLock) {
       synchronized (this) {
         if (repaired.last() <= deleted()) {
+// The entries were deleted during the repair, so their file must not come back.
           return;
         }
         if (removed
-            || isOpen() && !files.segments().hasBorderAfter(repaired.last(), end.highest())) {
+            || (isOpen() && !files.requireSegments().hasBorderAfter(repaired.last(), end.highest()))) {
           throw new IOException("Log of [" + persistenceId + "] has changed during its repair");
         }
         try {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.directory.LogFolderManifest;
 import io.tidemark.internal.journal.files.DiskOperation;
@@ -36,6 +37,8 @@ public final class SegmentLogRegistry implements JournalEntrySource {
   private final ConcurrentMap<String, SegmentLog> logs = new ConcurrentHashMap<>();
 
   /**
+   * Creates the registry for the logs in a folder, and creates the folder if it does not exist.
+   *
    * @param background runs work that writers should not wait for
    */
   public SegmentLogRegistry(
@@ -84,18 +87,18 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     logs.remove(persistenceId, log);
   }
 
-  /** Adds a source from which failed logs restore their entries. */
+  /** Registers a write-ahead log, from which logs restore their recent writes after an I/O error. */
   public void addLostWrites(LostWriteReplayer files) {
     context.addLostWrites(files);
   }
 
-  /** The folder of the ID's files. It may not exist. */
+  /** Returns the folder of a persistence ID's log, which may not exist yet. */
   public Path folder(String persistenceId) {
     return folder.resolve(LogFolderNames.encode(persistenceId));
   }
 
-  /** Like {@link #log}, but null for a log that has not been used or was deleted. */
-  public SegmentLog used(String persistenceId) {
+  /** Returns a persistence ID's log, or null if it has not been used since the start or was deleted. */
+  public @Nullable SegmentLog used(String persistenceId) {
     return logs.get(persistenceId);
   }
 
@@ -104,7 +107,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     return logs.containsKey(persistenceId);
   }
 
-  /** All persistence IDs that have a folder, so all that ever wrote an entry. */
+  /** Lists the persistence IDs that have a log on disk, including those whose entries are all deleted. */
   public List<String> persistenceIds() throws IOException {
     return LogFolderNames.list(folder);
   }
@@ -126,7 +129,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
   }
 
   @Override
-  public RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+  public @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
     LogView view = log(persistenceId).view();
     IndexedBlock block = search.from() <= view.deleted() ? null : IndexedBlock.find(view, search);
     return block == null ? null : block.read(search);
@@ -143,7 +146,7 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     return cuts;
   }
 
-  /** Bytes of unfinished writes that were truncated since the start, in all logs. */
+  /** Returns how many bytes of unfinished writes recovery has truncated in all logs since the start. */
   public long cutBytes() {
     return logs.values().stream().mapToLong(SegmentLog::cutBytes).sum();
   }

@@ -54,7 +54,8 @@ final class UnflushedDirectoryEntries {
     DurableFiles.forceDirectory(folder);
     synchronized (this) {
       segmentsFlushed = Math.max(segmentsFlushed, upTo);
-      folderNr = folderNr == newFolder ? 0 : folderNr;
+      // A folder that was created again during the flush still needs a flush of its own.
+if (folderNr == newFolder) { folderNr = 0; }
     }
   }
 }

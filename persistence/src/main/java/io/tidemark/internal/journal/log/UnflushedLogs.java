@@ -30,16 +30,15 @@ public final class UnflushedLogs {
     }
   }
 
-  /** Called in the background at each flush interval. */
+  /** Flushes all logs that have unflushed writes. The background thread calls this at each flush interval. */
   public void forceAll() {
     logs.forEach(this::force);
   }
 
-  /**
-   * Removes the log from the set before the flush, so that a write during the flush adds it again.
-   */
+  /** Flushes one log. After a failure, the log is flushed again at the next interval, unless it is damaged. */
   private void force(SegmentLog log) {
-    logs.remove(log);
+    // Remove the log first, so that a write during the flush adds it again.
+logs.remove(log);
     try {
       log.settle();
     } catch (DamagedLogException e) {

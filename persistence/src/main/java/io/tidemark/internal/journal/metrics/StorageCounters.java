@@ -37,7 +37,7 @@ public final class StorageCounters implements StorageMetrics {
       long recoveryBytes,
       long segments) {
 
-    /** Average number of entries per commit; 0 when there are none. */
+    /** Returns the average number of entries per commit, or 0 before the first commit. */
     public double entriesPerCommit() {
       return commits == 0 ? 0 : (double) entries / commits;
     }
@@ -82,7 +82,7 @@ public final class StorageCounters implements StorageMetrics {
     passOn(() -> next.segments(delta));
   }
 
-  /** A failure in the application's listener must not fail a write. */
+  /** Calls the application's listener. A listener that throws is disabled, because its failure must not fail a write. */
   private void passOn(Runnable call) {
     try {
       call.run();

@@ -77,6 +77,7 @@ final class JournalEventCodec {
         boundaryOf(events.get(0)));
   }
 
+  /** Returns whether the event must begin a new file. The event that starts a log compaction must, so that all earlier files can be deleted afterwards. */
   private static EncodedAtomicWrite.Boundary boundaryOf(PersistentRepr event) {
     if (!(event.payload() instanceof LogEvent.CleaningStarted started)) {
       return EncodedAtomicWrite.Boundary.NONE;
@@ -86,6 +87,11 @@ final class JournalEventCodec {
         : EncodedAtomicWrite.Boundary.SEGMENT;
   }
 
+  /**
+   * Serializes one event, and appends it to the encoder as a journal entry.
+   *
+   * @param continues whether another event of the same atomic write follows
+   */
   private void add(EntryEncoder encoder, PersistentRepr repr, boolean continues) throws Exception {
     if (repr.metadata().isDefined()) {
       throw new NotSerializableException(

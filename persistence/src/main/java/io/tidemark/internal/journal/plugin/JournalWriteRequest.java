@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.plugin;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.persistence.AtomicWrite;
 import akka.persistence.JournalProtocol.LoopMessageSuccess;
@@ -20,21 +21,23 @@ import scala.jdk.javaapi.CollectionConverters;
  * Wraps a persistent actor's write request to the local journal ({@link SegmentJournal}), and sends
  * the success, rejection or failure replies that Akka Persistence expects for each event.
  *
- * <p>Akka's {@code AsyncWriteJournal} sends each answer through two dispatcher tasks and an actor
+ * <p>Akka's {@code AsyncWriteJournal} sends each response through two dispatcher tasks and an actor
  * that restores the order. That is not needed here. A persistent actor has only one request in
- * flight, so the thread that finishes the write can send all answers in order.
+ * flight, so the thread that finishes the write can send all responses in order.
  */
 final class JournalWriteRequest {
   private final WriteMessages request;
   private final ActorRef journal;
 
-  /** Held while the answers to one request are sent. */
+  /** The lock that is held while the responses to one request are sent. */
   private final Object answering;
 
   private final List<PersistentEnvelope> messages;
   private final boolean confirmsBatch;
 
   /**
+   * Wraps a request that the journal actor has received.
+   *
    * @param answering the lock that all requests to one journal share
    * @param confirmsBatch whether to send {@code WriteMessagesSuccessful}, which a classic
    *     persistent actor needs, but a typed one ignores
@@ -48,7 +51,7 @@ final class JournalWriteRequest {
     this.messages = CollectionConverters.asJava(request.messages());
   }
 
-  /** The events to store, without messages that the journal only sends back in order. */
+  /** Returns the request's atomic writes, without the messages of Akka's {@code defer}, which are not stored. */
   List<AtomicWrite> writes() {
     if (messages.size() == 1 && messages.get(0) instanceof AtomicWrite only) {
       return List.of(only);
@@ -60,10 +63,11 @@ final class JournalWriteRequest {
   }
 
   /**
-   * @param rejections for each write, null or why it cannot be stored; an empty list when all were
-   *     stored
+   * Tells the persistent actor, for each event in order, that it was stored or rejected.
+   *
+   * @param rejections for each atomic write, the reason why it was rejected, or null if it was stored; an empty list if all were stored
    */
-  void succeeded(List<Throwable> rejections) {
+  void succeeded(List<@Nullable Throwable> rejections) {
     synchronized (answering) {
       if (confirmsBatch) {
         tell(WriteMessagesSuccessful$.MODULE$, journal);
@@ -88,6 +92,7 @@ final class JournalWriteRequest {
     }
   }
 
+  /** Tells the persistent actor that the request and each of its events have failed. */
   void failed(Throwable cause) {
     synchronized (answering) {
       tell(new WriteMessagesFailed(cause, writes().size()), journal);
@@ -104,6 +109,7 @@ final class JournalWriteRequest {
     }
   }
 
+  /** Returns a message of Akka's {@code defer} to the persistent actor, which then runs the deferred handler. */
   private void sendBack(PersistentEnvelope message) {
     NonPersistentRepr deferred = (NonPersistentRepr) message;
     tell(new LoopMessageSuccess(deferred.payload(), request.actorInstanceId()), deferred.sender());

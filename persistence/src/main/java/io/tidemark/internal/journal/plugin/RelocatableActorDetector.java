@@ -43,12 +43,14 @@ final class RelocatableActorDetector {
                     setting -> config.hasPath(setting) && config.getStringList(setting).size() > 1);
   }
 
+  /** Returns whether Akka may start this actor on another node. */
   boolean contains(ActorRef actor) {
     return clustered
         && hasMovingParent(actor)
         && (expectsOthers || Cluster.get(system).state().members().size() > 1);
   }
 
+  /** Creates the exception that tells the user why the actor cannot use the local journal. */
   static StorageException refusal(ActorRef actor, String journal) {
     return new StorageException(
         ("%s cannot use the journal %s. This journal is on one node's disk, and Akka may move the"
@@ -59,6 +61,7 @@ final class RelocatableActorDetector {
             .formatted(actor.path().toStringWithoutAddress(), journal));
   }
 
+  /** Returns whether the actor runs below a shard region or a cluster singleton manager. */
   private static boolean hasMovingParent(ActorRef actor) {
     ActorRef ref = actor;
     // The root guardian is its own parent.

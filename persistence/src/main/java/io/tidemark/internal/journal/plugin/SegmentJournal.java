@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.plugin;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
@@ -79,7 +80,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
 
   private final boolean storesPartitions;
 
-  /** Akka calls this; {@code path} is the path of this instance's configuration. */
+  /** Creates the journal actor. Akka calls this with the plugin's configuration and its path. */
   public SegmentJournal(Config config, String path) {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
     this.path = path;
@@ -161,21 +162,23 @@ public final class SegmentJournal extends AsyncWriteJournal {
         && (storage.isTemporary() || relocatableActors.contains(persistentActor));
   }
 
+  /** Creates the exception that tells the user why the actor would lose its events in this journal. */
   private StorageException refusal(ActorRef actor) {
-    return storage.isTemporary()
-        ? new StorageException(
+    if (storage.isTemporary()) { return new StorageException(
             "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would be lost when this node shuts down. Use the replicated journal (docs/how-to/entities.md)"
                 .formatted(actor.path().toStringWithoutAddress(), path))
-        : RelocatableActorDetector.refusal(actor, path);
+        ; }
+return RelocatableActorDetector.refusal(actor, path);
   }
 
+  /** Serializes and stores a request's events, and responds to the persistent actor. The write runs on this thread if it need not wait for the disk, and otherwise on a writer thread. */
   private void write(JournalWriteRequest request) {
     if (!storesReplicatedLogs && storage.space().isInReserve()) {
       request.failed(new WriteRejectedException("Write rejected. " + storage.diskFull()));
       return;
     }
     List<EncodedAtomicWrite> entries = new ArrayList<>();
-    List<Throwable> rejections = new ArrayList<>();
+    List<@Nullable Throwable> rejections = new ArrayList<>();
     boolean rejected = false;
     for (AtomicWrite write : request.writes()) {
       try {
@@ -185,7 +188,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
         rejected = true;
         entries.add(
             new EncodedAtomicWrite(
-                write.persistenceId(), write.lowestSequenceNr(), write.highestSequenceNr(), null));
+                write.persistenceId(), write.lowestSequenceNr(), write.highestSequenceNr(), /* bytes= */ null));
         rejections.add(e);
       }
     }
@@ -198,7 +201,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
       request.succeeded(List.of());
       return;
     }
-    List<Throwable> results = rejected ? rejections : List.of();
+    List<@Nullable Throwable> results = rejected ? rejections : List.of();
     JournalWriter writer = writerOf(entries.get(0).persistenceId());
     boolean done;
     try {
@@ -265,6 +268,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
             .thenApply(highest -> atLeast(persistenceId, fromSequenceNr, highest)));
   }
 
+  /** Returns the log's highest sequence number, after checking that it is not below the snapshot's, which would mean that events have been lost. */
   private static long atLeast(String persistenceId, long needed, long highest) {
     if (highest < needed) {
       throw new MissingEntriesException(persistenceId, highest, needed);

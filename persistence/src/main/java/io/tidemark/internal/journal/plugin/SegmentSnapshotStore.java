@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.plugin;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
 import akka.actor.NoSerializationVerificationNeeded;
@@ -75,10 +76,10 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   private final SnapshotFiles files;
   private final Serialization serialization;
 
-  /** Null except in the store of the replicated logs. */
-  private final LogStateRecovery logStates;
+  /** Rebuilds the states of replicas' logs, or is null in a store for an application's snapshots. */
+  private final @Nullable LogStateRecovery logStates;
 
-  /** Akka calls this; {@code path} is the path of this instance's configuration. */
+  /** Creates the snapshot store actor. Akka calls this with the plugin's configuration and its path. */
   public SegmentSnapshotStore(Config config, String path) {
     keep = PluginSettings.snapshotsToKeep(config.atPath(path), path);
     ActorSystem system = context().system();
@@ -120,28 +121,19 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    return logStates == null
-        ? inOrder(
-            persistenceId,
-            () ->
-                on(disk, () -> load(persistenceId, criteria, damaged -> {}))
-                    .thenApplyAsync(stored -> stored.map(this::deserialize), serializers))
-        : Futures.future(
-            () -> recoverLogState(persistenceId, criteria),
-            ExecutionContext.fromExecutor(RECOVERIES));
+    LogStateRecovery recovery = logStates;
+if (recovery != null) { return Futures.future(() -> recoverLogState(recovery, persistenceId, criteria), ExecutionContext.fromExecutor(RECOVERIES)); }
+return inOrder(persistenceId, () -> on(disk, () -> load(persistenceId, criteria, damaged -> {})).thenApplyAsync(stored -> stored.map(this::deserialize), serializers));
   }
 
-  /**
-   * Returns a snapshot of the log's current state, so that the log's actor has no events to replay.
-   */
-  private Optional<SelectedSnapshot> recoverLogState(
-      String persistenceId, SnapshotSelectionCriteria criteria) throws IOException {
+  /** Loads the snapshot of a replica's log, and applies all later events to it, so that the log's actor has no events to replay. */
+  private Optional<SelectedSnapshot> recoverLogState(LogStateRecovery recovery, String persistenceId, SnapshotSelectionCriteria criteria) throws IOException {
     List<SnapshotFiles.Key> damaged = new ArrayList<>();
     Optional<SelectedSnapshot> stored =
         load(persistenceId, criteria, damaged::add).map(this::deserialize);
     LogState old = stored.map(it -> (LogState) it.snapshot()).orElse(LogState.EMPTY);
-    LogState state = logStates.upToDate(persistenceId, old);
-    logStates.deleteDamagedSnapshots(persistenceId, damaged, state);
+    LogState state = recovery.upToDate(persistenceId, old);
+    recovery.deleteDamagedSnapshots(persistenceId, damaged, state);
     if (state == old) {
       return stored;
     }
@@ -158,6 +150,11 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
             .get());
   }
 
+  /**
+   * Reads the newest undamaged snapshot that matches the criteria, without deserializing it.
+   *
+   * @throws MissingSnapshotException if all matching snapshots are damaged, and replay cannot replace them because events have been deleted
+   */
   private Optional<Stored> load(
       String persistenceId,
       SnapshotSelectionCriteria criteria,
@@ -220,6 +217,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
         serialization.serialize(snapshot).get());
   }
 
+  /** Writes a snapshot, flushes the journal before the snapshot becomes visible, and deletes surplus old snapshots. */
   private CompletionStage<Void> save(SnapshotMetadata metadata, Content content) {
     return on(
         disk,
@@ -234,6 +232,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
         });
   }
 
+  /** Deletes the oldest snapshots beyond the configured number to keep. */
   private void dropOld(String persistenceId) throws IOException {
     List<SnapshotFiles.Key> newestFirst = files.list(persistenceId);
     if (keep > 0 && newestFirst.size() > keep) {
@@ -264,6 +263,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
     return inOrder(persistenceId, () -> on(disk, deletion));
   }
 
+  /** Starts an operation once all earlier operations of the persistence ID have completed. */
   private <T> Future<T> inOrder(String persistenceId, Supplier<CompletionStage<T>> call) {
     Promise<T> result = Futures.promise();
     sequencer

@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.repair;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.segment.DamagedSegment;
 import io.tidemark.internal.journal.segment.EntryCursor;
@@ -41,7 +43,7 @@ final class BatchSalvager {
    * The position of the compacted event that was read last, because the next request usually
    * continues there; null for none.
    */
-  private FilePosition lastCleaned;
+  private @Nullable FilePosition lastCleaned;
 
   private long lastCleanedNr;
 
@@ -55,8 +57,8 @@ final class BatchSalvager {
     try (FileHandlePool files = new FileHandlePool(2)) {
       FilePosition known = resumePositions.remove(new RangeRequest(folder, range));
       int first = known == null ? -1 : segments.indexOf(known.file());
-      long position = first < 0 ? SegmentHeader.SIZE : known.position();
-      first = first < 0 ? lastBeginningUpTo(range.from(), segments, files) : first;
+      long position = SegmentHeader.SIZE;
+if (known != null && first >= 0) { position = known.position(); } else { first = lastBeginningUpTo(range.from(), segments, files); }
       boolean isPast = false;
       for (int i = first; i < segments.size() && !isPast; i++) {
         DamagedSegment segment = DamagedSegment.open(files, segments.get(i));
@@ -67,10 +69,7 @@ final class BatchSalvager {
     return found.toByteArray();
   }
 
-  /**
-   * Like {@link #read}, for a range in the compacted part of the log. It reads only one event. The
-   * log's {@link ReplacementBatches.Pass} precedes the batches.
-   */
+  /** Returns the first batches of a range in the compacted part of the log, from at most one journal event, or no bytes if they are unreadable. The batches are preceded by a header that says how far this log is compacted ({@link ReplacementBatches.Pass}). */
   synchronized byte[] readCleaned(Path folder, LogState log, MissingRange range, int maxBytes)
       throws IOException {
     ByteArrayOutputStream found = new ByteArrayOutputStream();
@@ -86,18 +85,17 @@ final class BatchSalvager {
     return rest == range ? new byte[0] : found.toByteArray();
   }
 
-  /** Returns a compacted event's batches, or none if the event is unreadable or deleted. */
+  /** Reads the batches of a journal event that compaction wrote. Returns none if the event is unreadable or deleted. */
   private List<RecordBatch> cleanedBatches(Path folder, long sequenceNr) throws IOException {
     Path file = null;
     for (Path each : DamagedSegment.filesIn(folder)) {
-      file = SegmentFiles.firstSequenceNrIn(each) <= sequenceNr ? each : file;
+      if (SegmentFiles.firstSequenceNrIn(each) <= sequenceNr) { file = each; }
     }
     if (file == null) {
       return List.of();
     }
-    boolean continues =
-        lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= sequenceNr;
-    long position = continues ? lastCleaned.position() : SegmentHeader.SIZE;
+    long position = SegmentHeader.SIZE;
+if (lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= sequenceNr) { position = lastCleaned.position(); }
     lastCleaned = null;
     try (FileHandlePool files = new FileHandlePool(2)) {
       EntryCursor cursor = DamagedSegment.open(files, file).cursorAt(position);
@@ -149,8 +147,9 @@ final class BatchSalvager {
     return found.size() > 0 || wasCommitted;
   }
 
+  /** Remembers where a read stopped, so that the request for the rest of the range can continue there. */
   private void remember(MissingRange rest, FilePosition place) {
-    resumePositions.put(new RangeRequest(place.file().getParent(), rest), place);
+    resumePositions.put(new RangeRequest(DurableFiles.parentOf(place.file()), rest), place);
     if (resumePositions.size() > MAX_RESUME_POSITIONS) {
       resumePositions.remove(resumePositions.keySet().iterator().next());
     }
@@ -175,6 +174,7 @@ final class BatchSalvager {
     }
   }
 
+  /** Returns the index of the last segment whose first readable batch begins at or before the offset, or 0 if there is none. */
   private static int lastBeginningUpTo(long offset, List<Path> segments, FileHandlePool files)
       throws IOException {
     for (int i = segments.size() - 1; i > 0; i--) {
@@ -193,8 +193,8 @@ final class BatchSalvager {
     return first == null ? -1 : first.content().list().get(0).baseOffset();
   }
 
-  /** The next readable event with batches; null when there is none. */
-  private static BatchesAppended nextIn(EntryCursor cursor) throws IOException {
+  /** Advances the cursor to the next readable event that appends batches, and returns that event, or null at the end of the segment. */
+  private static @Nullable BatchesAppended nextIn(EntryCursor cursor) throws IOException {
     while (cursor.search()) {
       if (LogEventCodec.decode(cursor.payload()) instanceof BatchesAppended appended) {
         return appended;

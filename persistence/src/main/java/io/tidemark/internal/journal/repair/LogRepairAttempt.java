@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.repair;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.log.SegmentLog;
@@ -50,7 +52,10 @@ final class LogRepairAttempt implements AutoCloseable {
      */
     private String writer = "repair";
 
-    void pass(StoredEntry entry) {
+    ReplayState(LogState state) { this.state = state; }
+
+/** Updates this state with the log's next readable or rebuilt event. */
+void pass(StoredEntry entry) {
       LogEvent event = LogStateRecovery.eventIn(entry.payload());
       if (entry.sequenceNr() == state.sequenceNr() + 1) {
         state = state.apply(event);
@@ -65,8 +70,7 @@ final class LogRepairAttempt implements AutoCloseable {
     }
 
     ReplayState copy() {
-      ReplayState copy = new ReplayState();
-      copy.state = state;
+      ReplayState copy = new ReplayState(state);
       copy.nextOffset = nextOffset;
       copy.highWatermark = highWatermark;
       copy.writer = writer;
@@ -74,42 +78,48 @@ final class LogRepairAttempt implements AutoCloseable {
     }
   }
 
-  private final FileHandlePool files = new FileHandlePool(2);
+  /**
+ * The repair of one damaged segment.
+ *
+ * @param replacement the new segment that is being written
+ * @param replayedIfSkipped the replay state after the damaged segment, from which to continue if the segment cannot be repaired
+ */
+private record SegmentRepair(RepairedSegment replacement, ReplayState replayedIfSkipped) {}
+
+private final FileHandlePool files = new FileHandlePool(2);
   private final SegmentLog log;
   private final RepairBaseState base;
-  private ReplayState replayed = new ReplayState();
+  private ReplayState replayed;
 
   /** The last sequence number that has been checked or repaired; −1 before the first step. */
   private long checkedUpTo = -1;
 
-  /**
-   * The replay state after the damaged segment, from which to continue if it cannot be repaired.
-   */
-  private ReplayState replayedIfSkipped;
+  /** The segment repair in progress, or null between segments. */
+private @Nullable SegmentRepair currentRepair;
 
-  /**
-   * The replacement segment being written, or null. The next fields hold the cursor in the damaged
-   * segment and the lost events that are being rebuilt.
-   */
-  private RepairedSegment repaired;
+/** The cursor at the damaged segment's next entry to copy, or null if no readable entry is left. */
+private @Nullable EntryCursor source;
 
-  private EntryCursor source;
-  private LostEvents lost;
-  private LostCleanedEvent lostCleaned;
+/** The current segment's latest run of lost events, or null if none has been found yet. */
+private @Nullable LostEvents lost;
+
+/** The lost event with compacted batches that is being rebuilt, or null if there is none. */
+private @Nullable LostCleanedEvent lostCleaned;
 
   /** Whether a damaged segment was skipped because no replica supplied its compacted batches. */
   private boolean lacksCleaned;
 
-  /** Whether {@link #source} is at an entry that has not been copied yet. */
-  private boolean hasEntry;
+  
 
   LogRepairAttempt(SegmentLog log, RepairBaseState base) {
     this.log = log;
     this.base = base;
-    this.replayed.state = base.state();
+    this.replayed = new ReplayState(base.state());
   }
 
   /**
+   * Checks or repairs about one segment, and returns what the caller must do next. If the last step requested batches and none are supplied, the damaged segment is left as it is.
+   *
    * @param supplied another replica's batches for the range that the last step reported as missing
    * @param isStopped whether no actor uses the log until the attempt ends
    */
@@ -119,49 +129,47 @@ final class LogRepairAttempt implements AutoCloseable {
       if (checkedUpTo < 0) {
         return begin();
       }
-      if (lostCleaned != null && !batches.isEmpty()) {
-        return addCleaned(supplied, isStopped);
-      }
-      if (repaired != null && !batches.isEmpty()) {
-        if (batches.get(0).baseOffset() < replayed.nextOffset) {
-          return new RepairProgress.Impossible("another replica has merged the lost batches");
-        }
-        lost.add(batches);
-        return copy();
-      }
-      if (repaired != null) {
-        lacksCleaned |= lostCleaned != null;
-        replayed = replayedIfSkipped;
-        endCopy();
-      }
-      RepairProgress progress = checkNext();
-      return lacksCleaned && progress instanceof RepairProgress.Finished
-          ? new RepairProgress.Impossible(
-              "no replica that is compacted as far supplied its records")
-          : progress;
-    } catch (IllegalStateException e) {
-      return new RepairProgress.Impossible(e.getMessage());
-    }
-  }
+      SegmentRepair repair = currentRepair;
+if (repair != null) {
+if (!batches.isEmpty()) {
+if (lostCleaned != null) { return addCleaned(repair, lostCleaned, supplied, isStopped); }
+return addBatches(repair.replacement(), batches);
+}
+// No replica has supplied the batches. Skip this segment, so that later ones are repaired.
+lacksCleaned |= lostCleaned != null;
+replayed = repair.replayedIfSkipped();
+endCopy(repair.replacement());
+}
+RepairProgress progress = checkNext();
+if (lacksCleaned && progress instanceof RepairProgress.Finished) {
+return new RepairProgress.Impossible("no replica that is compacted as far supplied its records");
+}
+return progress;
+} catch (IllegalStateException e) {
+// An event does not fit the replayed state, so the content of lost events cannot be inferred.
+return new RepairProgress.Impossible(String.valueOf(e.getMessage())); } }
 
-  private RepairProgress addCleaned(ReplacementBatches supplied, boolean isStopped)
-      throws IOException {
-    if (!lostCleaned.add(supplied)) {
-      return new RepairProgress.Rejected();
-    }
-    if (lostCleaned.log() != replayed.state) {
-      if (!isStopped) {
-        return new RepairProgress.NeedsStop();
-      }
-      replayed.state = lostCleaned.log();
-      base.replace(replayed.state);
-      if (replayedIfSkipped.state.sequenceNr() == replayed.state.sequenceNr()) {
-        replayedIfSkipped.state = replayed.state;
-      }
-    }
-    return copy();
-  }
+/** Uses another replica's batches to rebuild lost events, and continues copying the segment. */
+private RepairProgress addBatches(RepairedSegment repaired, List<RecordBatch> batches) throws IOException {
+if (batches.get(0).baseOffset() < replayed.nextOffset) { return new RepairProgress.Impossible("another replica has merged the lost batches"); }
+requireNonNull(lost, "batches are requested only for lost events").add(batches);
+return copy(repaired);
+}
 
+  /** Uses another replica's batches to rebuild a lost event that compaction wrote, and continues copying the segment. If that replica has compacted further, the log's state must change, which requires its actor to be stopped. */
+private RepairProgress addCleaned(SegmentRepair repair, LostCleanedEvent lostEvent, ReplacementBatches supplied, boolean isStopped) throws IOException {
+if (!lostEvent.add(supplied)) { return new RepairProgress.Rejected(); }
+if (lostEvent.log() != replayed.state) {
+if (!isStopped) { return new RepairProgress.NeedsStop(); }
+replayed.state = lostEvent.log();
+base.replace(replayed.state);
+ReplayState replayedIfSkipped = repair.replayedIfSkipped();
+if (replayedIfSkipped.state.sequenceNr() == replayed.state.sequenceNr()) { replayedIfSkipped.state = replayed.state; }
+}
+return copy(repair.replacement());
+}
+
+  /** Runs the first step, which rewrites the log's checkpoint file and replaces damaged snapshots. */
   private RepairProgress begin() throws IOException {
     if (base.deleted() > base.state().sequenceNr()) {
       return new RepairProgress.Impossible("no readable snapshot covers its deleted events");
@@ -171,6 +179,7 @@ final class LogRepairAttempt implements AutoCloseable {
     return new RepairProgress.Advanced();
   }
 
+  /** Verifies the next segment, and starts to write a replacement if it is damaged or missing. */
   private RepairProgress checkNext() throws IOException {
     boolean isOpen = log.isOpen();
     // Read the end before listing the files. Otherwise, events in a segment that is created in
@@ -201,69 +210,84 @@ final class LogRepairAttempt implements AutoCloseable {
       expected = cursor.sequenceNr() + 1;
       replayed.pass(cursor.entry());
     }
-    last = isLast ? Math.max(end, isOpen ? 0 : expected - 1) : last;
+    if (isLast) {
+// A log that cannot be opened may have readable entries beyond its last known end.
+last = isOpen ? end : Math.max(end, expected - 1);
+}
     if (last <= checkedUpTo) {
       return new RepairProgress.Finished();
     }
     long deleted = Math.max(base.deleted(), log.deleted());
-    if (first <= checkedUpTo && checkedUpTo > deleted || deleted > before.state.sequenceNr()) {
+    if ((first <= checkedUpTo && checkedUpTo > deleted) || deleted > before.state.sequenceNr()) {
       // The replayed state lacks events before this segment, so it cannot tell what was lost.
       throw new IOException("files were deleted during the repair");
     }
-    if (!hasGap && expected > last && !segment.isFaulty()) {
+    if (segment != null && !hasGap && expected > last && !segment.isFaulty()) {
       checkedUpTo = last;
       return isLast ? new RepairProgress.Finished() : new RepairProgress.Advanced();
     }
-    replayedIfSkipped = replayed;
-    replayed = before;
-    return beginCopy(file, first, isLast && isOpen ? sealedEndAfter(first) : last);
+    ReplayState replayedIfSkipped = replayed;
+replayed = before;
+if (isLast && isOpen) { last = sealedEndAfter(first); }
+return beginCopy(file, first, last, replayedIfSkipped);
   }
 
   /**
-   * Seals the log's last segment, and returns the last sequence number of the segment that begins
+   * Closes the log's last segment for writes, and returns the last sequence number of the segment that begins
    * at {@code first}. The log may have started further segments since its files were listed.
    */
   private long sealedEndAfter(long first) throws IOException {
     long end = log.seal();
     for (Path file : DamagedSegment.filesIn(log.folder())) {
       long begin = SegmentFiles.firstSequenceNrIn(file);
-      end = begin > first ? Math.min(end, begin - 1) : end;
+      if (begin > first) { end = Math.min(end, begin - 1); }
     }
     return end;
   }
 
-  private RepairProgress beginCopy(Path file, long first, long last) throws IOException {
+  /**
+   * Creates the replacement segment for a range of sequence numbers, and starts to fill it.
+   *
+   * @param file the damaged segment file, or null if it is missing
+   * @param replayedIfSkipped the state from which to continue if the segment cannot be repaired
+   */
+  private RepairProgress beginCopy(@Nullable Path file, long first, long last, ReplayState replayedIfSkipped) throws IOException {
     base.save();
     LogFolderNames.create(log.folder(), log.persistenceId);
-    repaired = new RepairedSegment(log.folder(), first, last);
-    source = file == null ? null : DamagedSegment.open(files, file).cursorAt(SegmentHeader.SIZE);
-    hasEntry = source != null && source.search();
-    return copy();
-  }
+    RepairedSegment repaired = new RepairedSegment(log.folder(), first, last);
+currentRepair = new SegmentRepair(repaired, replayedIfSkipped);
+if (file != null) { advanceSource(DamagedSegment.open(files, file).cursorAt(SegmentHeader.SIZE)); }
+return copy(repaired);
+}
 
-  /** Copies entries until the segment is complete or batches are needed. */
-  private RepairProgress copy() throws IOException {
+/** Moves on to the damaged segment's next readable entry, if there is one. */
+private void advanceSource(EntryCursor cursor) throws IOException {
+boolean hasEntry = cursor.search();
+source = hasEntry ? cursor : null;
+}
+
+  /** Fills the replacement segment with readable and rebuilt entries, and swaps it in once it is complete. Returns early if batches from another replica are needed. */
+  private RepairProgress copy(RepairedSegment repaired) throws IOException {
     while (repaired.next() <= repaired.last()) {
       long cleaned = replayed.state.cleaning().firstEventFrom(repaired.next());
       if (lostCleaned != null) {
         if (lostCleaned.missing() != null) {
           return new RepairProgress.NeedsRecords(lostCleaned.missing());
         }
-        append(entryOf(lostCleaned.replacement(System.currentTimeMillis())));
+        append(repaired, entryOf(repaired.next(), lostCleaned.replacement(System.currentTimeMillis())));
         lostCleaned = null;
       } else if (lost != null && !lost.isReplaced()) {
         LogEvent event = lost.next(replayed.highWatermark);
         if (event == null) {
           return new RepairProgress.NeedsRecords(lost.missing());
         }
-        append(entryOf(event));
-      } else if (hasEntry && source.sequenceNr() == repaired.next()) {
-        append(source.entry());
-        hasEntry = source.search();
+        append(repaired, entryOf(repaired.next(), event));
+      } else if (source != null && source.sequenceNr() == repaired.next()) {
+        append(repaired, source.entry()); advanceSource(source);
       } else if (cleaned == repaired.next()) {
         lostCleaned = new LostCleanedEvent(replayed.state, cleaned);
       } else {
-        long readable = hasEntry ? source.sequenceNr() : Long.MAX_VALUE;
+        long readable = source != null ? source.sequenceNr() : Long.MAX_VALUE;
         long last = Math.min(repaired.last(), Math.min(cleaned, readable) - 1);
         lost = lostEvents(repaired.next(), last);
         if (lost == null) {
@@ -277,19 +301,19 @@ final class LogRepairAttempt implements AutoCloseable {
     log.replace(repaired);
     LOG.debug(
         "Repaired the segment of [{}] that ends at event {}", log.persistenceId, repaired.last());
-    endCopy();
+    endCopy(repaired);
     return new RepairProgress.Advanced();
   }
 
-  private void append(StoredEntry entry) throws IOException {
+  private void append(RepairedSegment repaired, StoredEntry entry) throws IOException {
     repaired.append(entry);
     replayed.pass(entry);
   }
 
-  private StoredEntry entryOf(LogEvent event) {
+  /** Serializes a rebuilt event as a journal entry. */
+  private StoredEntry entryOf(long sequenceNr, LogEvent event) {
     SnapshotFiles.Content content = LogStateRecovery.contentOf(event);
-    return new StoredEntry(
-        repaired.next(),
+    return new StoredEntry(sequenceNr,
         System.currentTimeMillis(),
         content.serializerId(),
         content.manifest(),
@@ -301,7 +325,7 @@ final class LogRepairAttempt implements AutoCloseable {
   /**
    * Plans the replacement of lost events, or returns null if their batches cannot be determined.
    */
-  private LostEvents lostEvents(long first, long last) throws IOException {
+  private @Nullable LostEvents lostEvents(long first, long last) throws IOException {
     LogState state = replayed.state;
     long known = state.sequenceNr();
     if (first <= known) {
@@ -310,25 +334,26 @@ final class LogRepairAttempt implements AutoCloseable {
     }
     // If the state still needs deleted events, a lost event may have advanced the log's start, and
     // fetched batches cannot replace such an event.
-    return first == known + 1 && state.firstLiveSequenceNr() > base.deleted()
-        ? LostEvents.following(state, last, firstBatchIn(last, Long.MAX_VALUE))
-        : null;
+    if (first != known + 1 || state.firstLiveSequenceNr() <= base.deleted()) { return null; }
+return LostEvents.following(state, last, firstBatchIn(last, Long.MAX_VALUE));
   }
 
   /**
    * Returns the first readable, untruncated batch in the events above {@code after} and up to
    * {@code upTo}, or null if there is none.
    */
-  private RecordBatch firstBatchIn(long after, long upTo) throws IOException {
+  private @Nullable RecordBatch firstBatchIn(long after, long upTo) throws IOException {
     List<Path> all = DamagedSegment.filesIn(log.folder());
     for (int i = 0; i < all.size() && after < upTo; i++) {
       if (i + 1 < all.size() && SegmentFiles.firstSequenceNrIn(all.get(i + 1)) <= after + 1) {
         continue;
       }
-      boolean isSource = SegmentFiles.firstSequenceNrIn(all.get(i)) <= after && hasEntry;
-      EntryCursor cursor =
-          DamagedSegment.open(files, all.get(i))
-              .cursorAt(isSource ? source.entryAt() : SegmentHeader.SIZE);
+      long position = SegmentHeader.SIZE;
+if (source != null && SegmentFiles.firstSequenceNrIn(all.get(i)) <= after) {
+// This is the segment being repaired, whose next readable entry is already known.
+position = source.entryAt();
+}
+EntryCursor cursor = DamagedSegment.open(files, all.get(i)).cursorAt(position);
       while (cursor.search()) {
         long sequenceNr = cursor.sequenceNr();
         if (sequenceNr > upTo) {
@@ -345,7 +370,8 @@ final class LogRepairAttempt implements AutoCloseable {
     return null;
   }
 
-  private void endCopy() throws IOException {
+  /** Moves past a segment that has been repaired or skipped, and closes its files. */
+  private void endCopy(RepairedSegment repaired) throws IOException {
     checkedUpTo = repaired.last();
     lost = null;
     lostCleaned = null;
@@ -356,10 +382,7 @@ final class LogRepairAttempt implements AutoCloseable {
   @Override
   public void close() throws IOException {
     files.close();
-    RepairedSegment unfinished = repaired;
-    repaired = null;
-    if (unfinished != null) {
-      unfinished.close();
+    SegmentRepair repair = currentRepair; currentRepair = null; if (repair != null) { repair.replacement().close();
     }
   }
 }

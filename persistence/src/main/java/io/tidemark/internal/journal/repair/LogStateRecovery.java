@@ -36,8 +36,9 @@ public final class LogStateRecovery {
   }
 
   /**
-   * Applies the events after the snapshot one by one, so only one event is in memory at a time. It
-   * reads only the headers of record batches.
+   * Returns the log's current state, by applying the events after the snapshot one at a time. Returns the snapshot unchanged if the log has had an I/O error and is not recovered yet.
+   *
+   * @throws MissingSnapshotException if events after the snapshot are deleted or do not fit it
    */
   public LogState upToDate(String persistenceId, LogState snapshot) throws IOException {
     if (logs.log(persistenceId).hasFailed()) {
@@ -143,6 +144,7 @@ public final class LogStateRecovery {
         serializer.toBinary(stateOrEvent));
   }
 
+  /** Returns whether the state is newer than the last snapshot, and the journal has all of its events. */
   private boolean isNewer(String persistenceId, LogState state) throws IOException {
     List<SnapshotFiles.Key> known = snapshots.list(persistenceId);
     long snapshot = known.isEmpty() ? 0 : known.get(0).sequenceNr();

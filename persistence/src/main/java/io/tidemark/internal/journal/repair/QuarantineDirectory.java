@@ -27,6 +27,7 @@ public final class QuarantineDirectory {
     this.snapshots = snapshots;
   }
 
+  /** Moves a log's snapshots and segments into the quarantine, and resets the log to empty. */
   public void take(SegmentLog log) throws IOException {
     String name = log.folder().getFileName().toString();
     Path logDirectory = folder.resolve(name);
@@ -45,25 +46,26 @@ public final class QuarantineDirectory {
     move(folder.resolve(name), kept.resolve(name + "-" + System.currentTimeMillis()));
   }
 
-  /** The folders with the segments of the damaged copies. */
+  /** Lists the segment folders of a log's quarantined copies, one for each time that it was quarantined. */
   List<Path> journalsOf(String name) throws IOException {
     return DurableFiles.list(folder.resolve(name)).stream()
         .filter(path -> path.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
         .toList();
   }
 
-  /** The last stored state of one of the {@link #journalsOf journals}. */
+  /** Returns a quarantined log's newest readable snapshot, or {@link LogState#EMPTY} if it has none. */
   static LogState stateOf(Path journal) throws IOException {
     String suffix = journal.getFileName().toString().substring(StorageDirectory.JOURNAL.length());
     return RepairBaseState.newestIn(
-        new SnapshotFiles(journal.getParent()), StorageDirectory.SNAPSHOTS + suffix);
+        new SnapshotFiles(DurableFiles.parentOf(journal)), StorageDirectory.SNAPSHOTS + suffix);
   }
 
+  /** Moves a folder, if it exists, and flushes both parent directories. */
   private static void move(Path from, Path to) throws IOException {
     if (DurableFiles.exists(from)) {
       DurableFiles.rename(from, to);
-      DurableFiles.forceDirectory(to.getParent());
-      DurableFiles.forceDirectory(from.getParent());
+      DurableFiles.forceDirectory(DurableFiles.parentOf(to));
+      DurableFiles.forceDirectory(DurableFiles.parentOf(from));
     }
   }
 }

@@ -39,6 +39,8 @@ final class RepairBaseState {
   private long durable;
 
   /**
+   * Reads the log's snapshots, and determines how far the log was deleted and flushed.
+   *
    * @param latest the last state that the log's actor had in this process
    * @param corrections receives a corrected state, which replaces {@code latest}
    */
@@ -64,6 +66,7 @@ final class RepairBaseState {
     }
   }
 
+  /** Adopts a snapshot as the base state unless a newer state is known, or notes that the snapshot is damaged. */
   private void considerSnapshot(SnapshotFiles.Key key) throws IOException {
     try {
       Optional<SnapshotFiles.Content> content = snapshots.load(log.persistenceId, key);
@@ -84,7 +87,7 @@ final class RepairBaseState {
     return (LogState) new LogSerializer(null).fromBinary(content.payload(), content.manifest());
   }
 
-  /** The state in the newest readable snapshot; an empty one when there is none. */
+  /** Returns the state in the newest readable snapshot, or {@link LogState#EMPTY} if there is none. */
   static LogState newestIn(SnapshotFiles snapshots, String persistenceId) throws IOException {
     for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
       try {
@@ -120,23 +123,21 @@ final class RepairBaseState {
     return state;
   }
 
-  /** The highest deleted sequence number. */
+  /** Returns the highest deleted sequence number. */
   long deleted() {
     return deleted;
   }
 
-  /**
-   * For a log that is too damaged to open, the highest sequence number that it is known to have
-   * had.
-   */
+  /** Returns the highest sequence number that a log which is too damaged to open is known to have had, or 0 if the log could be opened. */
   long durable() {
     return durable;
   }
 
+  /** Rewrites the log's checkpoint file, and replaces damaged or missing snapshots with the base state. */
   void restoreMarksAndSnapshots() throws IOException {
     log.restoreMarks(new LogCheckpoint(deleted, durable, 0, 0));
     if (!damaged.isEmpty()
-        || state.sequenceNr() > 0 && snapshots.list(log.persistenceId).isEmpty()) {
+        || (state.sequenceNr() > 0 && snapshots.list(log.persistenceId).isEmpty())) {
       save();
       snapshots.delete(log.persistenceId, damaged);
     }

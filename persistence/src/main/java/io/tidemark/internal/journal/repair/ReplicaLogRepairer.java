@@ -51,6 +51,8 @@ public final class ReplicaLogRepairer {
   private volatile boolean closed;
 
   /**
+   * Creates the repairer for all logs of one storage directory.
+   *
    * @param latest returns, by persistence ID, the last state that a log's actor had in this process
    * @param corrections stores a state that a repair has corrected in its place
    */
@@ -97,6 +99,7 @@ public final class ReplicaLogRepairer {
     return progress;
   }
 
+  /** Returns the log's repair in progress, or starts a new one. */
   private LogRepairAttempt attempt(String persistenceId) throws IOException {
     logs.files().check();
     if (closed) {
@@ -166,6 +169,7 @@ public final class ReplicaLogRepairer {
     return found;
   }
 
+  /** Returns the last state that the log's actor had in this process, or else its newest readable snapshot. */
   private LogState stateOf(String persistenceId) throws IOException {
     LogState state = latest.apply(persistenceId);
     return state.sequenceNr() > 0 ? state : RepairBaseState.newestIn(snapshots, persistenceId);
@@ -176,7 +180,7 @@ public final class ReplicaLogRepairer {
     return range.from() < latest.apply(persistenceId).cleaning().highWatermark();
   }
 
-  /** Size of all batches that {@link #supply} has returned. */
+  /** Returns the total size of the batches that this node has read for other replicas' repairs. */
   public long suppliedBytes() {
     return supplied.sum();
   }

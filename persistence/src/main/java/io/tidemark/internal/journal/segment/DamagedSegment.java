@@ -24,7 +24,7 @@ public final class DamagedSegment extends Segment {
     super(files, file, header, size);
   }
 
-  /** The segment files of a folder, oldest first. */
+  /** Lists the segment files in a folder, oldest first. */
   public static List<Path> filesIn(Path folder) throws IOException {
     return DurableFiles.list(folder).stream()
         .filter(file -> SegmentHeader.of(file, ByteBuffer.allocate(0), 0).isPresent())
@@ -32,6 +32,8 @@ public final class DamagedSegment extends Segment {
   }
 
   /**
+   * Opens a segment file, even if its header is damaged or the file has disappeared.
+   *
    * @param file one of {@link #filesIn}
    */
   public static DamagedSegment open(FileHandlePool files, Path file) throws IOException {
@@ -50,7 +52,7 @@ public final class DamagedSegment extends Segment {
     return segment;
   }
 
-  /** A cursor before the position; {@link EntryCursor#search} steps over damage. */
+  /** Returns a cursor that starts reading at the byte position. Use {@link EntryCursor#search} to skip damaged entries. */
   public EntryCursor cursorAt(long position) {
     return new EntryCursor(this, position, allocated());
   }
@@ -75,6 +77,7 @@ public final class DamagedSegment extends Segment {
     }
   }
 
+  /** Reads into the buffer. If the file is unreadable or missing, marks the segment as faulty and returns false. */
   private boolean tryToRead(ByteBuffer into, long position) throws IOException {
     int start = into.position();
     try {

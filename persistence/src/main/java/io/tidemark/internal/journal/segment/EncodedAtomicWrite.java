@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 
 /**
@@ -15,7 +16,7 @@ public record EncodedAtomicWrite(
     String persistenceId,
     long firstSequenceNr,
     long lastSequenceNr,
-    ByteBuffer bytes,
+    @Nullable ByteBuffer bytes,
     Boundary boundary) {
   /** Separates a write from earlier entries on disk, so that their files can be deleted. */
   public enum Boundary {
@@ -30,7 +31,7 @@ public record EncodedAtomicWrite(
   }
 
   public EncodedAtomicWrite(
-      String persistenceId, long firstSequenceNr, long lastSequenceNr, ByteBuffer bytes) {
+      String persistenceId, long firstSequenceNr, long lastSequenceNr, @Nullable ByteBuffer bytes) {
     this(persistenceId, firstSequenceNr, lastSequenceNr, bytes, Boundary.NONE);
   }
 

@@ -74,7 +74,7 @@ public final class EntryCursor {
     return true;
   }
 
-  /** Searches for the next valid entry, at every multiple of 8 from here on. */
+  /** Moves to the next valid entry, skipping any damaged bytes by trying each multiple of 8. Returns false if no valid entry is left. */
   public boolean search() throws IOException {
     for (; limit - position >= EntryFormat.FIXED; position += 8) {
       if (load(EntryFormat.FIXED) && chunk.getInt((int) (position - chunkAt)) != 0 && advance()) {
@@ -111,7 +111,7 @@ public final class EntryCursor {
     return chunk.limit() >= bytes;
   }
 
-  /** Position where the next entry begins, or would begin. */
+  /** Returns the byte position at which the next entry begins, or would begin. */
   public long position() {
     return position;
   }
@@ -121,10 +121,12 @@ public final class EntryCursor {
     segment.index.add(chunk, field(0), entryAt);
   }
 
+  /** Returns the byte position of the current entry in the file. */
   public long entryAt() {
     return entryAt;
   }
 
+  /** Returns the index in the read buffer of the current entry's field at this offset. */
   private int field(int offset) {
     return (int) (entryAt - chunkAt) + offset;
   }
@@ -133,14 +135,17 @@ public final class EntryCursor {
     return chunk.getLong(field(EntryFormat.SEQUENCE_NR));
   }
 
+  /** Returns the sequence number of the preceding entry, which each entry stores to reveal gaps. */
   public long previousSequenceNr() {
     return chunk.getLong(field(EntryFormat.PREVIOUS));
   }
 
+  /** Returns the sequence number up to which the log had been flushed when the current entry was written. */
   public long durableSequenceNr() {
     return chunk.getLong(field(EntryFormat.DURABLE));
   }
 
+  /** Returns whether the next entry belongs to the same atomic write as the current one. */
   public boolean continues() {
     return (chunk.get(field(EntryFormat.FLAGS)) & EntryFormat.CONTINUES) != 0;
   }
@@ -154,6 +159,7 @@ public final class EntryCursor {
     return chunk.slice(payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
   }
 
+  /** Returns the location of the current entry's serialized event in the file, for a zero-copy transfer. */
   public FileRegion payloadRegion() {
     return new FileRegion(
         segment, chunkAt + payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
@@ -166,7 +172,7 @@ public final class EntryCursor {
         + stringLength(EntryFormat.WRITER_LENGTH);
   }
 
-  /** The current entry. Its payload is valid only until the cursor moves. */
+  /** Decodes the current entry. Its payload is valid only until the cursor moves. */
   public StoredEntry entry() {
     int manifest = stringLength(EntryFormat.MANIFEST_LENGTH);
     int eventManifest = stringLength(EntryFormat.EVENT_MANIFEST_LENGTH);

@@ -38,6 +38,8 @@ public final class EntryEncoder {
   private ByteBuffer bytes;
 
   /**
+   * Creates an encoder with a buffer from the pool.
+   *
    * @param expected initial size of the buffer
    */
   public EntryEncoder(WriteBufferPool buffers, int expected) {
@@ -45,7 +47,11 @@ public final class EntryEncoder {
     this.bytes = buffers.take(expected);
   }
 
-  /** Appends one entry, without the fields that {@link EntryFormat#seal} sets. */
+  /**
+   * Appends one entry, without the checksum and the other fields that {@link EntryFormat#seal} sets later.
+   *
+   * @param continues whether another entry of the same atomic write follows
+   */
   public void add(
       long sequenceNr,
       long timestamp,
@@ -83,9 +89,10 @@ public final class EntryEncoder {
     bytes.putShort(start + EntryFormat.MANIFEST_LENGTH, (short) manifestUtf8.length);
     bytes.putShort(start + EntryFormat.EVENT_MANIFEST_LENGTH, (short) eventManifestUtf8.length);
     bytes.putShort(start + EntryFormat.WRITER_LENGTH, (short) writerUtf8.length);
-    bytes.putShort(start + EntryFormat.FLAGS, (short) (continues ? EntryFormat.CONTINUES << 8 : 0));
+    bytes.putShort(start + EntryFormat.FLAGS, (short) (continues ? (EntryFormat.CONTINUES << 8) : 0));
   }
 
+  /** Writes the payload at the position, doubling the buffer until it fits, and returns the position after it. */
   private int writePayload(int at, PayloadWriter payload) {
     while (true) {
       try {
@@ -113,6 +120,7 @@ public final class EntryEncoder {
     }
   }
 
+  /** Encodes a string field as UTF-8, and throws if it is too long for an entry. */
   private static byte[] utf8(String what, String text) {
     byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
     if (utf8.length > EntryFormat.LONGEST_STRING) {
@@ -136,6 +144,7 @@ public final class EntryEncoder {
     return bytes;
   }
 
+  /** Returns the buffer to the pool after encoding has failed. */
   public void abandon() {
     buffers.giveBack(bytes);
   }

@@ -25,7 +25,7 @@ public final class EntryFormat {
   static final int FLAGS = 54;
   public static final int FIXED = 56;
 
-  /** The next entry belongs to the same atomic write. */
+  /** The flag that says that the next entry belongs to the same atomic write. */
   static final byte CONTINUES = 1;
 
   static final int LONGEST_STRING = 0xffff;
@@ -35,11 +35,12 @@ public final class EntryFormat {
 
   private EntryFormat() {}
 
+  /** Rounds a length up to a multiple of 8. */
   static int padded(int length) {
     return (length + 7) & ~7;
   }
 
-  /** Returns whether an unsealed entry stores its payload's checksum in the checksum field. */
+  /** Returns whether a payload is large enough for its checksum to be computed during encoding. The entry's checksum field then holds that value until {@link #seal} completes the entry. */
   static boolean hasPrecomputedChecksum(int payloadLength) {
     return payloadLength >= Crc32cCombiner.WORTH_JOINING;
   }
@@ -49,6 +50,8 @@ public final class EntryFormat {
    * log, and the checksums.
    *
    * @param position where the first entry will be in the segment
+   * @param previous the sequence number of the log's last entry before these
+   * @param durable the sequence number up to which the log has been flushed
    */
   public static void seal(
       ByteBuffer entries, int segmentSalt, long position, long previous, long durable) {
@@ -78,7 +81,7 @@ public final class EntryFormat {
     return segmentSalt ^ Long.hashCode(position);
   }
 
-  /** The last sequence number in these entries. */
+  /** Returns the sequence number of the last of the encoded entries. */
   public static long lastSequenceNr(ByteBuffer entries) {
     long last = 0;
     for (int at = entries.position(); at < entries.limit(); at += entries.getInt(at + LENGTH)) {
@@ -87,6 +90,7 @@ public final class EntryFormat {
     return last;
   }
 
+  /** Computes an entry's CRC-32C, which covers the salt and everything after the checksum field. The salt ties the entry to its file and position. */
   public static int crc(ByteBuffer bytes, int at, int length, int salt) {
     CRC32C crc = new CRC32C();
     crc.update(salt >>> 24);
@@ -110,6 +114,7 @@ public final class EntryFormat {
         crc, Crc32cCombiner.of(bytes, payloadEnd, at + length), at + length - payloadEnd);
   }
 
+  /** Returns the total length in bytes of an entry's two manifests and its writer UUID. */
   static int stringsLength(ByteBuffer bytes, int at) {
     return Short.toUnsignedInt(bytes.getShort(at + MANIFEST_LENGTH))
         + Short.toUnsignedInt(bytes.getShort(at + EVENT_MANIFEST_LENGTH))

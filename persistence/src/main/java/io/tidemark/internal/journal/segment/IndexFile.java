@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.journal.files.FileHandlePool;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
@@ -57,6 +59,7 @@ public final class IndexFile {
     }
   }
 
+  /** Writes the segment's index to a temporary file, and renames that over the index file. */
   private static void replace(Segment segment) throws IOException {
     ByteBuffer rows = segment.index.encode();
     ByteBuffer bytes = ByteBuffer.allocate(FIXED + rows.remaining());
@@ -87,7 +90,7 @@ public final class IndexFile {
   }
 
   /** Runs a lookup in the segment's index, which is first loaded or rebuilt if necessary. */
-  public static <T> T lookUp(
+  public static <T extends @Nullable Object> T lookUp(
       Segment segment,
       IndexPageCache cache,
       BackgroundFailures failures,
@@ -98,7 +101,7 @@ public final class IndexFile {
         try {
           return lookup.apply(index);
         } catch (UncheckedIOException e) {
-          reportUnreadable(segment, e.getCause());
+          reportUnreadable(segment, requireNonNull(e.getCause(), "it always wraps an IOException"));
           index.unload();
         }
       } else if (index.size() == 0) {
@@ -124,6 +127,7 @@ public final class IndexFile {
         || (segment.index.size() > 1 && write(segment, failures));
   }
 
+  /** Reads a range of bytes from the index file. The position is relative to the end of the file's header. */
   private static ByteBuffer readRows(Segment segment, int position, int length) throws IOException {
     Path file = SegmentFiles.indexOf(segment.file);
     ByteBuffer rows =
@@ -164,6 +168,7 @@ public final class IndexFile {
     }
   }
 
+  /** Loads the index file into the segment's index, unless the file is missing, damaged or belongs to another segment. */
   private static void load(Segment segment) {
     try (FileChannel channel =
         FileChannel.open(SegmentFiles.indexOf(segment.file), StandardOpenOption.READ)) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -17,7 +18,7 @@ public final class IndexPageCache {
 
   private static final long DEFAULT_BYTES = 4 << 20;
 
-  private final Deque<AtomicReference<ByteBuffer>> filledSlots = new ArrayDeque<>();
+  private final Deque<AtomicReference<@Nullable ByteBuffer>> filledSlots = new ArrayDeque<>();
   private long maxBytes = DEFAULT_BYTES;
 
   /** Sets the limit. The cache always has room for one page. */
@@ -26,7 +27,7 @@ public final class IndexPageCache {
   }
 
   /** Puts a page into an empty slot, which is cleared again when the page is evicted. */
-  synchronized void fill(AtomicReference<ByteBuffer> slot, ByteBuffer page) {
+  synchronized void fill(AtomicReference<@Nullable ByteBuffer> slot, ByteBuffer page) {
     while (!filledSlots.isEmpty() && filledSlots.size() >= maxBytes / PAGE_BYTES) {
       filledSlots.remove().set(null);
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.RecordSlice;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
@@ -22,9 +23,10 @@ public record IndexRow(
     long firstOffset,
     boolean cleaned,
     int length,
-    RecordSlice slice) {
+    @Nullable RecordSlice slice) {
   static final int BYTES = 56;
   private static final int CRC_AT = BYTES - Integer.BYTES;
+  /** The zeros that are stored in the slice's fields if a row points to whole entries. */
   private static final RecordSlice NO_SLICE =
       new RecordSlice(0, 0, 0, 0, RecordSlice.ContinuedBatch.NONE);
 
@@ -32,14 +34,12 @@ public record IndexRow(
     return firstOffset >= 0;
   }
 
-  /** Returns this run with another end. */
+  /** Returns a copy of this row whose entries end at the given byte position in the segment. */
   IndexRow endingAt(long end) {
     return new IndexRow(sequenceNr, position, firstOffset, cleaned, (int) (end - position), null);
   }
 
-  /**
-   * Writes this row. Its checksum includes the segment's salt, to detect rows of other segments.
-   */
+  /** Encodes this row at its place among the rows. Its checksum includes the segment's random salt, to detect rows of other segments. */
   void put(ByteBuffer rows, int number, int salt) {
     ByteBuffer out = bytesOf(rows, number);
     RecordSlice part = slice == null ? NO_SLICE : slice;
@@ -58,7 +58,7 @@ public record IndexRow(
   }
 
   /** Decodes the row that has this number in its index, or returns null if it is damaged. */
-  static IndexRow decode(ByteBuffer in, int number, int salt) {
+  static @Nullable IndexRow decode(ByteBuffer in, int number, int salt) {
     if (in.getInt(CRC_AT) != checksum(in, number, salt)) {
       return null;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.journal.segment.IndexPageCache.PAGE_BYTES;
 import static io.tidemark.internal.journal.segment.IndexPageCache.PAGE_ROWS;
 
@@ -30,9 +31,11 @@ final class PagedIndexRows {
   private final IndexPageCache cache;
   private final int totalBytes;
   private final ByteBuffer firstRows;
-  private final List<AtomicReference<ByteBuffer>> pages = new ArrayList<>();
+  private final List<AtomicReference<@Nullable ByteBuffer>> pages = new ArrayList<>();
 
   /**
+   * Copies the first row of each page, so that the caller can free the other rows.
+   *
    * @param rows all encoded rows, which the source has too
    */
   PagedIndexRows(ByteBuffer rows, Source source, IndexPageCache cache) {
@@ -54,7 +57,8 @@ final class PagedIndexRows {
   static int pivot(int low, int high) {
     int firstPage = (low + PAGE_ROWS - 1) / PAGE_ROWS;
     int lastPage = (high - 1) / PAGE_ROWS;
-    return firstPage <= lastPage ? (firstPage + lastPage) / 2 * PAGE_ROWS : (low + high) >>> 1;
+    if (firstPage <= lastPage) { return (firstPage + lastPage) / 2 * PAGE_ROWS; }
+return (low + high) >>> 1;
   }
 
   /**
@@ -70,6 +74,7 @@ final class PagedIndexRows {
         : IndexRow.bytesOf(page(page), rowInPage);
   }
 
+  /** Returns a page from the cache, or else reads it from the index file and caches it. */
   private ByteBuffer page(int number) {
     ByteBuffer page = pages.get(number).get();
     if (page == null) {

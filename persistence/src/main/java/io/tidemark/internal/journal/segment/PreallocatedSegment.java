@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
+import java.util.OptionalLong;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
@@ -25,11 +27,8 @@ public final class PreallocatedSegment {
   private final Path file;
   private final Executor background;
 
-  /**
-   * Completes with the number of zeroed bytes, or with null if creating the file failed. Null when
-   * no file was requested.
-   */
-  private CompletableFuture<Long> made;
+  /** The creation of the file, or null if none was requested. It completes with the number of zeroed bytes, or empty if it failed. */
+  private @Nullable CompletableFuture<OptionalLong> made;
 
   public PreallocatedSegment(Path folder, Executor background) {
     this.file = folder.resolve("spare.next");
@@ -41,7 +40,7 @@ public final class PreallocatedSegment {
     if (made != null) {
       return;
     }
-    CompletableFuture<Long> making = new CompletableFuture<>();
+    CompletableFuture<OptionalLong> making = new CompletableFuture<>();
     try {
       background.execute(() -> making.complete(make(capacity)));
       made = making;
@@ -50,15 +49,15 @@ public final class PreallocatedSegment {
     }
   }
 
-  private Long make(long capacity) {
+  /** Creates the file, fills its beginning with zeros, and flushes it. Returns the number of zeroed bytes, or empty after a failure. */
+  private OptionalLong make(long capacity) {
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
       long zeroed = SegmentFiles.zero(channel, capacity);
-      channel.force(true);
-      return zeroed;
+      channel.force(true); return OptionalLong.of(zeroed);
     } catch (IOException | RuntimeException | Error e) {
       LOG.debug("Cannot create spare segment {}: {}", file, e.toString());
       remove();
-      return null;
+      return OptionalLong.empty();
     }
   }
 
@@ -71,13 +70,13 @@ public final class PreallocatedSegment {
     if (made == null || !made.isDone()) {
       return 0;
     }
-    Long zeroed = made.join();
+    OptionalLong zeroed = made.join();
     made = null;
-    if (zeroed == null || !DurableFiles.exists(file)) {
+    if (zeroed.isEmpty() || !DurableFiles.exists(file)) {
       return 0;
     }
     DurableFiles.rename(file, next);
-    return zeroed;
+    return zeroed.getAsLong();
   }
 
   /** Deletes the spare file, to free its space when the log has become empty. */

@@ -39,6 +39,7 @@ public final class RepairedSegment implements AutoCloseable {
     this.channel = DurableFiles.openOrCreate(DurableFiles.next(file));
   }
 
+  /** Returns the sequence number with which the finished segment must end. */
   public long last() {
     return last;
   }
@@ -59,8 +60,7 @@ public final class RepairedSegment implements AutoCloseable {
         entry.serializerId(),
         entry.manifest(),
         entry.eventManifest(),
-        entry.writerUuid(),
-        false,
+        entry.writerUuid(), /* continuesAtomicWrite= */ false,
         into -> into.put(entry.payload().duplicate()));
     ByteBuffer bytes = encoder.finish();
     // Each entry can declare the whole segment durable, because the file is flushed before its use.
@@ -84,11 +84,11 @@ public final class RepairedSegment implements AutoCloseable {
     channel.force(true);
   }
 
-  /** Replaces the file that begins with the same entry, if there is one. */
+  /** Gives the file its final name, deleting any old segment with the same first sequence number, and returns the new segment. */
   public Segment moveIntoPlace(FileHandlePool files) throws IOException {
     Path staged = file.resolveSibling(file.getFileName() + STAGED);
     DurableFiles.moveIntoPlace(DurableFiles.next(file), staged);
-    finishReplacements(file.getParent(), files);
+    finishReplacements(DurableFiles.parentOf(file), files);
     Segment segment = new Segment(files, file, header(), size);
     segment.endsAt(size);
     return segment;

@@ -48,7 +48,7 @@ public class Segment implements FileRegion.Source {
     this.file = file;
     this.header = header;
     this.index = new SparseIndex(header.salt());
-    this.place = file.getParent().getFileName() + "/" + file.getFileName();
+    this.place = DurableFiles.parentOf(file).getFileName() + "/" + file.getFileName();
     this.allocated = allocated;
   }
 
@@ -84,11 +84,12 @@ public class Segment implements FileRegion.Source {
     return end == SegmentHeader.SIZE;
   }
 
+  /** Returns the byte position at which the next entry will be written. */
   public long end() {
     return end;
   }
 
-  /** Size of the file in bytes. */
+  /** Returns the size of the file, including the zeros after the last entry. */
   public long allocated() {
     return allocated;
   }
@@ -103,9 +104,7 @@ public class Segment implements FileRegion.Source {
     ByteBuffer bytes = entries.duplicate();
     long start = end;
     long after = start + bytes.remaining();
-    files.use(
-        file,
-        Access.WRITE,
+    files.run(file, Access.WRITE,
         channel -> {
           long target = Math.max(allocated, after);
           if (after > allocated && zeroAhead) {
@@ -117,7 +116,6 @@ public class Segment implements FileRegion.Source {
           }
           DurableFiles.writeFully(channel, bytes, start);
           allocated = target;
-          return null;
         });
     end = after;
     return start;
@@ -125,24 +123,16 @@ public class Segment implements FileRegion.Source {
 
   /** Writes and flushes a header that was lost. */
   public void writeHeader() throws IOException {
-    files.use(
-        file,
-        Access.WRITE,
+    files.run(file, Access.WRITE,
         channel -> {
           DurableFiles.writeFully(channel, header.encode(), 0);
           channel.force(true);
-          return null;
         });
   }
 
   public void force() throws IOException {
-    files.use(
-        file,
-        Access.WRITE,
-        channel -> {
-          channel.force(false);
-          return null;
-        });
+    files.run(file, Access.WRITE,
+        channel -> channel.force(false));
   }
 
   /** Reads from the position until the buffer is full or the file ends. */
@@ -156,8 +146,7 @@ public class Segment implements FileRegion.Source {
                 file,
                 Access.READ,
                 channel -> {
-                  DurableFiles.readFully(channel, into, position);
-                  return null;
+                  DurableFiles.readFully(channel, into, position); return into;
                 }));
   }
 
@@ -174,7 +163,7 @@ public class Segment implements FileRegion.Source {
         channel -> {
           try {
             long taken = target.transferFrom(channel, position, count);
-            if (!channel.isOpen() || taken <= 0 && position >= channel.size()) {
+            if (!channel.isOpen() || (taken <= 0 && position >= channel.size())) {
               throw new FileSystemException(file.toString(), null, "unreadable at " + position);
             }
             return taken;
@@ -195,9 +184,7 @@ public class Segment implements FileRegion.Source {
    */
   public void settle(long from, boolean endsInZeros) throws IOException {
     long limit = endsInZeros ? end : allocated;
-    files.use(
-        file,
-        Access.WRITE,
+    files.run(file, Access.WRITE,
         channel -> {
           ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
           for (long at = from; at < limit; at += chunk.limit()) {
@@ -210,7 +197,6 @@ public class Segment implements FileRegion.Source {
             }
           }
           channel.force(true);
-          return null;
         });
   }
 

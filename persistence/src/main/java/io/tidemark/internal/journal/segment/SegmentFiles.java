@@ -26,7 +26,7 @@ public final class SegmentFiles {
     return String.format(Locale.ROOT, "%019d-%08x%s", firstSequenceNr, salt, SUFFIX);
   }
 
-  /** The first sequence number from the file's name; 0 for a foreign file. */
+  /** Parses a segment's first sequence number from its file name, or returns 0 if the name has none. */
   public static long firstSequenceNrIn(Path file) {
     try {
       return Long.parseLong(file.getFileName().toString().substring(0, 19));
@@ -35,7 +35,7 @@ public final class SegmentFiles {
     }
   }
 
-  /** The file with the segment's index. */
+  /** Returns the path of a segment's index file. */
   public static Path indexOf(Path segment) {
     String name = segment.getFileName().toString();
     return segment.resolveSibling(
@@ -43,7 +43,7 @@ public final class SegmentFiles {
   }
 
   /**
-   * Fills the file of a future segment with zeros, without a flush.
+   * Fills the beginning of a future segment's file with zeros, without a flush.
    *
    * @return the number of zeros
    */

@@ -33,7 +33,7 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
   private static final int CRC_AT = 60;
   private static final Pattern NAME = Pattern.compile("(\\d{19})-([0-9a-f]{8})\\.seg");
 
-  /** The header of a new segment. */
+  /** Creates the header of a new segment, with a random salt. */
   public static SegmentHeader create(long firstSequenceNr, long durableSequenceNr, long capacity) {
     int salt = ThreadLocalRandom.current().nextInt();
     return new SegmentHeader(firstSequenceNr, durableSequenceNr, capacity, salt);
@@ -43,7 +43,7 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
     return SegmentFiles.fileName(firstSequenceNr, salt);
   }
 
-  /** The last entry before this segment; 0 if there is none. */
+  /** Returns the sequence number of the last entry before this segment, or 0 if there is none. */
   public long previousSequenceNr() {
     return firstSequenceNr - 1;
   }
@@ -56,7 +56,7 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
     return bytes.clear();
   }
 
-  /** Returns empty when the bytes are not a header in a supported version. */
+  /** Decodes a header, or returns empty if the bytes are damaged or have an unsupported version. */
   static Optional<SegmentHeader> decode(ByteBuffer bytes) {
     if (bytes.remaining() < SIZE
         || bytes.getInt(CRC_AT) != crc(bytes)
@@ -77,18 +77,14 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
    */
   public static Optional<SegmentHeader> of(Path file, ByteBuffer bytes, long size) {
     Optional<SegmentHeader> header = decode(bytes.duplicate());
-    if (isNewer(bytes) || header.isPresent() && file.endsWith(header.get().fileName())) {
+    if (isNewer(bytes) || (header.isPresent() && file.endsWith(header.get().fileName()))) {
       return header;
     }
     Matcher name = NAME.matcher(file.getFileName().toString());
-    return name.matches()
-        ? Optional.of(
-            new SegmentHeader(
-                Long.parseLong(name.group(1)),
-                0,
-                Math.max(size, SIZE),
-                Integer.parseUnsignedInt(name.group(2), 16)))
-        : Optional.empty();
+    if (!name.matches()) { return Optional.empty(); }
+long firstSequenceNr = Long.parseLong(name.group(1));
+int salt = Integer.parseUnsignedInt(name.group(2), 16);
+return Optional.of(new SegmentHeader(firstSequenceNr, /* durableSequenceNr= */ 0, Math.max(size, SIZE), salt));
   }
 
   /** Reads the first bytes of a segment file. */
@@ -114,6 +110,8 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
   }
 
   /**
+   * Checks that the segment was not written in a newer format.
+   *
    * @param bytes the first bytes of the file
    * @throws NewerFormatException when only a later release can read the file
    */

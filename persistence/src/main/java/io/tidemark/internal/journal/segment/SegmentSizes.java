@@ -20,6 +20,7 @@ public record SegmentSizes(long initial, long max) {
   /** Half of a producer's default batch size, so that a full batch counts as a large write. */
   private static final long LARGEST_SMALL_WRITE = 32 * 1024;
 
+  /** Returns the capacity of the segment that follows one of the given size. Pass 0 for a log's first segment. */
   public long next(long last) {
     return last == 0 ? initial : Math.max(initial, Math.min(max, last * 2));
   }
@@ -32,7 +33,7 @@ public record SegmentSizes(long initial, long max) {
   }
 
   /**
-   * Number of bytes to zero at once. It is large enough that most writes find zeroed space. It is
+   * Returns how many bytes of a segment to fill with zeros at once. It is large enough that most writes find zeroed space. It is
    * small enough that most zeros are overwritten before the kernel writes them to the disk.
    */
   static long step(long capacity) {
@@ -40,7 +41,7 @@ public record SegmentSizes(long initial, long max) {
   }
 
   /**
-   * Number of bytes to zero after a write that found no zeroed space. Returns 0 after a large
+   * Returns how many bytes to fill with zeros after a write that found no zeroed space. Returns 0 after a large
    * write: the disk would write most bytes twice, and only a few flushes would become faster.
    */
   static long zerosBehind(int written, long capacity) {

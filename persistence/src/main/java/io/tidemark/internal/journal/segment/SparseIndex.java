@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordSlice;
@@ -28,14 +29,15 @@ public final class SparseIndex {
   private int size;
 
   /** Takes the place of {@link #rows} after {@link #pageOut}, and is null otherwise. */
-  private PagedIndexRows pagedRows;
+  private @Nullable PagedIndexRows pagedRows;
 
   /** The position after the last indexed entry. */
   private long end = SegmentHeader.SIZE;
 
   /** The last row, while more entries may join it. Its length is updated only when it is needed. */
-  private IndexRow openRun;
+  private @Nullable IndexRow openRun;
 
+  /** Whether the last row covers the kind of batch that gets a row about every 16 KiB. */
   private boolean isOpenRunDense;
   private boolean complete;
 
@@ -76,11 +78,8 @@ public final class SparseIndex {
       closeRun();
       long sequenceNr = bytes.getLong(at + EntryFormat.SEQUENCE_NR);
       boolean cleaned = hasRecords && LogEventCodec.isCleaned(bytes, payload);
-      List<RecordSlice> slices =
-          dense && length > DENSE_BYTES
-              ? RecordSlice.split(
-                  bytes.slice(at, payloadEnd - at).position(batches - at), DENSE_BYTES)
-              : List.of();
+      List<RecordSlice> slices = List.of();
+if (dense && length > DENSE_BYTES) { slices = RecordSlice.split(bytes.slice(at, payloadEnd - at).position(batches - at), DENSE_BYTES); }
       for (RecordSlice slice : slices) {
         put(
             size++,
@@ -97,6 +96,11 @@ public final class SparseIndex {
     end = position + length;
   }
 
+  /**
+   * Returns whether the last row can be extended to cover the next entry.
+   *
+   * @param dense whether the entry has the kind of batch that gets a row about every 16 KiB
+   */
   private boolean fitsOpenRun(int length, boolean hasRecords, boolean dense) {
     // Start a new row at the first entry with records, because a search by offset skips rows that
     // begin without records.
@@ -107,12 +111,14 @@ public final class SparseIndex {
     return isOpenRunDense ? used + length <= DENSE_BYTES : !dense && used < SPARSE_BYTES;
   }
 
+  /** Encodes the last row with its current length, if that row is still being extended. */
   private void storeOpenRun() {
     if (openRun != null) {
       put(size - 1, openRun.endingAt(end));
     }
   }
 
+  /** Finishes the last row, so that the next entry starts a new one. */
   private void closeRun() {
     storeOpenRun();
     openRun = null;
@@ -126,11 +132,12 @@ public final class SparseIndex {
     row.put(rows, number, salt);
   }
 
-  private IndexRow row(int number) {
+  /** Returns the row with this number, or null if its checksum is wrong. */
+  private @Nullable IndexRow row(int number) {
     if (openRun != null && number == size - 1) {
       return openRun.endingAt(end);
     }
-    ByteBuffer bytes = isPagedOut() ? pagedRows.row(number) : IndexRow.bytesOf(rows, number);
+    ByteBuffer bytes = pagedRows != null ? pagedRows.row(number) : IndexRow.bytesOf(rows, number);
     return IndexRow.decode(bytes, number, salt);
   }
 
@@ -163,15 +170,15 @@ public final class SparseIndex {
     return found == null ? SegmentHeader.SIZE : found.position();
   }
 
-  /** Returns the last row from which a read reaches the offset, or null. */
-  public synchronized IndexRow rowFor(OffsetSearch search) {
+  /** Returns the last row from which a forward read reaches the searched offset, or null if there is none. */
+  public synchronized @Nullable IndexRow rowFor(OffsetSearch search) {
     return last(
         IndexRow::hasRecords,
         row -> search.canStartAt(row.sequenceNr(), row.firstOffset(), row.cleaned()));
   }
 
-  /** A binary search that steps over damaged and irrelevant rows. */
-  private IndexRow last(Predicate<IndexRow> relevant, Predicate<IndexRow> before) {
+  /** Finds the last row that satisfies {@code before} by binary search, skipping damaged and irrelevant rows. Returns null if there is none. */
+  private @Nullable IndexRow last(Predicate<IndexRow> relevant, Predicate<IndexRow> before) {
     IndexRow found = null;
     int low = 0;
     int high = size;
@@ -181,7 +188,7 @@ public final class SparseIndex {
       IndexRow row = null;
       while (row == null && next < high) {
         IndexRow candidate = row(next++);
-        row = candidate != null && relevant.test(candidate) ? candidate : null;
+        if (candidate != null && relevant.test(candidate)) { row = candidate; }
       }
       if (row != null && before.test(row)) {
         found = row;
@@ -246,6 +253,7 @@ public final class SparseIndex {
     return complete;
   }
 
+  /** Returns the byte position after the last indexed entry. */
   synchronized long end() {
     return end;
   }

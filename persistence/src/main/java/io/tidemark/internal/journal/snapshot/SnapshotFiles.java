@@ -52,7 +52,7 @@ public final class SnapshotFiles {
     return parent.resolve(LogFolderNames.encode(persistenceId));
   }
 
-  /** All snapshots of the ID, newest first. */
+  /** Lists the snapshots of a persistence ID, newest first. */
   public List<Key> list(String persistenceId) throws IOException {
     List<Key> keys = new ArrayList<>();
     for (Path file : DurableFiles.list(folder(persistenceId))) {
@@ -73,7 +73,7 @@ public final class SnapshotFiles {
    */
   public void save(String persistenceId, Key key, Content content, DiskOperation beforeVisible)
       throws IOException {
-    Path next = write(persistenceId, key, content, true);
+    Path next = write(persistenceId, key, content, /* flush= */ true);
     try {
       beforeVisible.run();
       DurableFiles.moveIntoPlace(next, file(persistenceId, key));
@@ -83,12 +83,13 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Like {@link #save}, but without a flush: a power loss can damage or remove the snapshot. */
+  /** Stores a snapshot without flushing it, so a power loss can damage or remove it. */
   public void saveUnforced(String persistenceId, Key key, Content content) throws IOException {
-    Path next = write(persistenceId, key, content, false);
+    Path next = write(persistenceId, key, content, /* flush= */ false);
     DurableFiles.rename(next, file(persistenceId, key));
   }
 
+  /** Writes a snapshot to a temporary file, and returns that file for the caller to rename. */
   private Path write(String persistenceId, Key key, Content content, boolean forced)
       throws IOException {
     Path folder = folder(persistenceId);
@@ -134,7 +135,7 @@ public final class SnapshotFiles {
     return (int) crc.getValue();
   }
 
-  /** Like {@link #look}, but also flushes the folder, for callers that will act on the snapshot. */
+  /** Reads a snapshot for a recovery, or returns empty if the file is damaged. Unlike {@link #look}, it also flushes the folder, and throws if a newer release wrote the file. */
   public Optional<Content> load(String persistenceId, Key key) throws IOException {
     Path file = file(persistenceId, key);
     byte[] bytes = DurableFiles.read(file);
@@ -147,7 +148,7 @@ public final class SnapshotFiles {
     return contentOf(bytes, key);
   }
 
-  /** The content; empty when the file is damaged. */
+  /** Reads a snapshot without changing anything on disk. Returns empty if the file is damaged or has an unsupported version. */
   public Optional<Content> look(String persistenceId, Key key) throws IOException {
     return contentOf(DurableFiles.read(file(persistenceId, key)), key);
   }
@@ -162,6 +163,7 @@ public final class SnapshotFiles {
     return bytes.length >= FIXED && file.getInt(CRC_AT) == crc(bytes) && file.getInt() == MAGIC;
   }
 
+  /** Decodes a snapshot file, or returns empty if it is damaged, has an unsupported version, or does not match the key. */
   private static Optional<Content> contentOf(byte[] bytes, Key key) {
     ByteBuffer file = ByteBuffer.wrap(bytes);
     if (!isWhole(bytes) || file.getInt() != MAGIC || file.getInt() != VERSION) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.snapshot;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
@@ -21,7 +22,7 @@ public record StoredSnapshot(
     long size,
     int serializerId,
     String manifest,
-    ByteBuffer payload) {
+    @Nullable ByteBuffer payload) {
 
   /** Returns whether the checksum and the file name are valid. */
   public boolean isReadable() {
