@@ -127,6 +127,7 @@ final class ActiveController {
     topicDefaults = settings.topicDefaults();
   }
 
+  /** Handles a request from a broker or client, and appends the resulting records. The reply is held back until the records that it depends on are committed. */
   void requested(Requested requested, long nowNanos, List<ControllerEffect> effects) {
     if (pending.isFull()) {
       // The quorum is the reason for the delay, not the broker, so the broker must not lose its
@@ -139,11 +140,10 @@ final class ActiveController {
     }
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     FeaturesImage versions = latest.versions();
-    ControllerResponse response =
-        versions.allowsAllOf(requested.request())
-            ? answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects))
-            : null;
-    if (response == null || !versions.allowsAllOf(changes.records())) {
+    ControllerResponse response = null;
+if (versions.allowsAllOf(requested.request())) { response = answer(changes, effects, batch -> decide(requested, batch, nowNanos, effects)); }
+if (response == null || !versions.allowsAllOf(changes.records())) {
+// Nodes with an older release could not read the request or its records, so discard the batch.
       int needed = RequiredFeatureLevel.of(List.of(requested.request(), changes.records()));
       response =
           FeatureLevelChanges.tooEarly(
@@ -166,6 +166,7 @@ final class ActiveController {
     }
   }
 
+  /** Runs a metadata change that other code on this node has submitted, and replies once its records are committed. */
   void decided(ControllerInput.Decide input, List<ControllerEffect> effects) {
     if (pending.isFull()) {
       effects.add(new Reply(input.token(), overloaded()));
@@ -185,24 +186,28 @@ final class ActiveController {
     pending.release(highWatermark, effects);
   }
 
-  /** The metadata including all appended records, whether they are committed or not. */
+  /** Returns the metadata including all appended records, whether they are committed or not. */
   MetadataImage latest() {
     return latest;
   }
 
+  /** Detects whether the controller was paused since its previous input, so that the pause does not count against the brokers' sessions. */
   void runs(long nowNanos) {
     sessions.controllerRuns(nowNanos);
   }
 
+  /** Advances the metadata log's high watermark, and sends the replies that were waiting for it. */
   void committed(long offset, List<ControllerEffect> effects) {
     highWatermark = Math.max(highWatermark, offset);
     pending.release(highWatermark, effects);
   }
 
+  /** Returns whether some broker will be due for fencing by the given time if no further heartbeat arrives. */
   boolean fencesBy(long nanos) {
     return !sessions.failed(latest, nanos).isEmpty();
   }
 
+  /** Fences failed brokers, elects leaders for partitions that need one, and advances reassignments and the balancing of leaderships. If one of these steps throws, the others still take effect. */
   void tick(long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     attempt(changes, effects, () -> liveness.fenceFailedBrokers(changes, nowNanos));
@@ -238,11 +243,12 @@ final class ActiveController {
       List<ControllerEffect> afterwards = new ArrayList<>();
       attempt(changes, effects, () -> afterwards.addAll(healing.step(input, changes, nowNanos)));
       append(changes, effects);
-      healedAt = changes.isEmpty() ? healedAt : latest.nextOffset();
+      if (!changes.isEmpty()) { healedAt = latest.nextOffset(); }
       effects.addAll(afterwards);
     }
   }
 
+  /** Sets or raises the cluster's feature level, if that is due. */
   void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     attempt(changes, effects, () -> featureLevels.step(input.voters(), changes, nowNanos, effects));
@@ -261,6 +267,7 @@ final class ActiveController {
     latest = latest.apply(offset, new LeaderStarted(-1, epoch));
   }
 
+  /** Fails all requests that are waiting for a commit, because this node no longer leads the quorum. */
   void deactivated(List<ControllerEffect> effects) {
     pending.failAll(
         refuse(
@@ -271,6 +278,7 @@ final class ActiveController {
         effects);
   }
 
+  /** Passes the request to the class with the relevant rules, which adds its records to the batch, and returns the response. */
   private ControllerResponse decide(
       Requested requested,
       MetadataBatchBuilder changes,
@@ -278,7 +286,7 @@ final class ActiveController {
       List<ControllerEffect> effects) {
     ControllerRequest request = requested.request();
     ControllerResponse refusal = StateTopicGuard.refusal(request, changes.image());
-    refusal = refusal != null ? refusal : StartupRestoreChanges.refusal(request, changes.image());
+    if (refusal == null) { refusal = StartupRestoreChanges.refusal(request, changes.image()); }
     if (refusal != null) {
       return refusal;
     }
@@ -404,7 +412,7 @@ final class ActiveController {
   }
 
   /**
-   * Returns the offset that the high watermark must reach before the request is answered. A
+   * Returns the offset that the high watermark must reach before the response may be sent. A
    * heartbeat's response depends only on the records about its own broker. Any other response may
    * depend on all earlier records.
    */
@@ -414,6 +422,7 @@ final class ActiveController {
         : latest.nextOffset();
   }
 
+  /** Adds the effect that appends the batch to the metadata log, and makes its records visible to later decisions. An empty batch is ignored. */
   private void append(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     if (!changes.isEmpty()) {
       if (!latest.versions().allowsAllOf(changes.records())) {
@@ -428,6 +437,7 @@ final class ActiveController {
     }
   }
 
+  /** Renews a broker's session although its heartbeat is rejected because too many replies are waiting for a commit. */
   private void heartbeatWhileFull(
       Requested requested, Heartbeat heartbeat, long nowNanos, List<ControllerEffect> effects) {
     RegisteredBroker broker = latest.brokers().get(heartbeat.brokerId());

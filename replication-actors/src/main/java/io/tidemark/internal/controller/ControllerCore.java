@@ -1,5 +1,9 @@
 package io.tidemark.internal.controller;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.controller.decision.ControllerInput.Decide;
+import io.tidemark.internal.controller.decision.ControllerInput.CheckLevel;
+import io.tidemark.internal.controller.decision.ControllerInput.Heal;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -23,25 +27,35 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The entry point to the controller's logic, which turns requests and timer ticks into metadata
- * records and replies. It uses no clock, randomness or I/O, so it also runs in the deterministic
- * simulator. Not thread-safe.
+ * The entry point to the controller, which decides where each partition's replicas are, which of them are in sync (the ISR), and which one leads. It turns requests and timer ticks into metadata records and replies. It uses no clock, randomness or I/O, so it also runs in the deterministic simulator. This class is not thread-safe.
  *
- * <p>Every node has an instance, but it rejects requests with NOT_CONTROLLER unless the node leads
- * the controller quorum. Each leadership gets a new {@link ActiveController}, so only the metadata
- * log carries state from one epoch to the next.
+ * <p>The controller never tells a broker directly to lead or follow. Instead, it appends its decisions to the metadata log, which the controller quorum commits and every broker reads. For example, a failover takes these steps:
+ *
+ * <ol>
+ * <li>The broker that leads a partition crashes, so its heartbeats stop arriving as {@link Requested} inputs.
+ * <li>On a {@link Tick} after the session timeout, {@code BrokerLiveness} fences that broker, that is, takes it out of service. {@code PartitionLeaderElection} chooses a new leader from the remaining ISR, and increases the leader epoch.
+ * <li>Both changes are returned as one atomic {@link ControllerEffect.Append}.
+ * <li>Once the quorum has committed these records, the brokers apply them, and the followers begin to fetch from the new leader.
+ * </ol>
+ *
+ * <p>Every node has an instance of this class, but only the one on the quorum's leader is active. The others reject requests with {@code NOT_CONTROLLER}. Each leadership gets a new {@link ActiveController}, so only the metadata log carries state from one quorum epoch to the next.
  */
 public final class ControllerCore {
   private final ControllerSettings settings;
   private final BuildVersion build;
+  /** Plans the partition reassignments that repair and balance the cluster. */
   private final Function<MetadataImage, ReassignmentPlan> planner;
-  private ActiveController active;
+  /** The controller of the current quorum epoch, or null while this node is not active. */
+  private @Nullable ActiveController active;
 
+  /** Creates a controller that stays inactive until it receives {@link Activated}. */
   public ControllerCore(ControllerSettings settings) {
     this(settings, BuildVersion.CURRENT);
   }
 
   /**
+   * Creates an inactive controller that behaves like the given release, for example to simulate a rolling upgrade.
+   *
    * @param build this node's release and the feature levels that it supports
    */
   public ControllerCore(ControllerSettings settings, BuildVersion build) {
@@ -59,76 +73,104 @@ public final class ControllerCore {
   }
 
   /**
-   * @param nowNanos monotonic clock
-   * @return the actions to execute, in this order
+   * Handles one input, and returns the effects that the caller must execute in order.
+   *
+   * @param nowNanos the current time on a monotonic clock
    */
   public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
     MetadataImage before = active == null ? MetadataImage.EMPTY : active.latest();
-    ifActive(controller -> controller.runs(nowNanos));
+    if (active != null) {
+      // The controller reads no heartbeats while it is paused, for example by garbage collection.
+      // If that time counted against the brokers' sessions, the next tick would fence them all.
+      active.runs(nowNanos);
+    }
+
     if (input instanceof Activated activated) {
-      deactivate(effects);
-      active = new ActiveController(activated, settings, planner, build, nowNanos);
+      activate(activated, nowNanos, effects);
     } else if (input instanceof Deactivated) {
       deactivate(effects);
-    } else if (input instanceof Requested requested) {
-      answer(
-          requested.token(),
-          effects,
-          controller -> controller.requested(requested, nowNanos, effects));
-    } else if (input instanceof ControllerInput.Decide decide) {
-      answer(decide.token(), effects, controller -> controller.decided(decide, effects));
-    } else if (input instanceof Committed committed) {
-      ifActive(controller -> controller.committed(committed.highWatermark(), effects));
-    } else if (input instanceof Tick) {
-      ifActive(controller -> controller.tick(nowNanos, effects));
-    } else if (input instanceof ControllerInput.Heal heal) {
-      ifActive(controller -> controller.heal(heal, nowNanos, effects));
-    } else if (input instanceof ControllerInput.CheckLevel check) {
-      ifActive(controller -> controller.checkLevel(check, nowNanos, effects));
-    } else if (input instanceof LogEndReported report) {
-      ifActive(controller -> controller.handleLogEnd(report, nowNanos));
-    } else if (input instanceof ControlRecordAppended appended) {
-      ifActive(controller -> controller.controlRecordAppended(appended.offset()));
+    } else if (active != null) {
+      handleWhileActive(active, input, nowNanos, effects);
     } else {
-      throw new IllegalArgumentException("unknown input " + input);
+      handleWhileInactive(input, effects);
     }
+
+    // Check the new records before they reach the log, because every broker would act on a wrong
+    // leader or ISR, and no restart could undo that.
     MetadataInvariants.checkStep(before, input, effects);
     return effects;
   }
 
+  /** Makes this node the active controller, starting from the committed metadata. */
+  private void activate(Activated activated, long nowNanos, List<ControllerEffect> effects) {
+    // Requests that are still waiting from an earlier epoch would otherwise never get a response.
+    deactivate(effects);
+    active = new ActiveController(activated, settings, planner, build, nowNanos);
+  }
+
   /**
-   * Returns whether some broker's session will expire by the given time if no heartbeat arrives.
+   * Discards the active controller, if there is one, and fails the requests that are waiting for a
+   * commit. Their outcome is unknown, because the quorum's next leader may or may not have their
+   * records.
    */
-  public boolean fencesBy(long nanos) {
-    return active != null && active.fencesBy(nanos);
-  }
-
-  private void ifActive(Consumer<ActiveController> action) {
-    if (active != null) {
-      action.accept(active);
-    }
-  }
-
-  private void answer(
-      long token, List<ControllerEffect> effects, Consumer<ActiveController> action) {
-    if (active == null) {
-      effects.add(
-          new Reply(
-              token,
-              refuse(
-                  ErrorCode.NOT_CONTROLLER,
-                  "this node is not the active controller, so it did nothing; ask the quorum's"
-                      + " leader")));
-    } else {
-      action.accept(active);
-    }
-  }
-
   private void deactivate(List<ControllerEffect> effects) {
     if (active != null) {
       active.deactivated(effects);
       active = null;
     }
+  }
+
+  /** Passes the input to the active controller. The first three cases are its everyday work. */
+  private static void handleWhileActive(ActiveController controller, ControllerInput input, long nowNanos, List<ControllerEffect> effects) {
+    if (input instanceof Requested received) {
+      // For example, a broker's heartbeat, or a leader's proposal to shrink or expand its ISR.
+      controller.requested(received, nowNanos, effects);
+    } else if (input instanceof Committed committed) {
+      // The metadata log has its own high watermark, which releases the replies to those requests.
+      controller.committed(committed.highWatermark(), effects);
+    } else if (input instanceof Tick) {
+      // Detects failed brokers, and elects new leaders for their partitions.
+      controller.tick(nowNanos, effects);
+    } else if (input instanceof LogEndReported report) {
+      // A partition without a live in-sync replica gets its leader by a comparison of the logs.
+      controller.handleLogEnd(report, nowNanos);
+    } else if (input instanceof Heal heal) {
+      // Replaces nodes that have been down for too long, and balances the replicas.
+      controller.heal(heal, nowNanos, effects);
+    } else if (input instanceof CheckLevel check) {
+      // Enables new record and message formats once all nodes support them.
+      controller.checkLevel(check, nowNanos, effects);
+    } else if (input instanceof Decide decision) {
+      // A change that comes from this node itself, such as the next step of a restore.
+      controller.decided(decision, effects);
+    } else if (input instanceof ControlRecordAppended appended) {
+      // The quorum has recorded a change of its voters, which occupies an offset in the same log.
+      controller.controlRecordAppended(appended.offset());
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
+    }
+  }
+
+  /** Rejects the inputs whose senders are waiting for a response, and ignores all others. */
+  private static void handleWhileInactive(ControllerInput input, List<ControllerEffect> effects) {
+    if (input instanceof Requested received) {
+      effects.add(notControllerReply(received.token()));
+    } else if (input instanceof Decide decision) {
+      effects.add(notControllerReply(decision.token()));
+    }
+  }
+
+  private static Reply notControllerReply(long token) {
+    return new Reply(token, refuse(ErrorCode.NOT_CONTROLLER,
+        "this node is not the active controller, so it did nothing; ask the quorum's leader"));
+  }
+
+  /**
+   * Returns whether some broker will be due for fencing by the given time if no further heartbeat
+   * arrives. The caller then sends ticks more often, so that the failover is not delayed.
+   */
+  public boolean fencesBy(long deadlineNanos) {
+    return active != null && active.fencesBy(deadlineNanos);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerRejections;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
@@ -15,6 +16,7 @@ import java.util.List;
 final class ControllerExceptionGuard {
   private ControllerExceptionGuard() {}
 
+  /** Runs the decision and returns its response. If it throws, this removes the records and effects that it has added, and returns an error response. */
   static ControllerResponse answer(
       MetadataBatchBuilder changes, List<ControllerEffect> effects, MetadataDecision decision) {
     Runnable rollBack = changes.savepoint();
@@ -29,14 +31,14 @@ final class ControllerExceptionGuard {
     }
   }
 
-  /** Guards the controller's periodic work, for which no requester awaits a response. */
+  /** Runs a step of the controller's periodic work, and undoes it if it throws. No requester awaits a response. */
   static void attempt(MetadataBatchBuilder changes, List<ControllerEffect> effects, Runnable step) {
     answer(
         changes,
         effects,
         it -> {
           step.run();
-          return null;
+          return new ControllerResponse.Done(ErrorCode.NONE);
         });
   }
 }

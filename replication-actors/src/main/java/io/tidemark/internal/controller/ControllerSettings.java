@@ -45,7 +45,7 @@ public record ControllerSettings(
     }
   }
 
-  /** Uses the default healing settings, and never raises the feature level automatically. */
+  /** Creates settings with the default delays for self-healing, in which the feature level is never raised automatically. */
   public ControllerSettings(
       Duration sessionTimeout,
       int maxPendingReplies,

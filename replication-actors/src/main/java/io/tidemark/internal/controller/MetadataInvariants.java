@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.CONTROLLER_RESPONDS_AFTER_COMMIT;
 import static io.tidemark.internal.invariant.Invariant.ONLY_LEADER_EXPANDS_ISR;
 import static io.tidemark.internal.invariant.Invariant.PARTITION_EPOCHS_INCREASE;
@@ -31,7 +32,7 @@ final class MetadataInvariants {
   private final MetadataImage image;
 
   /** The request that caused this step; null for other inputs. */
-  private final ControllerRequest request;
+  private final @Nullable ControllerRequest request;
 
   private final Map<PartitionId, PartitionState> changed = new HashMap<>();
   private final Set<UUID> deletedTopics = new HashSet<>();
@@ -54,6 +55,7 @@ final class MetadataInvariants {
     }
   }
 
+  /** Checks that the step does not respond to a request whose records it has only just appended. */
   private void checkResponseWaits(ControllerEffect.Append append, List<ControllerEffect> effects) {
     // The response to a heartbeat does not depend on the elections that the heartbeat causes.
     if (request != null && !(request instanceof ControllerRequest.Heartbeat)) {
@@ -89,6 +91,7 @@ final class MetadataInvariants {
     }
   }
 
+  /** Returns whether the ISR and the eligible leader replicas (ELR) are disjoint subsets of the replicas, and the leader, if any, is in the ISR. */
   private static boolean isConsistent(PartitionState state) {
     return state.replicas().containsAll(state.isr())
         && state.replicas().containsAll(state.elr())
@@ -114,6 +117,7 @@ final class MetadataInvariants {
         && (hadNoCompleteReplica || after.isr().equals(List.of(after.leader())));
   }
 
+  /** Returns whether each member of the new ISR and ELR was already in one of them, or was proposed by the partition's leader. Any other replica may lack committed records. */
   private boolean trustsOnlyCompleteReplicas(
       PartitionId partition, PartitionState before, PartitionState after) {
     for (Integer replica : after.replicas()) {
@@ -130,7 +134,7 @@ final class MetadataInvariants {
     return state.isr().contains(replica) || state.elr().contains(replica);
   }
 
-  /** Searches the request, in which rejected proposals may have null in any field. */
+  /** Returns whether the partition's current leader has proposed this replica for the ISR in the request. The request may also contain malformed proposals, with null in any field. */
   private boolean isProposed(int replica, PartitionId partition, PartitionState state) {
     return proposals().stream()
         .filter(it -> partition.equals(it.partition()) && it.isr() != null)

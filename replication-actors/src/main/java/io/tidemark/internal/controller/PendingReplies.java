@@ -20,6 +20,8 @@ final class PendingReplies {
   }
 
   /**
+   * A reply that may be sent when the metadata log's high watermark reaches {@code endOffset}.
+   *
    * @param endOffset the answer may be sent when the high watermark reaches this offset
    */
   private record Waiting(long endOffset, Reply reply) {}
@@ -32,6 +34,7 @@ final class PendingReplies {
     waiting.add(new Waiting(endOffset, reply));
   }
 
+  /** Sends the replies whose records are now committed, in the order in which they were queued. */
   void release(long highWatermark, List<ControllerEffect> effects) {
     while (!waiting.isEmpty() && waiting.peek().endOffset() <= highWatermark) {
       effects.add(waiting.remove().reply());

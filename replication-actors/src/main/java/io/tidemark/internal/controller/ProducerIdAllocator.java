@@ -23,6 +23,7 @@ final class ProducerIdAllocator {
     end = reserved;
   }
 
+  /** Returns a response with an unused producer ID, after reserving a new block if the current one is used up. */
   ControllerResponse give(MetadataBatchBuilder changes) {
     if (next == end) {
       // A restore may have advanced the next ID past those that the backup's producers used.

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -24,7 +25,7 @@ import java.util.function.Supplier;
 final class BackupActorSupervisor {
 
   /**
-   * Reports that the backup actor has terminated or, if {@code paused} is true, that the backoff
+   * Reports that the backup actor has terminated or, if {@code backoffElapsed} is true, that the backoff
    * before its restart has elapsed.
    */
   record Stopped(ActorRef<BackupMessage> actor, boolean paused)
@@ -34,7 +35,8 @@ final class BackupActorSupervisor {
   private final Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> behavior;
   private final Supplier<BackupMessage.Metadata> metadata;
   private final RestartBackoff restarts = new RestartBackoff();
-  private ActorRef<BackupMessage> actor;
+  /** The most recently started backup actor, or null while this node is not the active controller. */
+  private @Nullable ActorRef<BackupMessage> actor;
 
   BackupActorSupervisor(
       ActorContext<ReplicaMessage> context,
@@ -62,6 +64,7 @@ final class BackupActorSupervisor {
     }
   }
 
+  /** Schedules the restart of a failed backup actor, or restarts it if the backoff has elapsed. Messages about an actor that was stopped on purpose are ignored. */
   void stopped(Stopped stopped) {
     if (isCurrent(stopped.actor()) && stopped.paused()) {
       start();
@@ -69,7 +72,7 @@ final class BackupActorSupervisor {
       restarts
           .pauseAfterFailure(System.nanoTime())
           .ifPresentOrElse(
-              pause -> context.scheduleOnce(pause, context.getSelf(), new Stopped(actor, true)),
+              pause -> context.scheduleOnce(pause, context.getSelf(), new Stopped(stopped.actor(), true)),
               () ->
                   FatalFailureMonitor.get(context.getSystem())
                       .fail(
@@ -90,6 +93,6 @@ final class BackupActorSupervisor {
 
   /** Forwards a request to the backup actor, which exists only while the controller is active. */
   void ask(ControllerRequest task, Consumer<ControllerResponse> answer) {
-    actor.tell(new BackupMessage.Asked(task, answer));
+    if (actor == null) { throw new IllegalStateException("only the active controller has a backup actor"); } actor.tell(new BackupMessage.Asked(task, answer));
   }
 }

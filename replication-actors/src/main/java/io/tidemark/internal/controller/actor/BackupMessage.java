@@ -17,7 +17,7 @@ public interface BackupMessage {
    */
   record Metadata(MetadataImage image, int voters) implements BackupMessage {}
 
-  /** A client's request. Any thread may answer it. */
+  /** Carries a client's request, and a callback for the response, which any thread may call. */
   record Asked(ControllerRequest request, Consumer<ControllerResponse> answer)
       implements BackupMessage {}
 }

@@ -13,9 +13,7 @@ import java.time.Duration;
 final class CandidacyDelay {
   static final long DELAY_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /**
-   * After so long without a request, the next one begins another election, even in the same epoch.
-   */
+  /** The gap between two pre-vote requests beyond which the second counts as the start of another election, even in the same epoch. */
   static final long ELECTION_GAP_NANOS = Duration.ofSeconds(10).toNanos();
 
   private int epoch = -1;

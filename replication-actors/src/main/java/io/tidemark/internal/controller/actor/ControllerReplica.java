@@ -1,5 +1,8 @@
 package io.tidemark.internal.controller.actor;
 
+import io.tidemark.internal.log.LogState;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -83,13 +86,12 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   /**
    * Tells this node's broker which node leads the controller quorum.
    *
-   * @param leader −1 for none
-   * @param address of the leader's node; null when there is no leader or its address is unknown
+   * @param leader the leader's broker ID, or −1 if no leader is known
+   * @param address the address of the leader's node; null when there is no leader or its address is unknown
    * @param transport sends requests to the controller, from any thread; null without an address
    */
   public record ControllerMoved(
-      int leader, String address, Consumer<ReplicaMessage.ControllerAsk> transport)
-      implements BrokerMessage.Local {}
+      int leader, @Nullable String address, @Nullable Consumer<ReplicaMessage.ControllerAsk> transport) implements BrokerMessage.Local {}
 
   /** Tells this node's broker the current voters of the controller quorum. */
   public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
@@ -117,10 +119,13 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
-  private record MetadataRead(ByteBuffer batches, Throwable failure)
+  /** The outcome of reading the metadata log from disk: either the batches or the failure. */
+private record MetadataRead(@Nullable ByteBuffer batches, @Nullable Throwable failure)
       implements ReplicaMessage.Local {}
 
   /**
+   * The actor's settings, and its connections to the rest of the node.
+   *
    * @param broker receives each new metadata image, and changes of the controller
    * @param voters receives the voters with each new image; must not block
    * @param backups creates the actor for backups, for this controller
@@ -176,17 +181,17 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
         new BackupActorSupervisor(
             context,
             setup.backups(),
-            () -> new BackupMessage.Metadata(applied.get(), quorum.voters().size()));
+            () -> new BackupMessage.Metadata(appliedImage(), quorum.voters().size()));
     QuorumMember me = setup.member();
     QuorumMemberDirectory directory = setup.directory();
     var pending = new PendingRequests();
     var controller = new ControllerCore(setup.controller());
     var check =
-        new StaleDirectoryCheck(me.directoryId(), directory::generation, quorum::log, applied::get);
+        new StaleDirectoryCheck(me.directoryId(), directory::generation, quorum::log, this::appliedImage);
     var parts =
         new ControllerReplicaComponents(
             me, quorum, controller, check, pending, directory, transport, this);
-    this.core = new ControllerReplicaCore(parts, applied.get());
+    this.core = new ControllerReplicaCore(parts, appliedImage());
     this.reads = new FetchResponder(context, () -> "the metadata log", me.self(), log, pending);
   }
 
@@ -261,6 +266,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
             sender(hello, hello.replyTo(), response -> new HelloReply(self(), response)));
   }
 
+  /**
+   * Creates the callbacks with which the message filter responds to another member's request, or rejects it.
+   *
+   * @param reply wraps a response in the message that carries it
+   */
   private <A> Sender<A> sender(
       FromQuorumMember request, ActorRef<?> replyTo, Function<A, FromQuorumMember> reply) {
     ActorRef<FromQuorumMember> member = replyTo.unsafeUpcast();
@@ -271,7 +281,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
         reason -> transport.reply(member, new ReplicaMessage.Rejected(self(), reason)));
   }
 
-  private NodeIdentity self() {
+  private MetadataImage appliedImage() { return requireNonNull(applied.get(), "the applied metadata starts as the empty image"); }
+
+private LogState recoveredLog() { return requireNonNull(quorum.log(), "the log is recovered before it is read or written"); }
+
+private NodeIdentity self() {
     return core.gate().self();
   }
 
@@ -310,6 +324,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
     throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
   }
 
+  /** Handles a failure of the metadata log's actor. If the log is corrupt, this actor stops too. Otherwise the quorum recovers the log later. */
   private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
     Throwable cause = LogAccess.failureOf(terminated);
     logger.error(
@@ -323,26 +338,27 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
     log.close();
-    setup.broker().tell(new ControllerMoved(-1, null, null));
+    setup.broker().tell(new ControllerMoved(/* leader= */ -1, /* address= */ null, /* transport= */ null));
     return this;
   }
 
   private Behavior<ReplicaMessage> onMetadataRead(MetadataRead read) {
-    if (read.failure() != null) {
+    ByteBuffer batches = read.batches(); if (batches == null) {
       logger.error(
           "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
           setup.member().self(),
-          applied.get().nextOffset(),
+          appliedImage().nextOffset(),
           read.failure());
       return Behaviors.stopped();
     }
-    return step(() -> core.wasRead(read.batches()));
+    return step(() -> core.wasRead(batches));
   }
 
   private Behavior<ReplicaMessage> run(QuorumInput input) {
     return step(() -> core.give(input));
   }
 
+  /** Runs a message's handler, and then stops this actor if the core has asked for that. */
   private Behavior<ReplicaMessage> step(Runnable input) {
     input.run();
     return stopped ? Behaviors.stopped() : this;
@@ -370,7 +386,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   @Override
   public void persist(LogEvent event) {
-    truncations.writing(event, quorum.log(), quorum.leaderId(), quorum.epoch());
+    truncations.writing(event, recoveredLog(), quorum.leaderId(), quorum.epoch());
     log.persist(event);
   }
 
@@ -385,10 +401,10 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   }
 
   @Override
-  public ByteBuffer read(long from, long limit, int maxBytes) {
+  public @Nullable ByteBuffer read(long from, long limit, int maxBytes) {
     ByteBuffer cached = log.cached(from, limit, maxBytes);
     if (cached == null) {
-      getContext().pipeToSelf(log.read(quorum.log(), from, limit, maxBytes), MetadataRead::new);
+      getContext().pipeToSelf(log.read(recoveredLog(), from, limit, maxBytes), MetadataRead::new);
     }
     return cached;
   }
@@ -406,7 +422,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
   }
 
   @Override
-  public void controllerMoved(int leader, String address) {
+  public void controllerMoved(int leader, @Nullable String address) {
     Consumer<ReplicaMessage.ControllerAsk> sendToController = null;
     if (setup.member().address().equals(address)) {
       sendToController = getContext().getSelf()::tell;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.actor;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import akka.actor.ActorSelection;
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
@@ -32,10 +33,11 @@ import java.util.function.Supplier;
  * ({@link CandidacyDelay}).
  */
 final class QuorumTransport implements ControllerPort.Network {
-  /** Path of a node's quorum member. */
+  /** The actor path of {@link ControllerReplica} on every node. */
   private static final String PATH = "/system/tidemark/controller";
 
-  private static final long REMOVED_INTERVAL_NANOS = 2_500_000_000L;
+  /** The minimum time between two repetitions of a message to a node whose process is gone. */
+  private static final long REMOVED_INTERVAL_NANOS = MILLISECONDS.toNanos(2_500);
 
   private record Repetition(String address, Class<?> type) {}
 
@@ -130,7 +132,7 @@ final class QuorumTransport implements ControllerPort.Network {
             akka.actor.ActorRef.noSender());
   }
 
-  /** Sends requests to a controller from outside this member's actor. */
+  /** Returns a function that sends requests to the controller at this address. Any thread may call that function. */
   Consumer<ReplicaMessage.ControllerAsk> senderTo(String address) {
     ActorSelection member = at(address, PATH);
     return ask -> {

@@ -23,6 +23,7 @@ public final class AclChanges {
 
   private AclChanges() {}
 
+  /** Creates and deletes the requested ACLs. If one of the new ACLs is invalid or a limit is exceeded, the whole request is rejected. */
   public static ControllerResponse alter(
       ControllerRequest.AlterAcls request, MetadataBatchBuilder changes) {
     if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
@@ -32,8 +33,8 @@ public final class AclChanges {
           Acl.MAX_PER_MESSAGE);
     }
     for (Acl acl : request.create()) {
-      if (AclRules.problemOf(acl) != null) {
-        return refuse(ErrorCode.INVALID_REQUEST, "%s", AclRules.problemOf(acl));
+      String problem = AclRules.problemOf(acl); if (problem != null) {
+        return refuse(ErrorCode.INVALID_REQUEST, "%s", problem);
       }
     }
     Set<Acl> known = changes.image().acls().all();
@@ -54,6 +55,7 @@ public final class AclChanges {
     return new ControllerResponse.Done(ErrorCode.NONE);
   }
 
+  /** Returns one page of the ACLs, beginning after the last one that the client has received. */
   public static ControllerResponse list(ControllerRequest.ListAcls request, MetadataImage image) {
     NavigableSet<Acl> all = image.acls().all();
     Set<Acl> rest = request.after() == null ? all : all.tailSet(request.after(), false);

@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.config;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -31,7 +33,7 @@ public final class FeatureLevelChanges {
    * How long a new cluster waits for all of its voters to register before it continues without
    * them.
    */
-  public static final long FIRST_NODES_NANOS = 10_000_000_000L;
+  public static final long FIRST_NODES_NANOS = SECONDS.toNanos(10);
 
   private final BuildVersion own;
   private final long raiseAfterNanos;
@@ -48,11 +50,9 @@ public final class FeatureLevelChanges {
     this.activatedAt = now;
   }
 
-  /** The answer to a request that needs a higher level than the cluster has. */
+  /** Returns the rejection of an operation that needs a higher feature level than the cluster has. */
   public static Failed tooEarly(String name, int needed, FeaturesImage versions) {
-    return versions.level().number() == 0
-        ? noLevelYet()
-        : refuse(
+    if (versions.level().number() == 0) { return noLevelYet(); } return refuse(
             ErrorCode.UNSUPPORTED_VERSION,
             "this %s needs feature level %s, but the cluster is at level %s; upgrade all nodes, and then run 'tidemark raise-feature-level'",
             name,
@@ -66,6 +66,7 @@ public final class FeatureLevelChanges {
         "the cluster has no feature level until its first nodes have registered theirs; try again");
   }
 
+  /** Sets a new cluster's first feature level once its voters have registered or the wait for them has timed out. Later, raises the level when all nodes have supported a higher one for the configured time. */
   public void step(
       List<Voter> voters, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
@@ -79,11 +80,9 @@ public final class FeatureLevelChanges {
     if (common <= level || image.backups().isClosed()) {
       return;
     }
-    boolean isDue =
-        level == 0
-            ? now - activatedAt >= FIRST_NODES_NANOS
-                || voters.stream().allMatch(it -> image.brokers().containsKey(it.id()))
-            : now - commonSince >= raiseAfterNanos && outOfService(image).isEmpty();
+    boolean isDue; if (level == 0) {
+// Wait for all voters, because too high a level would lock out one with an older release.
+isDue = now - activatedAt >= FIRST_NODES_NANOS || voters.stream().allMatch(it -> image.brokers().containsKey(it.id())); } else { isDue = now - commonSince >= raiseAfterNanos && outOfService(image).isEmpty(); }
     if (isDue) {
       set(common, changes, effects);
     }
@@ -93,9 +92,9 @@ public final class FeatureLevelChanges {
    * Gives a restored cluster the feature level of its backup. A higher level would take away the
    * option of rolling back to an older release.
    *
-   * @return a refusal, or null
+   * @return a rejection if this cluster cannot use that level, and otherwise null
    */
-  public static Failed adopt(FeatureLevel ofBackup, MetadataBatchBuilder changes) {
+  public static @Nullable Failed adopt(FeatureLevel ofBackup, MetadataBatchBuilder changes) {
     FeaturesImage versions = changes.image().versions();
     int level = versions.level().number();
     if (ofBackup.number() == 0 || ofBackup.number() == level) {
@@ -159,6 +158,7 @@ public final class FeatureLevelChanges {
     return Math.min(own.maxLevel(), image.versions().commonLevel());
   }
 
+  /** Describes, for an error message, a node whose release keeps the feature level from being raised. */
   private String oldestNode(FeaturesImage versions) {
     String text = "%s runs %s, which supports %s";
     return versions.builds().entrySet().stream()

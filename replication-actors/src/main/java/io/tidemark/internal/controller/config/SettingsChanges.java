@@ -39,6 +39,7 @@ public final class SettingsChanges {
 
   private SettingsChanges() {}
 
+  /** Sets and removes settings of the broker or user that the request names. If one setting is unknown or invalid, the whole request is rejected. */
   public static ControllerResponse alter(AlterSettings request, MetadataBatchBuilder changes) {
     SettingsOwner owner = request.owner();
     if (!isValid(owner)) {

@@ -26,7 +26,9 @@ public sealed interface ControllerEffect {
   }
 
   /**
-   * @param token identifies the request
+   * Sends the response to a request.
+   *
+   * @param token the token that arrived with the request
    */
   record Reply(long token, ControllerResponse response) implements ControllerEffect {}
 
@@ -37,7 +39,7 @@ public sealed interface ControllerEffect {
   record RequestLogEnd(PartitionId partition, RegisteredBroker broker)
       implements ControllerEffect {}
 
-  /** A decision has thrown this exception, and has appended nothing. */
+  /** Reports an exception that a decision has thrown. None of that decision's records are appended. */
   record Fault(RuntimeException cause) implements ControllerEffect {}
 
   /** Logs a warning for the operator. */

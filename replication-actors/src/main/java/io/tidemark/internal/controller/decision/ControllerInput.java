@@ -27,6 +27,8 @@ public sealed interface ControllerInput {
   record Deactivated() implements ControllerInput {}
 
   /**
+   * A broker or client has sent a request to the controller.
+   *
    * @param token identifies the request, and is returned with the reply
    */
   record Requested(long token, ControllerRequest request) implements ControllerInput {}
@@ -37,6 +39,8 @@ public sealed interface ControllerInput {
   record Decide(long token, MetadataDecision decision) implements ControllerInput {}
 
   /**
+   * The quorum has committed all records of the metadata log below {@code highWatermark}.
+   *
    * @param highWatermark all records below it are committed
    */
   record Committed(long highWatermark) implements ControllerInput {}

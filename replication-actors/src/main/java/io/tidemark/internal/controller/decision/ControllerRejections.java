@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.decision;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.UnexpectedServerError;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
@@ -13,10 +14,12 @@ public final class ControllerRejections {
   private ControllerRejections() {}
 
   /**
+   * Creates the response that rejects a request with the given error.
+   *
    * @param message what failed, for which object, and what to do; a format for {@link
    *     String#format}
    */
-  public static Failed refuse(ErrorCode error, String message, Object... arguments) {
+  public static Failed refuse(ErrorCode error, String message, @Nullable Object... arguments) {
     return new Failed(error, message.formatted(arguments));
   }
 

@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.decision;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -27,12 +29,13 @@ public final class LoadedStandbys {
    * How long a leader may keep loading before a loaded follower replaces it. A new topic's replicas
    * finish loading at slightly different times, which should not cause an election.
    */
-  private static final long PATIENCE_NANOS = 2_000_000_000L;
+  private static final long PATIENCE_NANOS = SECONDS.toNanos(2);
 
   private static final int MAX_MOVES = 100;
 
-  private static final long MAX_CALL_WAIT_NANOS = 300_000_000_000L;
+  private static final long MAX_CALL_WAIT_NANOS = MINUTES.toNanos(5);
 
+  /** For each broker, the partitions whose replicas there may be running external calls. */
   private final Map<Integer, Set<PartitionId>> callingByBroker = new HashMap<>();
 
   /**
@@ -51,6 +54,12 @@ public final class LoadedStandbys {
    */
   private Map<PartitionId, Long> waitingSince = Map.of();
 
+  /**
+   * Stores what a broker's heartbeat says about its standbys.
+   *
+   * @param loaded the partitions whose state the broker has loaded
+   * @param calling the partitions for which it may be running external calls
+   */
   public void reported(int broker, List<PartitionId> loaded, List<PartitionId> calling) {
     callingByBroker.put(broker, Set.copyOf(calling));
     byBroker.put(broker, Set.copyOf(loaded));
@@ -72,7 +81,7 @@ public final class LoadedStandbys {
     return assignment.adding().stream()
             .anyMatch(id -> hosts.contains(id) && !isLoaded(partition, id))
         && assignment.removing().stream()
-            .filter(id -> hosts.contains(id) && image.partition(partition).isr().contains(id))
+            .filter(id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
             .anyMatch(id -> isLoaded(partition, id) || !byBroker.containsKey(id));
   }
 
@@ -86,7 +95,7 @@ public final class LoadedStandbys {
         && assignment.target().stream()
             .anyMatch(id -> hosts.contains(id) && mayReport(byBroker, id, partition))
         && assignment.removing().stream()
-            .filter(id -> hosts.contains(id) && image.partition(partition).isr().contains(id))
+            .filter(id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
             .anyMatch(id -> mayReport(callingByBroker, id, partition));
   }
 
@@ -99,10 +108,11 @@ public final class LoadedStandbys {
     return !reports.containsKey(broker) || reports.get(broker).contains(partition);
   }
 
+  /** Returns the IDs of the live brokers that run the partition's state machine type or journal. */
   private static List<Integer> liveHosts(PartitionId partition, MetadataImage image) {
-    return image.hostsOf(image.topicsById().get(partition.topicId()).name()).stream()
+    return image.hostsOf(image.requireTopic(partition.topicId()).name()).stream()
         .map(StateMachineHosts.Host::brokerId)
-        .filter(id -> image.brokers().get(id).eligible())
+        .filter(id -> image.requireBroker(id).eligible())
         .toList();
   }
 
@@ -114,10 +124,10 @@ public final class LoadedStandbys {
     List<PartitionId> moving =
         image.hostings().keySet().stream()
             .flatMap(topic -> image.partitionsOf(topic).stream())
-            .filter(id -> !image.partition(id).removing().isEmpty())
+            .filter(id -> !image.requirePartition(id).removing().isEmpty())
             .toList();
     List<PartitionId> handedOver =
-        moving.stream().filter(id -> isHandedOver(image.partition(id))).toList();
+        moving.stream().filter(id -> isHandedOver(image.requirePartition(id))).toList();
     handedOverAt.keySet().retainAll(Set.copyOf(handedOver));
     handedOver.forEach(id -> handedOverAt.putIfAbsent(id, now));
     callingByBroker.keySet().retainAll(image.brokers().keySet());
@@ -125,6 +135,7 @@ public final class LoadedStandbys {
     return moving;
   }
 
+  /** Returns whether all target replicas of a reassignment are in sync, and one of them leads. */
   private static boolean isHandedOver(PartitionState state) {
     List<Integer> target = ReplicaAssignment.of(state).target();
     return target.contains(state.leader()) && state.isr().containsAll(target);
@@ -148,8 +159,7 @@ public final class LoadedStandbys {
       }
     }
     waitingSince = stillWaiting;
-    return stillWaiting.keySet().stream()
-        .filter(id -> now - stillWaiting.get(id) >= PATIENCE_NANOS)
+    return stillWaiting.entrySet().stream().filter(entry -> now - entry.getValue() >= PATIENCE_NANOS).map(Map.Entry::getKey)
         .sorted(Comparator.comparing(PartitionId::toString))
         .limit(MAX_MOVES)
         .toList();

@@ -43,6 +43,7 @@ public final class MetadataBatchBuilder {
     this.standbys = standbys;
   }
 
+  /** Returns the metadata with all records of this batch applied. */
   public MetadataImage image() {
     return image;
   }
@@ -80,21 +81,22 @@ public final class MetadataBatchBuilder {
     };
   }
 
-  /** A rule of {@link PartitionLeaderElection}. */
+  /** Computes a partition's next state with one of the methods of {@link PartitionLeaderElection}. An empty result means that nothing changes. */
   @FunctionalInterface
   public interface Rule {
     Optional<PartitionState> next(PartitionLeaderElection election, PartitionState state);
   }
 
-  /** Applies the rule once to each partition with a replica on one of these brokers. */
+  /** Applies an election rule once to each partition that has a replica on one of these brokers. */
   public void reelect(Set<Integer> brokers, Rule rule) {
     Set<PartitionId> touched = new LinkedHashSet<>();
     brokers.forEach(broker -> touched.addAll(image.partitionsOn(broker)));
     touched.forEach(partition -> reelect(partition, rule));
   }
 
+  /** Applies an election rule to an existing partition, and adds a record if its state changes. */
   public void reelect(PartitionId partition, Rule rule) {
-    rule.next(electionOf(partition), image.partition(partition))
+    rule.next(electionOf(partition), image.requirePartition(partition))
         .ifPresent(state -> add(new PartitionChanged(partition, state)));
   }
 
@@ -106,19 +108,20 @@ public final class MetadataBatchBuilder {
    */
   public void fence(Set<Integer> brokers, IntPredicate hasExpired) {
     for (int id : brokers) {
-      add(new BrokerFenced(id, image.brokers().get(id).epoch(), hasExpired.test(id)));
+      add(new BrokerFenced(id, image.requireBroker(id).epoch(), hasExpired.test(id)));
     }
     reelect(brokers, (election, state) -> election.leave(state, brokers, Loss.NOTHING));
   }
 
+  /** Returns the election rules for an existing partition, based on the metadata in this batch. A broker whose replica of the partition is offline is treated as fenced. */
   public PartitionLeaderElection electionOf(PartitionId partition) {
-    TopicImage topic = image.topicsById().get(partition.topicId());
+    TopicImage topic = image.requireTopic(partition.topicId());
     if (image.backups().fills(topic.id())) {
       // The topic is still being restored, so treat all brokers as unavailable. Otherwise a replica
       // with only part of the backup could become the leader, for example in an unclean election.
       return new PartitionLeaderElection(Map.of(), topic.config());
     }
-    List<Integer> offline = image.partition(partition).offline();
+    List<Integer> offline = image.requirePartition(partition).offline();
     IntPredicate isLoaded =
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
     Predicate<ReplicaAssignment> awaitsLoading =
@@ -135,6 +138,7 @@ public final class MetadataBatchBuilder {
         brokers, topic.config(), isLoaded, awaitsLoading, awaitsCalls);
   }
 
+  /** Applies a function to a node's administrative state, and adds a record if the state changes. */
   public void changeNode(int brokerId, UnaryOperator<NodeState> change) {
     NodeState before = image.nodes().of(brokerId);
     NodeState after = change.apply(before);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.decision;
 
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -53,6 +54,8 @@ public final class PartitionLeaderElection {
   private final Predicate<ReplicaAssignment> awaitsCalls;
 
   /**
+   * Creates the election rules for a partition whose replicas have no state to load before they can lead.
+   *
    * @param brokers the brokers after the change that caused the election; a broker whose replica of
    *     this partition is offline counts as fenced
    */
@@ -61,6 +64,8 @@ public final class PartitionLeaderElection {
   }
 
   /**
+   * Creates the election rules for a partition that may store state machines or entities.
+   *
    * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
    * @param awaitsLoading whether a reassignment must wait until its new replicas have loaded
    * @param awaitsCalls whether a reassignment must wait for the external calls of an old replica
@@ -88,16 +93,7 @@ public final class PartitionLeaderElection {
         replicas,
         isr,
         List.of(),
-        leader,
-        0,
-        0,
-        false,
-        List.of(),
-        List.of(),
-        List.of(),
-        0,
-        pinned,
-        List.of(),
+        leader, /* leaderEpoch= */ 0, /* partitionEpoch= */ 0, /* recovering= */ false, /* adding= */ List.of(), /* removing= */ List.of(), /* offline= */ List.of(), /* uncleanEpoch= */ 0, pinned, /* lastKnownElr= */ List.of(),
         /* provisional= */ false);
   }
 
@@ -108,7 +104,7 @@ public final class PartitionLeaderElection {
     return settle(state, Set.copyOf(state.isr()), state.recovering());
   }
 
-  /** Starts a new leader epoch; keeps the current leader if possible. */
+  /** Starts a new leader epoch, with the current leader if it can still lead. */
   public Optional<PartitionState> electNewLeader(PartitionState state) {
     PartitionState now = elect(state).orElse(state);
     if (now.leader() == PartitionState.NO_LEADER || now.leaderEpoch() > state.leaderEpoch()) {
@@ -127,7 +123,7 @@ public final class PartitionLeaderElection {
   }
 
   /**
-   * Removes a restarted broker from the ISR. A provisional leader leaves it too, so that the
+   * Removes a restarted broker from the ISR. If the leader is provisional, because it was elected while an eligible replica was missing, it leaves the ISR too, so that the
    * returning log is compared with the leader's before it can be truncated to match it.
    */
   public Optional<PartitionState> restart(PartitionState state, int brokerId, Loss loss) {
@@ -153,7 +149,7 @@ public final class PartitionLeaderElection {
   }
 
   /**
-   * Applies the leader's validated proposal. It always increases the partition epoch, even without
+   * Sets the ISR, usually to the leader's validated proposal. It always increases the partition epoch, even without
    * a change, so that older proposals can no longer be accepted.
    */
   public PartitionState alter(PartitionState state, Set<Integer> isr, boolean recovering) {
@@ -182,18 +178,18 @@ public final class PartitionLeaderElection {
     return config.uncleanLeaderElection();
   }
 
-  /** Returns whether the partition has had no leader since a forced recovery. */
+  /** Returns whether the partition has had no leader since a forced recovery of the controller quorum. */
   public static boolean awaitsRecovery(PartitionState state) {
     return state.uncleanEpoch() == EPOCH_TO_COME;
   }
 
+  /** Returns the replicas whose brokers are neither fenced nor shutting down, in the order of the assignment. */
   public List<Integer> liveReplicas(PartitionState state) {
     return inOrder(state.replicas(), this::eligible);
   }
 
   /**
-   * Elects a leader that is known to have all committed records, as the only in-sync replica. The
-   * other complete replicas remain eligible.
+   * Elects a leader that is known to have all committed records, as the only in-sync replica. The other members of the ISR and ELR remain eligible while the ISR is smaller than min ISR.
    */
   public Optional<PartitionState> electCleanly(PartitionState state, int leader) {
     return settle(state, Set.of(leader), state.recovering());
@@ -211,8 +207,7 @@ public final class PartitionLeaderElection {
         List.of(),
         leader,
         epoch,
-        state.partitionEpoch() + 1,
-        true,
+        state.partitionEpoch() + 1, /* recovering= */ true,
         state.adding(),
         state.removing(),
         state.offline(),
@@ -222,10 +217,7 @@ public final class PartitionLeaderElection {
         /* provisional= */ false);
   }
 
-  /**
-   * Moves the leadership to the first live and loaded ISR member in the order of the assignment,
-   * unless it already leads.
-   */
+  /** Moves the leadership to the first replica in the assignment that is live, is in sync and has loaded its state. Returns empty if that replica already leads, if there is no such replica, or if the partition has no leader. */
   public Optional<PartitionState> preferFirst(PartitionState state) {
     Optional<Integer> first =
         state.replicas().stream()
@@ -277,7 +269,8 @@ public final class PartitionLeaderElection {
       Set<Integer> isr,
       Departure departure,
       boolean recovering) {
-    Set<Integer> complete = new HashSet<>(before.elr());
+    // The replicas that have all committed records. Those outside the new ISR may join the ELR.
+Set<Integer> complete = new HashSet<>(before.elr());
     complete.addAll(before.isr());
     if (departure.loss() != Loss.NOTHING) {
       complete.removeAll(departure.replicas());
@@ -287,14 +280,15 @@ public final class PartitionLeaderElection {
         assignment.isInProgress() && awaitsLoading.test(assignment)
             ? assignment
             : assignment.completedBy(chosen.isr());
-    Outcome completed =
+    // Completing a reassignment may remove the chosen leader, so choose again in that case.
+Outcome completed =
         next == assignment ? chosen : choose(chosen.leader(), next.replicas(), chosen.isr());
     // While an old replica still runs external calls, move only the leadership. The new leader can
     // then collect the calls' outcomes instead of repeating the calls.
     boolean keepsOldReplicas =
         next != assignment && eligible(completed.leader()) && awaitsCalls.test(assignment);
     Outcome outcome = keepsOldReplicas ? new Outcome(completed.leader(), chosen.isr()) : completed;
-    next = keepsOldReplicas ? assignment : next;
+    if (keepsOldReplicas) { next = assignment; }
     List<Integer> replicas = next.replicas();
     List<Integer> elr =
         outcome.isr().size() >= config.minIsr(next.replicationFactor())
@@ -310,7 +304,7 @@ public final class PartitionLeaderElection {
             outcome.isr(),
             elr,
             outcome.leader(),
-            before.leaderEpoch() + (sameEpoch ? 0 : 1),
+            sameEpoch ? before.leaderEpoch() : before.leaderEpoch() + 1,
             before.partitionEpoch() + 1,
             recovering,
             next.adding(),
@@ -325,7 +319,7 @@ public final class PartitionLeaderElection {
     return changed(before, after) ? Optional.of(after) : Optional.empty();
   }
 
-  /** Computes {@link PartitionState#lastKnownElr} for a change that leaves no leader. */
+  /** Computes {@link PartitionState#lastKnownElr} for a change that leaves no leader: the members of the ISR and ELR when the partition last had one. The list is empty if one of them has lost its whole log or is no longer a replica. */
   private static List<Integer> lastKnownElr(
       PartitionState before, List<Integer> replicas, Departure departure) {
     List<Integer> members =
@@ -341,6 +335,7 @@ public final class PartitionLeaderElection {
     return members;
   }
 
+  /** Chooses the leader from the given in-sync replicas. It keeps the current leader if possible, and otherwise takes the first live replica, preferring one that has loaded its state. */
   private Outcome choose(int currentLeader, List<Integer> replicas, Collection<Integer> inSync) {
     List<Integer> isr = inOrder(replicas, inSync::contains);
     boolean leads = isr.contains(currentLeader);
@@ -353,7 +348,8 @@ public final class PartitionLeaderElection {
     if (next.isPresent()) {
       return new Outcome(next.get(), isr);
     }
-    boolean stays = leads && !brokers.get(currentLeader).fenced();
+    // A leader that is shutting down keeps serving until it is fenced, as nobody can take over.
+boolean stays = leads && !requireNonNull(brokers.get(currentLeader), "a leader is registered").fenced();
     return new Outcome(stays ? currentLeader : PartitionState.NO_LEADER, isr);
   }
 

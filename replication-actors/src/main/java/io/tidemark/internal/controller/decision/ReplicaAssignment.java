@@ -27,17 +27,17 @@ public record ReplicaAssignment(
     return !adding.isEmpty() || !removing.isEmpty();
   }
 
-  /** The replicas after the reassignment is complete. */
+  /** Returns the replicas that the partition will have when the reassignment is complete. */
   public List<Integer> target() {
     return removing.isEmpty() ? replicas : without(replicas, removing);
   }
 
-  /** The replicas before the reassignment. */
+  /** Returns the replicas that the partition had before the reassignment. */
   public List<Integer> original() {
     return without(replicas, adding);
   }
 
-  /** Starts a reassignment to these replicas; replaces one in progress. */
+  /** Returns the assignment that moves the partition to these replicas. It replaces any reassignment in progress. */
   public ReplicaAssignment to(List<Integer> target) {
     List<Integer> original = original();
     List<Integer> leaving = without(original, target);
@@ -50,17 +50,14 @@ public record ReplicaAssignment(
     return new ReplicaAssignment(replicas, adding, removing, isPinned);
   }
 
-  /**
-   * Completes the reassignment when all target replicas are in sync. It is not enough that the ISR
-   * has its previous size.
-   */
+  /** Returns the completed assignment if all target replicas are in the given ISR, and otherwise this instance. It is not enough that the ISR has its previous size. */
   ReplicaAssignment completedBy(Collection<Integer> isr) {
     return isInProgress() && isr.containsAll(target())
         ? new ReplicaAssignment(target(), List.of(), List.of(), pinned)
         : this;
   }
 
-  /** See {@link PartitionState#replicationFactor}. */
+  /** Returns the number of replicas before or after the reassignment, whichever is smaller, like {@link PartitionState#replicationFactor}. */
   int replicationFactor() {
     return replicas.size() - Math.max(adding.size(), removing.size());
   }

@@ -30,6 +30,7 @@ final class DirectoryOffsetRecorder {
     this.intervalNanos = intervalNanos;
   }
 
+  /** Adds a record with the offset of each data directory, if the interval has elapsed or a node is shutting down. */
   void step(ControllerInput.Heal input, MetadataBatchBuilder changes, long now) {
     MetadataImage image = changes.image();
     // Record at once while a node shuts down. It may later form a majority with a rolled-back node,

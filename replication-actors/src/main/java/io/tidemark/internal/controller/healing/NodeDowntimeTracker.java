@@ -19,14 +19,14 @@ final class NodeDowntimeTracker {
    * @param earlierNanos the node's total downtime before that moment
    */
   private record Streak(boolean isDown, long since, long earlierNanos, int absences) {
-    long downNanos(long now) {
+    static Streak firstOutage(long now) { return new Streak(/* isDown= */ true, now, /* earlierNanos= */ 0, /* outageCount= */ 1); }
+
+long downNanos(long now) {
       return earlierNanos + (isDown ? now - since : 0);
     }
 
     Streak next(boolean down, long now) {
-      return down == isDown
-          ? this
-          : new Streak(down, now, downNanos(now), absences + (down ? 1 : 0));
+      if (down == isDown) { return this; } return new Streak(down, now, downNanos(now), down ? absences + 1 : absences);
     }
   }
 
@@ -49,19 +49,19 @@ final class NodeDowntimeTracker {
         (id, history) -> history.next(brokers.containsKey(id) && brokers.get(id).fenced(), now));
     brokers.values().stream()
         .filter(RegisteredBroker::fenced)
-        .forEach(history -> streaks.putIfAbsent(history.id(), new Streak(true, now, 0, 1)));
+        .forEach(broker -> streaks.putIfAbsent(broker.id(), Streak.firstOutage(now)));
   }
 
   /**
    * Returns whether the node's accumulated downtime has reached the limit. The node must be down.
    */
   boolean isOverLimit(int node, long now) {
-    return streaks.get(node).downNanos(now) >= limitNanos;
+    return historyOfDownNode(node).downNanos(now) >= limitNanos;
   }
 
   /** Returns how long the node's current outage has lasted. The node must be down. */
   long presentNanos(int node, long now) {
-    return now - streaks.get(node).since();
+    return now - historyOfDownNode(node).since();
   }
 
   /**
@@ -72,4 +72,6 @@ final class NodeDowntimeTracker {
     Streak streak = streaks.get(node);
     return streak != null && streak.absences() > 2 && streak.earlierNanos() >= limitNanos;
   }
+
+private Streak historyOfDownNode(int node) { Streak history = streaks.get(node); if (history == null) { throw new IllegalStateException("node %s was not down at the last update".formatted(node)); } return history; }
 }

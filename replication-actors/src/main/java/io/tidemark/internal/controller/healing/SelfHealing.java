@@ -1,5 +1,8 @@
 package io.tidemark.internal.controller.healing;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerInput.Heal;
@@ -36,7 +39,7 @@ public final class SelfHealing {
    * begins with this pause, because on a busy host planning could delay it enough to cause the next
    * election.
    */
-  private static final long PLAN_PAUSE_NANOS = 250_000_000;
+  private static final long PLAN_PAUSE_NANOS = MILLISECONDS.toNanos(250);
 
   private static final int PLAN_PARTITIONS = 500;
 
@@ -44,7 +47,7 @@ public final class SelfHealing {
    * How long to wait before moving a replica to a node that runs its state machine type. Nodes that
    * start together register their types at slightly different times.
    */
-  private static final long HOST_PATIENCE_NANOS = 3_000_000_000L;
+  private static final long HOST_PATIENCE_NANOS = SECONDS.toNanos(3);
 
   private final HealingSettings settings;
   private final BrokerRegistration registration;
@@ -55,13 +58,14 @@ public final class SelfHealing {
   private final NodeDowntimeTracker downtime;
   private int expectedVoters = Integer.MAX_VALUE;
 
-  /** The metadata for which the planner last found no move; null for none. */
-  private MetadataImage planned;
+  /** The metadata of the last plan if that plan had no moves, and otherwise null. */
+  private @Nullable MetadataImage planned;
 
+  /** The earliest time for the next plan, or {@link Long#MIN_VALUE} before the first run. */
   private long planAt = Long.MIN_VALUE;
   private List<RegisteredBroker> running = List.of();
 
-  /** Since when rebalancing has been needed without any change in the set of running nodes. */
+  /** The time since which rebalancing has been needed without any change in the set of running nodes. */
   private long unevenSince;
 
   private boolean wasEven = true;
@@ -102,6 +106,7 @@ public final class SelfHealing {
     return expectedVoters;
   }
 
+  /** Marks nodes as lost when they have been down for too long, and clears that mark when they return. Unregisters nodes that are gone and are no longer replicas or voters. */
   private void noticeAbsences(
       List<Voter> voting, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     downtime.update(changes.image().brokers(), now);
@@ -116,7 +121,7 @@ public final class SelfHealing {
             new ControllerEffect.Warn(
                 "Node %s has been down for %s s in total (tidemark.healing.replace-down-node-after). Other nodes take its replicas and its vote, if they can"
                     .formatted(id, settings.replaceDownNodeAfter().toSeconds())));
-      } else if ((node.lost() || node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, now))
+      } else if ((node.lost() || (node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, now)))
           && node.takesVoteOf() == NodeState.NOBODY
           && voting.stream().noneMatch(it -> it.id() == id)
           && registration.unregister(id, changes, now).error() == ErrorCode.NONE) {
@@ -128,19 +133,20 @@ public final class SelfHealing {
     }
   }
 
+  /** Returns whether a fenced node without storage counts as gone, because it has shut down gracefully or has been down for {@link HealingSettings#forgetAfter}. */
   private boolean hasLeft(RegisteredBroker down, long now) {
     return down.shuttingDown()
         || downtime.presentNanos(down.id(), now) >= settings.forgetAfter().toNanos();
   }
 
+  /** Plans reassignments and starts those that are due. Moves that only improve the balance wait until the set of running nodes is stable. */
   private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     int pauses = image.partitions().size() / PLAN_PARTITIONS;
     if (planAt == Long.MIN_VALUE) {
       planAt = now + PLAN_PAUSE_NANOS * pauses;
     }
-    if (pauses > 0 && now < planAt
-        || planned != null && ReassignmentPlanner.hasSameInput(planned, image)) {
+    boolean isTooEarly = pauses > 0 && now < planAt; if (isTooEarly || (planned != null && ReassignmentPlanner.hasSameInput(planned, image))) {
       return;
     }
     planAt = now + PLAN_PAUSE_NANOS * pauses;

@@ -32,17 +32,16 @@ import java.util.stream.Stream;
  * them must not leave the quorum one voter short.
  */
 final class VoterHealing {
-  /**
-   * Rotates through the pending changes, because the quorum may refuse one until another is done.
-   */
+  /** A counter that selects the pending changes in rotation, because the quorum may reject one until another is done. */
   private int turn;
 
+  /** Advances the running replacements of voters, and begins new ones where needed. While there are none, it grows or shrinks the quorum if necessary. */
   void step(Heal input, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     List<Voter> voters = input.voters();
     List<VoterChange> due = new ArrayList<>();
     for (int id : changes.image().nodes().states().keySet()) {
       if (changes.image().nodes().of(id).takesVoteOf() != NOBODY) {
-        proceed(changes.image().brokers().get(id), voters, changes, effects).ifPresent(due::add);
+        proceed(changes.image().requireBroker(id), voters, changes, effects).ifPresent(due::add);
       }
     }
     if (!due.isEmpty()) {
@@ -94,9 +93,9 @@ final class VoterHealing {
       // Both nodes are voters now, so remove the old one. If the successor has been marked as lost,
       // remove it instead, because the running voters might have no majority without the old voter.
       return Optional.of(new VoterChange.Remove(node.lost() ? id : oldVoterId));
-    } else if (oldWorks
-        && image.nodes().of(oldVoterId).stays()
+    } else if (predecessor != null && oldWorks && image.nodes().of(oldVoterId).stays()
         && !spreadsVoters(predecessor, successor, voters, image)) {
+// The old voter works and is not leaving, so the replacement is no longer needed.
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {
       // The successor is itself leaving, so choose another. An old voter that has returned with a
@@ -112,7 +111,7 @@ final class VoterHealing {
     } else if (successor.eligible()) {
       // Remove a dead voter before adding its successor, because the larger quorum would need one
       // more vote for a majority.
-      if (isListed(id, voters) || oldIsListed && !oldWorks) {
+      if (isListed(id, voters) || (oldIsListed && !oldWorks)) {
         return Optional.of(new VoterChange.Remove(isListed(id, voters) ? id : oldVoterId));
       }
       return Optional.of(
@@ -121,6 +120,7 @@ final class VoterHealing {
     return Optional.empty();
   }
 
+  /** Records a successor for a voter that is lost or draining. A voter that has returned with a new data directory becomes its own successor. */
   private static void replaceIfNeeded(
       Voter voter, List<Voter> voters, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
@@ -172,6 +172,7 @@ final class VoterHealing {
         new VoterChange.Add(new Voter(next.id(), next.directoryId(), next.address())));
   }
 
+  /** Returns whether an operator has removed a voter whose node is still in the cluster. */
   private static boolean isReducedOnPurpose(List<Voter> voters, MetadataImage image) {
     return image.nodes().states().entrySet().stream()
         .filter(it -> it.getValue().vote() == Vote.REMOVED && it.getValue().stays())
@@ -191,7 +192,7 @@ final class VoterHealing {
         .filter(it -> mayShrink && image.nodes().of(it.id()).mode() == NodeState.Mode.DRAINING)
         // Remove dead voters first. The quorum refuses to remove a running voter that it needs for
         // a majority.
-        .min(Comparator.comparing(it -> image.brokers().get(it.id()).eligible()))
+        .min(Comparator.comparing(it -> image.requireBroker(it.id()).eligible()))
         .map(it -> new VoterChange.Remove(it.id()));
   }
 
@@ -242,6 +243,7 @@ final class VoterHealing {
     return voters.stream().anyMatch(it -> it.id() == id);
   }
 
+  /** Returns whether the broker is a voter with its current data directory. After a disk replacement, only its ID matches a voter. */
   static boolean votes(RegisteredBroker broker, List<Voter> voters) {
     return voters.stream()
         .anyMatch(it -> it.id() == broker.id() && it.directoryId().equals(broker.directoryId()));

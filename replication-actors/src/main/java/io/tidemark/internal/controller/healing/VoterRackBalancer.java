@@ -32,13 +32,16 @@ final class VoterRackBalancer {
   private long plannedSince;
 
   /**
-   * @param delayNanos how long the same move must have been possible before it starts
+   * Creates a balancer that never chooses a node in a crash loop as a successor.
+   *
+   * @param delayNanos how long the same replacement must have been possible before it starts
    */
   VoterRackBalancer(long delayNanos, IntPredicate isInCrashLoop) {
     this.delayNanos = delayNanos;
     this.isInCrashLoop = isInCrashLoop;
   }
 
+  /** Records a voter's successor once the same replacement has been possible for the whole delay. */
   void step(Heal input, MetadataBatchBuilder changes, long now) {
     Optional<Move> move = plan(input, changes.image());
     if (!move.equals(planned)) {
@@ -50,6 +53,7 @@ final class VoterRackBalancer {
     }
   }
 
+  /** Finds a voter in the rack with the most voters, and a successor in a rack with at least two fewer. Returns empty if there is no such pair, or if balancing must wait. */
   private Optional<Move> plan(Heal input, MetadataImage image) {
     List<Voter> voters = input.voters();
     List<RegisteredBroker> working =

@@ -9,7 +9,7 @@ import java.util.Map;
 /**
  * Helps a node with an empty data directory to decide whether to join a cluster whose {@code
  * tidemark.controller.voters} setting differs from the node's own. The class collects the cluster
- * IDs that the node's configured voters report. One answer is not enough, because a voter's address
+ * IDs that the node's configured voters report. One response is not enough, because a voter's address
  * may have been reused by a node of an unrelated cluster. A majority of the other configured voters
  * must either belong to the cluster in question or have no cluster ID yet.
  */
@@ -21,6 +21,7 @@ final class ClusterIdMajorityCheck {
     addresses = me.voterAddresses().stream().filter(it -> !it.equals(me.address())).toList();
   }
 
+  /** Remembers the peer's identity, if the peer is one of the other configured voters. */
   void heard(NodeIdentity peer) {
     if (addresses.contains(peer.address())) {
       heard.put(peer.address(), peer);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.member;
 
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -34,9 +35,9 @@ final class CommittedMetadataLoader {
     return image;
   }
 
-  /** Returns whether the image has reached the high watermark. If not, a read is under way. */
+  /** Applies the committed records that are in memory, and returns whether the image has reached the high watermark. If not, a read from disk is in progress. */
   boolean catchUp() {
-    load(quorum.log().snapshot());
+    load(requireNonNull(quorum.log(), "commits follow the log's recovery").snapshot());
     long limit = quorum.highWatermark();
     while (!reading && image.nextOffset() < limit) {
       reading = true;
@@ -58,6 +59,7 @@ final class CommittedMetadataLoader {
     apply(MetadataBatchCodec.change(image, batches, limit, port::decode), false);
   }
 
+  /** Replaces the image with the snapshot's content, if the snapshot is newer. */
   void load(QuorumLogSnapshot snapshot) {
     if (snapshot.endOffset() > image.nextOffset()) {
       apply(

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.member;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
  */
 public interface ControllerPort {
 
-  /** Messages to other nodes. Each may be lost. */
+  /** Sends messages to other nodes. Any message may be lost. */
   interface Network {
     void ask(String address, ReplicaEffect.Send send);
 
@@ -36,27 +37,30 @@ public interface ControllerPort {
     void requestLogEnd(ControllerEffect.RequestLogEnd request);
   }
 
-  /** Monotonic time in nanoseconds, not negative. */
+  /** Returns the time on a monotonic clock, in nanoseconds. It is never negative. */
   long now();
 
   long wallClockMs();
 
   long random();
 
-  /** Schedules a call of the core's {@code timePassed} for this time or earlier. */
+  /** Schedules a call of the core's {@code handleTimer} for this time or earlier. */
   void wakeAt(long deadline);
 
+  /** Starts writing a change of the metadata log to disk. The core later receives {@code LogPersisted} or {@code LogFailed}. */
   void persist(LogEvent event);
 
+  /** Starts loading the metadata log from disk again after it has failed. */
   void recoverLog();
 
+  /** Reads records from the metadata log, and sends them in response to another member's fetch. */
   void answer(ReplicaEffect.ReadAndAnswer read);
 
   /**
    * Reads batches from the metadata log. If they are not in memory, returns null and passes them to
-   * the core's {@code wasRead} later.
+   * the core's {@code handleReadCompleted} later.
    */
-  ByteBuffer read(long from, long limit, int maxBytes);
+  @Nullable ByteBuffer read(long from, long limit, int maxBytes);
 
   /**
    * Decodes a metadata record. The simulator overrides this to decode each record only once for all
@@ -66,20 +70,31 @@ public interface ControllerPort {
     return MetadataRecordCodec.decode(record);
   }
 
+  /**
+   * Passes newly applied metadata to the rest of the node.
+   *
+   * @param isSnapshot whether the change results from loading a snapshot rather than from applying records
+   */
   void imageChanged(MetadataChange change, boolean isSnapshot);
 
   /**
    * Tells the local broker which node leads the quorum. The address is null if there is no leader
    * (−1), or if the leader's address is unknown.
    */
-  void controllerMoved(int leader, String address);
+  void controllerMoved(int leader, @Nullable String address);
 
   /** Starts or stops the coordination of backups, which runs only on the active controller. */
   void runBackups(boolean active);
 
+  /** Forwards a request to the actor that coordinates backups, which passes its response to the callback. */
   void askBackups(ControllerRequest task, Consumer<ControllerResponse> answer);
 
-  void report(boolean warning, String message);
+  /** Logs a message for the operator, either as a warning or for information. */
+void report(boolean warning, String message);
+
+default void reportInfo(String message) { report(/* warning= */ false, message); }
+
+default void reportWarning(String message) { report(/* warning= */ true, message); }
 
   /** Reports an exception that a controller decision threw. The controller keeps running. */
   void fault(RuntimeException cause);

@@ -1,5 +1,9 @@
 package io.tidemark.internal.controller.member;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -42,21 +46,21 @@ import java.util.function.Consumer;
  * applied.
  */
 public class ControllerReplicaCore {
-  private static final long TICK_NANOS = 50_000_000;
-  private static final long HEAL_NANOS = 250_000_000;
+  private static final long TICK_NANOS = MILLISECONDS.toNanos(50);
+  private static final long HEAL_NANOS = MILLISECONDS.toNanos(250);
 
   /**
-   * Must stay well below the gap between inputs that {@code BrokerSessions} treats as a pause of
+   * The interval between ticks while the controller is idle. It must stay well below the gap between inputs that {@code BrokerSessions} treats as a pause of
    * the controller.
    */
   private static final long IDLE_TICK_NANOS = HEAL_NANOS / 2;
 
-  private static final long IDLE_AFTER_NANOS = 3_000_000_000L;
+  private static final long IDLE_AFTER_NANOS = SECONDS.toNanos(3);
 
   /**
-   * A timer can be this late on a healthy host. A longer delay means that this member was paused.
+   * How late a timer can fire on a healthy host. A longer delay means that this member was paused.
    */
-  private static final long MAX_TIMER_DELAY_NANOS = 100_000_000;
+  private static final long MAX_TIMER_DELAY_NANOS = MILLISECONDS.toNanos(100);
 
   private final ControllerReplicaComponents parts;
   private final QuorumMember me;
@@ -66,21 +70,24 @@ public class ControllerReplicaCore {
   private final QuorumMessageFilter messageFilter;
   private final CommittedMetadataLoader metadata;
 
-  /** Null unless this member leads the quorum. */
-  private QuorumEffect.BecameLeader currentLeadership;
+  /** The epoch and first offset of this member's leadership, or null if it does not lead the quorum. */
+  private QuorumEffect.@Nullable BecameLeader currentLeadership;
 
-  /** When the next tick is due; {@code Long.MAX_VALUE} while the controller is not active. */
-  private long tickAt = Long.MAX_VALUE;
+  /** When the next tick is due; {@code NEVER} while the controller is not active. */
+  private long tickAt = NEVER;
 
-  /** By when this member runs again unless it is paused. Never before the latest input. */
-  private long dueAt = Long.MAX_VALUE;
+  /** The time by which the next input is expected, which is never before the latest input. An input that comes much later reveals that the process was paused. */
+  private long dueAt = NEVER;
 
   private long lastInputAt;
   private long healAt;
   private long busyUntil;
-  private StartupRestoreChanges startupRestore;
+  /** The check that holds back a new cluster's first requests; null while the controller is not active. */
+  private @Nullable StartupRestoreChanges startupRestore;
 
   /**
+   * Creates the core of a quorum member that is starting or restarting.
+   *
    * @param applied the metadata that this process has applied before
    */
   @SuppressWarnings("this-escape") // The filter only stores the callback during construction.
@@ -99,8 +106,9 @@ public class ControllerReplicaCore {
     return messageFilter;
   }
 
+  /** Returns whether this node is the active controller. */
   public boolean isActive() {
-    return tickAt != Long.MAX_VALUE;
+    return tickAt != NEVER;
   }
 
   /**
@@ -108,14 +116,11 @@ public class ControllerReplicaCore {
    * quorum (KIP-853).
    */
   public void requested(ControllerRequest request, Consumer<ControllerResponse> answer) {
-    ControllerResponse refusal;
+    ControllerResponse refusal = null;
     boolean isForBackups = request instanceof ControllerRequest.RunBackupTask;
     try {
-      refusal =
-          isActive()
-              ? startupRestore.refusalAtFirstStart(
-                  request, metadata.image(), quorum.voters(), port.now())
-              : null;
+      if (startupRestore != null) { refusal = startupRestore.refusalAtFirstStart(request, metadata.image(), quorum.voters(), port.now()); }
+// A topic is deleted only after a backup has saved its last records.
       isForBackups |= isActive() && TopicDeletion.of(request, metadata.image()) != null;
     } catch (RuntimeException e) {
       port.fault(e);
@@ -124,11 +129,7 @@ public class ControllerReplicaCore {
     if (refusal != null) {
       answer.accept(refusal);
     } else if (request instanceof ControllerRequest.DescribeQuorum) {
-      answer.accept(
-          quorum.isLeader()
-              ? new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now()))
-              : refuse(
-                  ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader"));
+      answer.accept(describeQuorum());
     } else if (request instanceof ControllerRequest.ResignController resign) {
       answer.accept(new ControllerResponse.Done(ErrorCode.NONE));
       give(new QuorumInput.DiskHangs(resign.brokerId()));
@@ -150,10 +151,13 @@ public class ControllerReplicaCore {
       String reason = "broker %s is a voter; remove the voter first";
       answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
     } else {
-      // The controller refuses each request while it is not active.
+      // The controller rejects each request while it is not active.
       control(new ControllerInput.Requested(pending.remember(answer), request));
     }
   }
+
+private ControllerResponse describeQuorum() { if (!quorum.isLeader()) { return refuse(ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader"); }
+return new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now())); }
 
   /**
    * Returns whether the request would give the cluster another node with storage while this node's
@@ -179,7 +183,7 @@ public class ControllerReplicaCore {
     } else if (broker == null) {
       answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", id));
     } else {
-      decide(NodeChanges.noteVote(id, false), noted -> {});
+      decide(NodeChanges.noteVote(id, /* isRemoved= */ false), ignored -> {});
       changeVoters(
           new VoterChange.Add(new Voter(id, broker.directoryId(), broker.address())), answer);
     }
@@ -189,7 +193,7 @@ public class ControllerReplicaCore {
     if (quorum.voters().stream().anyMatch(it -> it.id() == id)) {
       // Record the operator's intent before the removal, so that no later controller sees only the
       // removal and adds a voter again automatically.
-      decide(NodeChanges.noteVote(id, true), noted -> {});
+      decide(NodeChanges.noteVote(id, /* isRemoved= */ true), ignored -> {});
     }
     changeVoters(new VoterChange.Remove(id), answer);
   }
@@ -198,14 +202,16 @@ public class ControllerReplicaCore {
     give(new QuorumInput.VoterChangeRequested(pending.remember(answer), change));
   }
 
+  /** Submits a metadata change to the controller. The callback receives the response once the change is committed or rejected. */
   public void decide(MetadataDecision decision, Consumer<ControllerResponse> answer) {
     control(new ControllerInput.Decide(pending.remember(answer), decision));
   }
 
+  /** Handles the timer that {@link ControllerPort#wakeAt} has scheduled. It checks the quorum's timeouts, and runs whatever periodic work of the active controller is due. */
   public void timePassed() {
     long now = port.now();
     boolean ticks = now >= tickAt;
-    tickAt = ticks ? nextTick(now) : tickAt;
+    if (ticks) { tickAt = nextTick(now); }
     give(new QuorumInput.TimePassed());
     if (ticks) {
       control(new ControllerInput.Tick());
@@ -229,13 +235,14 @@ public class ControllerReplicaCore {
     return now + (isBusy ? TICK_NANOS : IDLE_TICK_NANOS);
   }
 
-  /** The result of {@link ControllerPort#read}. */
+  /** Applies the metadata batches that {@link ControllerPort#read} had to read from disk, and continues with further committed records. */
   public void wasRead(ByteBuffer batches) {
     metadata.wasRead(batches);
     catchUp();
     messageFilter.update();
   }
 
+  /** Passes an input to the quorum's Raft logic, executes the resulting effects, and schedules the next timer. */
   public void give(QuorumInput input) {
     long now = port.now();
     if (now - dueAt > MAX_TIMER_DELAY_NANOS) {
@@ -261,8 +268,7 @@ public class ControllerReplicaCore {
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved) {
       catchUp();
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
-      port.report(
-          false, "broker " + me.self() + " starts its metadata from a " + loaded.snapshot());
+      port.reportInfo( "broker " + me.self() + " starts its metadata from a " + loaded.snapshot());
       catchUp();
     } else if (effect instanceof QuorumEffect.RecordsRead read) {
       metadata.apply(read.batches(), read.endOffset());
@@ -318,6 +324,7 @@ public class ControllerReplicaCore {
     }
   }
 
+  /** Applies the committed metadata records. If none remain to be read from disk, this also activates the controller of a new leader, and tells the controller the high watermark. */
   private void catchUp() {
     if (metadata.catchUp()) {
       busyUntil = port.now() + IDLE_AFTER_NANOS;
@@ -326,7 +333,7 @@ public class ControllerReplicaCore {
     }
   }
 
-  /** A leader becomes active only after it has applied all records of earlier leaders. */
+  /** Activates the controller if this node leads the quorum and has applied all records of earlier leaders. Before that, it would decide on outdated metadata. */
   private void activate() {
     if (currentLeadership == null
         || isActive()
@@ -337,8 +344,7 @@ public class ControllerReplicaCore {
     healAt = port.now() + HEAL_NANOS;
     startupRestore = new StartupRestoreChanges(port.now());
     port.wakeAt(tickAt);
-    port.report(
-        false,
+    port.reportInfo(
         "broker %s is the active controller in epoch %s, because %s"
             .formatted(
                 me.self(), currentLeadership.epoch(), currentLeadership.reason().describe()));
@@ -352,8 +358,8 @@ public class ControllerReplicaCore {
   private void deactivate() {
     currentLeadership = null;
     if (isActive()) {
-      tickAt = Long.MAX_VALUE;
-      port.runBackups(false);
+      tickAt = NEVER;
+      startupRestore = null; port.runBackups(false);
       control(new ControllerInput.Deactivated());
     }
   }
@@ -368,6 +374,7 @@ public class ControllerReplicaCore {
     }
   }
 
+  /** Passes an input to the controller's logic, and executes the resulting effects. */
   public void control(ControllerInput input) {
     parts.controller().on(input, port.now()).forEach(this::carryOut);
   }
@@ -383,11 +390,11 @@ public class ControllerReplicaCore {
     } else if (effect instanceof ControllerEffect.RequestLogEnd request) {
       parts.network().requestLogEnd(request);
     } else if (effect instanceof ControllerEffect.ChangeVoters voters) {
-      changeVoters(voters.change(), answer -> {});
+      changeVoters(voters.change(), ignored -> {});
     } else if (effect instanceof ControllerEffect.Inform news) {
-      port.report(false, news.message());
+      port.reportInfo( news.message());
     } else if (effect instanceof ControllerEffect.Warn warning) {
-      port.report(true, warning.message());
+      port.reportWarning( warning.message());
     } else if (effect instanceof ControllerEffect.Fault fault) {
       port.fault(fault.cause());
     } else {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.member;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;
 import java.util.UUID;
 
@@ -12,8 +13,8 @@ import java.util.UUID;
  * node. It keeps the members of the old and the rebuilt quorum apart.
  */
 public interface QuorumMemberDirectory {
-  /** The ID of the cluster to which the directory's data belongs; null for a new directory. */
-  UUID clusterId();
+  /** Returns the ID of the cluster to which the directory's data belongs, or null for a new directory. */
+  @Nullable UUID clusterId();
 
   /** Returns the quorum generation that is stored in the directory. */
   long generation();
@@ -22,17 +23,17 @@ public interface QuorumMemberDirectory {
   void adopt(long generation);
 
   /**
-   * Stores a new ID and the generation, and restarts the node. Until then, {@link #generation} does
+   * Stores a new directory ID and the generation, and restarts the node. Until then, {@link #generation} does
    * not change, because the old ID must never appear in the new generation.
    *
    * @param reason completes a sentence for the operator that begins with "The directory"
    */
   void renew(long generation, String reason);
 
-  /** The highest generation that {@link #refuse} has stored; 0 for none. */
+  /** Returns the highest generation that this directory has declined to join ({@link #refuse}), or 0 if there is none. */
   long refusedGeneration();
 
-  /** Stores that this directory never joins that generation, and reports it to the operator. */
+  /** Records on disk that this directory will never join the rebuilt quorum of the given generation, and reports this to the operator. */
   void refuse(long generation, String reason);
 
   /** Reports that the configured voters will never accept this directory. */

@@ -1,5 +1,8 @@
 package io.tidemark.internal.controller.member;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.controller.node.BrokerRegistration;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -27,13 +30,13 @@ final class QuorumMemberIdentity {
    * How long the quorum counts as working after a commit. Even an idle controller commits every two
    * seconds, and the remaining time allows for an election.
    */
-  private static final long WORKS_NANOS = 10_000_000_000L;
+  private static final long WORKS_NANOS = SECONDS.toNanos(10);
 
   /**
    * How long a new node waits for a cluster with the same voter settings before it considers
    * joining a cluster with different ones.
    */
-  private static final long CHOICE_NANOS = 2_000_000_000;
+  private static final long CHOICE_NANOS = SECONDS.toNanos(2);
 
   private final ControllerReplicaComponents parts;
   private final Supplier<MetadataImage> image;
@@ -44,9 +47,10 @@ final class QuorumMemberIdentity {
    * The cluster that a new node has accepted, used until its directory or metadata has a cluster
    * ID.
    */
-  private UUID chosenClusterId;
+  private @Nullable UUID chosenClusterId;
 
-  private long chooseAt = Long.MAX_VALUE;
+  /** When a new node stops waiting for a cluster with the same voter settings. */
+  private long chooseAt = NEVER;
 
   /**
    * The highest metadata offset seen so far; -1 before the log is recovered. It starts at the
@@ -55,6 +59,7 @@ final class QuorumMemberIdentity {
   private long knownOffset = -1;
 
   private long worksUntil;
+  /** The address from which each registered broker last sent an accepted message, by broker ID. */
   private PMap<Integer, String> metAt = TreePMap.empty();
 
   QuorumMemberIdentity(ControllerReplicaComponents parts, Supplier<MetadataImage> image) {
@@ -124,18 +129,17 @@ final class QuorumMemberIdentity {
         registered(me));
   }
 
-  private NodeIdentity.Registered registered(QuorumMember me) {
+  /** Returns this node's last registration in the applied metadata, or null if there is none for its current data directory. */
+  private NodeIdentity.@Nullable Registered registered(QuorumMember me) {
     var own = image.get().brokers().get(me.self());
-    return own == null || !own.directoryId().equals(me.directoryId())
-        ? null
-        : new NodeIdentity.Registered(
+    if (own == null || !own.directoryId().equals(me.directoryId())) { return null; } return new NodeIdentity.Registered(
             own.epoch(),
             own.incarnation().getLeastSignificantBits(),
             own.address().hashCode(),
             image.get().nextOffset());
   }
 
-  private UUID cluster() {
+  private @Nullable UUID cluster() {
     UUID stored = parts.directory().clusterId();
     UUID known = stored != null ? stored : image.get().clusterId();
     return known != null ? known : chosenClusterId;
@@ -158,7 +162,9 @@ final class QuorumMemberIdentity {
     if (rejection.isEmpty()
         && !peer.address().equals(metAt.get(peer.id()))
         && image.get().brokers().containsKey(peer.id())) {
-      metAt = metAt.size() < BrokerRegistration.MAX_BROKERS ? metAt : TreePMap.empty();
+      if (metAt.size() >= BrokerRegistration.MAX_BROKERS) {
+// Entries of unregistered brokers are never removed, so start afresh to bound the map.
+metAt = TreePMap.empty(); }
       metAt = metAt.plus(peer.id(), peer.address());
     }
     return rejection;

@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.member;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -45,7 +47,7 @@ public final class QuorumMessageFilter {
       Consumer<Expectation> outdated,
       Consumer<String> rejected) {}
 
-  private static final long WARN_AGAIN_NANOS = 60_000_000_000L;
+  private static final long WARN_AGAIN_NANOS = MINUTES.toNanos(1);
 
   private final ControllerReplicaComponents parts;
   private final QuorumMember me;
@@ -57,17 +59,15 @@ public final class QuorumMessageFilter {
   private final Set<String> rejecting = new HashSet<>();
 
   /** The address of a peer that is configured as its own only voter; null if none is known. */
-  private String founder;
+  private @Nullable String founder;
 
   private boolean isOpen;
   private long warnAt;
 
-  /**
-   * The highest newer generation that this node has seen. The next field holds the node's metadata
-   * offset at that moment, which shows whether its own quorum has committed anything since.
-   */
+  /** The highest generation above its own that this node has seen. */
   private long rivalGeneration;
 
+  /** This node's metadata offset when it first saw that generation. It shows whether the node's own quorum has committed anything since. */
   private long progressAtRival;
 
   QuorumMessageFilter(
@@ -106,6 +106,7 @@ public final class QuorumMessageFilter {
     }
   }
 
+  /** Checks another member's request for the metadata log, such as a fetch, and passes it to the quorum if it is accepted. */
   public void asked(ReplicaRequest<?> request, Sender<ReplicaResponse> sender) {
     pass(
         check.asked(sender.identity().generation(), request),
@@ -113,10 +114,16 @@ public final class QuorumMessageFilter {
         token -> new QuorumInput.Asked(token, request));
   }
 
+  /**
+   * Checks a vote request, and passes it to the quorum if it is accepted.
+   *
+   * @param expected the generation and the minimum log end offset that the candidate expects of this node's directory
+   */
   public void askedToVote(VoteRequest request, Expectation expected, Sender<VoteResponse> sender) {
     pass(check.expected(expected), sender, token -> new QuorumInput.VoteArrived(token, request));
   }
 
+  /** Checks a hello request, with which members discover each other, and passes it to the quorum if it is accepted. */
   public void greeted(HelloRequest hello, Sender<HelloResponse> sender) {
     // Only an invitation in generation 0 shows that this node belongs to the sender's cluster.
     // After a forced recovery, a cluster also invites former addresses, which may have been reused.
@@ -155,7 +162,7 @@ public final class QuorumMessageFilter {
   }
 
   /**
-   * Detects that the quorum's leader has this new node's broker ID. The controller cannot report
+   * Returns whether the responding node leads the quorum, and has the same broker ID as this new node. The controller cannot report
    * that conflict, because a member never follows a leader with its own ID.
    */
   private boolean leadsWithOwnId(HelloResponse other) {
@@ -202,6 +209,12 @@ public final class QuorumMessageFilter {
     return isAtHome && 2 * recorded.stream().filter(rejecting::contains).count() < recorded.size();
   }
 
+  /**
+   * Checks a peer's identity, and returns whether its message may be processed.
+   *
+   * @param wasAsked whether the message responds to a request of this node
+   * @param rejected receives the reason if the peer is rejected permanently
+   */
   private boolean admits(NodeIdentity peer, boolean wasAsked, Consumer<String> rejected) {
     var rejection = identity.meet(peer, wasAsked);
     if (me.namesOnlyItself() && peer.voters().equals(self().voters())) {
@@ -225,6 +238,7 @@ public final class QuorumMessageFilter {
     return rejection.isEmpty();
   }
 
+  /** Tells the quorum that this node, if it has no cluster ID yet, belongs to the peer's existing cluster. A node that has lost its disk could otherwise form a second cluster. */
   private void claimedBy(NodeIdentity peer) {
     if (self().cluster() == null && peer.cluster() != null) {
       quorum.accept(new QuorumInput.Claimed(peer.address()));
@@ -234,10 +248,11 @@ public final class QuorumMessageFilter {
   private void warn(String event) {
     if (parts.port().now() >= warnAt) {
       warnAt = parts.port().now() + WARN_AGAIN_NANOS;
-      parts.port().report(true, "Node " + me.self() + " " + event);
+      parts.port().reportWarning( "Node " + me.self() + " " + event);
     }
   }
 
+  /** Passes a message to the quorum if its sender has the same generation. A newer generation may make this node update its data directory instead. */
   private void deliver(NodeIdentity from, QuorumInput input) {
     StaleDirectoryCheck.Verdict verdict = check.greeted(from.generation());
     if (verdict instanceof StaleDirectoryCheck.Accept) {
@@ -253,6 +268,7 @@ public final class QuorumMessageFilter {
     }
   }
 
+  /** Passes a request to the quorum if both the sender's identity and the check for stale directories allow it. Otherwise the request is rejected or dropped. */
   private void pass(
       StaleDirectoryCheck.Verdict verdict, Sender<?> sender, LongFunction<QuorumInput> input) {
     if (!isOpen || !admits(sender.identity(), false, sender.rejected())) {
@@ -267,6 +283,7 @@ public final class QuorumMessageFilter {
     }
   }
 
+  /** Stores a newer generation, or restarts the node with a new directory ID, if the verdict requires it. */
   private void updateDirectory(StaleDirectoryCheck.Verdict verdict) {
     if (verdict instanceof StaleDirectoryCheck.Adopt adopt) {
       parts.directory().adopt(adopt.generation());
@@ -280,7 +297,7 @@ public final class QuorumMessageFilter {
 
   /**
    * Returns whether this node should abandon its quorum for a newer generation. A commit in its own
-   * quorum proves that the majority was never lost. That refusal is stored on disk, because each
+   * quorum proves that the majority was never lost. The decision to stay is stored on disk, because each
    * restart briefly looks like a lost majority.
    */
   private boolean yieldsTo(long generation) {
@@ -304,6 +321,7 @@ public final class QuorumMessageFilter {
     return voters.size() == 1 && voters.get(0).directoryId().equals(me.directoryId());
   }
 
+  /** Sends one of the quorum's messages to another member. A vote request also says what this node expects of the voter's directory, so that a rolled-back voter does not vote. */
   void send(QuorumEffect.Message effect) {
     ControllerPort.Network network = parts.network();
     if (effect instanceof QuorumEffect.SendVote vote) {
@@ -341,6 +359,7 @@ public final class QuorumMessageFilter {
         .forEach(address -> greet(address, false));
   }
 
+  /** Sends hello requests to absent nodes that might not find the controller themselves, for example after a forced recovery. */
   void greetAbsent(long now) {
     boolean seeksFounder = founder != null && parts.directory().generation() == 0;
     check

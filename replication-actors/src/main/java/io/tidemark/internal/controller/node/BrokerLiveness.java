@@ -46,6 +46,8 @@ public final class BrokerLiveness {
   private final ClusterRecognition recognition;
 
   /**
+   * Creates the liveness rules for one epoch of the active controller.
+   *
    * @param firstOffset the metadata log offset at which this controller's records begin
    */
   public BrokerLiveness(
@@ -61,6 +63,7 @@ public final class BrokerLiveness {
     this.firstOffset = firstOffset;
   }
 
+  /** Handles a broker's heartbeat, which renews its session unless the broker has stopped reading the metadata log. It also begins a controlled shutdown on request, or unfences a broker that has caught up. */
   public ControllerResponse heartbeat(
       Heartbeat request, MetadataBatchBuilder changes, long highWatermark, long nowNanos) {
     int id = request.brokerId();
@@ -94,7 +97,7 @@ public final class BrokerLiveness {
       changes.reelect(Set.of(id), PartitionLeaderElection::elect);
       sessions.statusChanged(id, changes.image().nextOffset());
     }
-    RegisteredBroker now = changes.image().brokers().get(id);
+    RegisteredBroker now = changes.image().requireBroker(id);
     MedianTime time = clocks.on(id, request.clock(), changes.image().brokers().size(), nowNanos);
     return new HeartbeatAnswered(ErrorCode.NONE, now.fenced(), now.shuttingDown(), time);
   }
@@ -113,7 +116,8 @@ public final class BrokerLiveness {
           "this incarnation of broker %s is not registered",
           request.brokerId());
     }
-    if (broker.revoked() || broker.fenced() && !broker.isSuspected()) {
+    // A broker that was only reported dead keeps its lease, because the report may be wrong.
+if (broker.revoked() || (broker.fenced() && !broker.isSuspected())) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %s is fenced, or its lease is revoked; other nodes may do its work",
@@ -137,8 +141,7 @@ public final class BrokerLiveness {
   }
 
   /**
-   * Revokes a broker's lease so that another node can take over its entities. The request is
-   * refused if either node's status has changed since the sender's metadata. A broker that has
+   * Revokes a broker's lease so that another node can take over its entities. The request is rejected if either node's status has changed since the sender's metadata. A broker that has
    * returned thus keeps its lease, and two brokers cannot both revoke each other's.
    */
   public ControllerResponse revoke(RevokeLease request, MetadataBatchBuilder changes) {
@@ -164,6 +167,7 @@ public final class BrokerLiveness {
     return new Done(ErrorCode.NONE);
   }
 
+  /** Fences a broker whose process is reported to have exited, without waiting for its session to time out. A report about an earlier process is ignored. */
   public ControllerResponse died(BrokerDied request, MetadataBatchBuilder changes) {
     RegisteredBroker broker = changes.image().brokers().get(request.brokerId());
     if (broker != null && !broker.fenced() && broker.incarnation().equals(request.incarnation())) {
@@ -210,7 +214,7 @@ public final class BrokerLiveness {
   }
 
   /**
-   * Returns whether the broker has read the last decision about itself. After a registration, it
+   * Returns whether a fenced broker may return to service, for which it must have read the last metadata record about its own status. After a registration, it
    * must lead with current metadata. After fencing, a heartbeat that was sent before the broker
    * died must not unfence it.
    */

@@ -34,7 +34,7 @@ import java.util.regex.Pattern;
 public final class BrokerRegistration {
   public static final int MAX_BROKERS = 1_000;
 
-  /** Validated here, because the address is passed on to Kafka clients unchanged. */
+  /** The format of a Kafka listener's address. It is validated here, because the address is passed on to Kafka clients unchanged. */
   private static final Pattern KAFKA_ADDRESS = Pattern.compile("(\\S{1,255}:\\d{1,5})?");
 
   private static final Pattern VERSION = Pattern.compile("\\p{Graph}{0,100}");
@@ -45,6 +45,7 @@ public final class BrokerRegistration {
     this.sessions = sessions;
   }
 
+  /** Registers a broker's process and fences its previous one, or rejects the request, for example because a running node has the same ID. A retry from the same process gets the same broker epoch. */
   public ControllerResponse register(
       RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
     if (isMalformed(request)) {
@@ -77,8 +78,7 @@ public final class BrokerRegistration {
       sessions.recordHeartbeat(id, nowNanos);
       return new BrokerRegistered(ErrorCode.NONE, known.epoch());
     }
-    boolean sameData = known == null || known.directoryId().equals(request.directoryId());
-    if (!sameData && keepsItsId(known, nowNanos)) {
+    if (known != null && !known.directoryId().equals(request.directoryId()) && keepsItsId(known, nowNanos)) {
       // Only a node with a new data directory is rejected permanently, because a node with data may
       // be the rightful owner of the broker ID.
       boolean isFinal =
@@ -170,7 +170,7 @@ public final class BrokerRegistration {
   }
 
   /**
-   * Unregisters a broker. This is refused until its session has expired, because other nodes assume
+   * Unregisters a broker. The request is rejected until its session has expired, because other nodes assume
    * that an unregistered broker holds no lease. An unknown ID succeeds, because the request may be
    * a retry.
    */

@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.node;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import java.util.HashMap;
@@ -20,11 +22,8 @@ import java.util.UUID;
  * on this when they use the session as a lease for running entities.
  */
 public final class BrokerSessions {
-  /**
-   * A longer gap between two inputs means that the controller was paused, because its ticks are
-   * more frequent.
-   */
-  private static final long MAX_STEP_NANOS = 200_000_000;
+  /** The longest normal gap between two inputs of the controller. Ticks are more frequent, so a longer gap means that the controller was paused. */
+  private static final long MAX_STEP_NANOS = MILLISECONDS.toNanos(200);
 
   private final long timeoutNanos;
   private final Map<Integer, Session> sessions = new HashMap<>();
@@ -47,6 +46,8 @@ public final class BrokerSessions {
   }
 
   /**
+   * The state of one broker's session.
+   *
    * @param lastHeartbeatNanos the time of the last heartbeat, on a clock that excludes the
    *     controller's pauses
    * @param statusOffset the metadata log's end offset after the last change of the broker's status
@@ -82,18 +83,20 @@ public final class BrokerSessions {
   }
 
   /**
+   * How much of the metadata log a broker has applied.
+   *
    * @param nanos when the broker was last caught up with the metadata log, or first reported this
    *     offset
    */
   private record Progress(long metadataOffset, boolean isCurrent, long nanos) {}
 
+  /** Records the metadata offset from a broker's heartbeat, so that {@link #isStale} can detect a broker that has stopped reading the log. */
   void recordProgress(int brokerId, long metadataOffset, long highWatermark, long nowNanos) {
     Progress last = progress.get(brokerId);
     boolean isCurrent = metadataOffset >= highWatermark;
-    boolean moved = isCurrent || last == null || last.metadataOffset() != metadataOffset;
-    progress.put(
-        brokerId,
-        new Progress(metadataOffset, isCurrent, moved ? nowNanos - pausedNanos : last.nanos()));
+    long progressedAtNanos = nowNanos - pausedNanos;
+if (!isCurrent && last != null && last.metadataOffset() == metadataOffset) { progressedAtNanos = last.nanos(); }
+progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos));
   }
 
   /**
@@ -123,7 +126,7 @@ public final class BrokerSessions {
       rivals.put(brokerId, rival);
     }
     return rival.incarnation().equals(incarnation)
-        && sessions.get(brokerId).lastHeartbeatNanos() - rival.sinceNanos() > timeoutNanos;
+        && requireSession(brokerId).lastHeartbeatNanos() - rival.sinceNanos() > timeoutNanos;
   }
 
   void forget(int brokerId) {
@@ -139,23 +142,25 @@ public final class BrokerSessions {
             new Session(session.lastHeartbeatNanos(), statusOffset, session.contact()));
   }
 
+  /** Returns the metadata log's end offset after this controller last changed the broker's status, for example by fencing it, or 0 if it has not done so. */
   public long statusOffset(int brokerId) {
     Session session = sessions.get(brokerId);
     return session == null ? 0 : session.statusOffset();
   }
 
   long timeoutMs() {
-    return timeoutNanos / 1_000_000;
+    return NANOSECONDS.toMillis(timeoutNanos);
   }
 
+  /** Returns whether the broker has a session that has not timed out. */
   boolean isValid(int brokerId, long nowNanos) {
     return nanosSinceHeartbeat(brokerId, nowNanos) <= timeoutNanos;
   }
 
-  /** Returns whether the broker's process has not been heard from for half a session timeout. */
+  /** Returns whether the broker seems to have failed, even if its session is still valid. It has sent no heartbeat for half a session timeout, has sent none to this controller at all, or has restarted. */
   boolean isSilent(int brokerId, long nowNanos) {
     return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos / 2
-        || sessions.get(brokerId).contact() != Contact.HEARTBEAT;
+        || requireSession(brokerId).contact() != Contact.HEARTBEAT;
   }
 
   /** Returns whether the session expired more than half a session timeout ago. */
@@ -163,6 +168,7 @@ public final class BrokerSessions {
     return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos + timeoutNanos / 2;
   }
 
+  /** Returns the time since the broker's last heartbeat without the controller's own pauses, or {@link Long#MAX_VALUE} if the broker has no session. */
   long nanosSinceHeartbeat(int brokerId, long nowNanos) {
     Session session = sessions.get(brokerId);
     return session == null ? Long.MAX_VALUE : nowNanos - pausedNanos - session.lastHeartbeatNanos();
@@ -176,10 +182,13 @@ public final class BrokerSessions {
     for (RegisteredBroker broker : image.brokers().values()) {
       int id = broker.id();
       if (!broker.fenced()
-          && (!isValid(id, nowNanos) || sessions.get(id).contact() == Contact.RESTARTED)) {
+          && (!isValid(id, nowNanos) || requireSession(id).contact() == Contact.RESTARTED)) {
         failed.add(id);
       }
     }
     return failed;
   }
+
+/** Returns the session of a broker that the caller has already found to have a valid one. */
+private Session requireSession(int brokerId) { Session session = sessions.get(brokerId); if (session == null) { throw new IllegalStateException("broker %s has no session".formatted(brokerId)); } return session; }
 }

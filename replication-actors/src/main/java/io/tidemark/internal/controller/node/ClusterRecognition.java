@@ -39,7 +39,7 @@ public final class ClusterRecognition {
    * How long a member whose host refuses connections must also have sent no heartbeat to count as
    * stopped. A proxy or firewall in front of a running node can refuse connections, too.
    */
-  private static final long REFUSAL_SILENCE_NANOS = 2_000_000_000L;
+  private static final long REFUSAL_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final BrokerSessions sessions;
 
@@ -81,6 +81,7 @@ public final class ClusterRecognition {
     return DONE;
   }
 
+  /** Adds the sender to the recognized cluster, if its Akka cluster contains a recognized member and it has not been excluded. */
   public ControllerResponse add(AddClusterMember request, MetadataBatchBuilder changes) {
     RecognizedCluster cluster = changes.image().nodes().recognized();
     if (cluster.hasMember(request.knownMember()) && isUndecided(request.uid(), changes)) {
@@ -102,10 +103,7 @@ public final class ClusterRecognition {
     return DONE;
   }
 
-  /**
-   * Takes note that the broker gets a lease now, or returns the response that denies it. Call it
-   * after all other checks of the request.
-   */
+  /** Records that the broker gets a lease now, and returns empty. Returns a rejection instead if the broker is not in the recognized cluster, or the previous cluster's leases may still be valid. Call this after all other checks of the request. */
   Optional<ControllerResponse> grantLease(
       RegisteredBroker broker, MetadataBatchBuilder changes, long nowNanos) {
     RecognizedCluster cluster = changes.image().nodes().recognized();
@@ -138,6 +136,7 @@ public final class ClusterRecognition {
         && !cluster.excludes(uid);
   }
 
+  /** Returns whether there is evidence beyond missing heartbeats that a member has stopped: its host refuses connections, it has announced its shutdown, or its lease was revoked. */
   private boolean hasStopped(RegisteredBroker member, ClaimRecognition request, long nowNanos) {
     if (request.refusingConnections().contains(member.uid())
         && isSilentFor(member, REFUSAL_SILENCE_NANOS, nowNanos)) {
@@ -148,8 +147,7 @@ public final class ClusterRecognition {
   }
 
   /**
-   * Returns how long members must have been silent before they are given up. They may be only cut
-   * off, and run singletons until Akka's split-brain resolver downs them. With fast failover, a
+   * Returns how long members must have been silent before another cluster may replace them. They may only be behind a network partition, and run singletons until Akka's split-brain resolver downs them. With fast failover, a
    * minority of the members stops as soon as its leases expire.
    */
   private long patienceNanos(int remaining, RecognizedCluster cluster, ClaimRecognition request) {

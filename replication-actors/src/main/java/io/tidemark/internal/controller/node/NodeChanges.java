@@ -23,12 +23,13 @@ import java.util.function.UnaryOperator;
 public final class NodeChanges {
   private NodeChanges() {}
 
+  /** Marks a broker as draining, so that its replicas move to other brokers. The request is rejected if too few brokers would be left for one of its partitions. */
   public static ControllerResponse drain(int id, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     long others = image.activeBrokers().stream().filter(it -> it.id() != id).count();
     for (PartitionId partition : image.partitionsOn(id)) {
-      List<Integer> target = ReplicaAssignment.of(image.partition(partition)).target();
-      int fewest = image.replicaCountOf(partition).fewestIn(image.partition(partition));
+      List<Integer> target = ReplicaAssignment.of(image.requirePartition(partition)).target();
+      int fewest = image.replicaCountOf(partition).fewestIn(image.requirePartition(partition));
       if (target.contains(id) && fewest > others) {
         return refuse(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
@@ -42,6 +43,7 @@ public final class NodeChanges {
     return setMode(id, Mode.DRAINING, changes);
   }
 
+  /** Sets whether a broker is active or draining, and forgets that an operator has removed it as a voter. A broker without storage is rejected. */
   public static ControllerResponse setMode(int id, Mode mode, MetadataBatchBuilder changes) {
     if (changes.image().nodes().of(id).mode() == Mode.NO_STORAGE) {
       return refuse(
@@ -65,6 +67,7 @@ public final class NodeChanges {
     return node.vote() == Vote.REMOVED ? node.with(Vote.USUAL) : node;
   }
 
+  /** Applies a change to a node's administrative state, or returns a rejection if the node is not registered. */
   public static ControllerResponse change(
       int id, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
     if (!changes.image().brokers().containsKey(id)) {

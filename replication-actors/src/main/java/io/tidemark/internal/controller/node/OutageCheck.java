@@ -27,7 +27,7 @@ final class OutageCheck {
       Set<Integer> failed, MetadataImage image, BrokerSessions sessions, long nowNanos) {
     for (int broker : failed) {
       for (PartitionId partition : image.partitionsOn(broker)) {
-        List<Integer> isr = image.partition(partition).isr();
+        List<Integer> isr = image.requirePartition(partition).isr();
         if (isr.contains(broker)
             && !failed.containsAll(isr)
             && isr.stream()

@@ -21,6 +21,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 public final class ForeignEpochCheck {
   private ForeignEpochCheck() {}
 
+  /** Confirms that the partition has never reached the request's leader epoch, or rejects the request if it has. */
   public static ControllerResponse confirm(
       ConfirmForeignEpoch request, MetadataBatchBuilder changes) {
     if (!changes.image().partitionsOf(request.topic()).contains(request.partition())) {
@@ -30,7 +31,7 @@ public final class ForeignEpochCheck {
           request.topic(),
           request.partition());
     }
-    if (request.leaderEpoch() <= changes.image().partition(request.partition()).leaderEpoch()) {
+    if (request.leaderEpoch() <= changes.image().requirePartition(request.partition()).leaderEpoch()) {
       // This error is not retriable, so the forwarding broker does not repeat the request.
       return refuse(
           ErrorCode.INVALID_REQUEST,
@@ -38,7 +39,8 @@ public final class ForeignEpochCheck {
           changes.image().nameOf(request.partition()),
           request.leaderEpoch());
     }
-    changes.add(new NoOperation());
+    // The response waits for this record, which a deposed controller cannot commit.
+changes.add(new NoOperation());
     return new ControllerResponse.Done(ErrorCode.NONE);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -29,6 +30,7 @@ import java.util.stream.Collectors;
 public final class IsrAlteration {
   private IsrAlteration() {}
 
+  /** Passes each ISR proposal of a batch to the given handler, and combines the responses. A rejected proposal does not affect the others. */
   public static ControllerResponse alterAll(
       AlterPartitions request, Function<AlterPartition, ControllerResponse> alter) {
     List<AlterPartition> proposals = request.proposals();
@@ -43,6 +45,7 @@ public final class IsrAlteration {
     return new PartitionsAltered(ErrorCode.NONE, proposals.stream().map(alter).toList());
   }
 
+  /** Validates and applies a leader's ISR proposal. Returns the partition's new state, or a rejection. */
   public static ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes) {
     PartitionState state =
         request.partition() == null ? null : changes.image().partition(request.partition());
@@ -62,10 +65,11 @@ public final class IsrAlteration {
         request.partition(),
         (election, before) -> Optional.of(election.alter(before, isr, request.recovering())));
     return new PartitionAltered(
-        ErrorCode.NONE, request.partition(), changes.image().partition(request.partition()));
+        ErrorCode.NONE, request.partition(), changes.image().requirePartition(request.partition()));
   }
 
-  private static ControllerResponse checkEpochs(
+  /** Checks that the proposal comes from the current leader, with the current leader, broker and partition epochs. Returns a rejection, or null if it does. */
+  private static @Nullable ControllerResponse checkEpochs(
       AlterPartition request, PartitionState state, MetadataImage image) {
     if (request.leaderEpoch() < state.leaderEpoch()) {
       return refuse(
@@ -86,7 +90,7 @@ public final class IsrAlteration {
           state.leader(),
           request.leaderId());
     }
-    long brokerEpoch = image.brokers().get(state.leader()).epoch();
+    long brokerEpoch = image.requireBroker(state.leader()).epoch();
     if (request.brokerEpoch() != brokerEpoch) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
@@ -109,7 +113,8 @@ public final class IsrAlteration {
     return null;
   }
 
-  private static ControllerResponse checkMembers(
+  /** Checks that the proposed ISR consists of the leader and of live replicas that have not restarted since their last fetch. Returns a rejection, or null if it does. */
+  private static @Nullable ControllerResponse checkMembers(
       AlterPartition request, PartitionState state, MetadataImage image) {
     List<Integer> proposed =
         request.isr() == null || request.isr().stream().anyMatch(Objects::isNull)

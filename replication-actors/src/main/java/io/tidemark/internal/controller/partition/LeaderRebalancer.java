@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.partition;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -25,31 +27,30 @@ public final class LeaderRebalancer {
    */
   static final int MAX_MOVES = 100;
 
-  /**
-   * A broker gets no leaderships while more than this many of its replicas are out of sync. It is
-   * still opening its logs and catching up, which would delay its first writes as a leader.
-   */
+  /** The maximum number of out-of-sync replicas that a broker may have and still get leaderships. A broker with more is still opening its logs and catching up, which would delay its first writes as a leader. */
   private static final int MAX_BEHIND = 100;
 
-  static final long NEXT_MOVES_NANOS = 1_000_000_000;
+  static final long NEXT_MOVES_NANOS = SECONDS.toNanos(1);
 
   private final long intervalNanos;
   private long nextAt;
 
   /** When the next extra run is due, which moves only the leaderships of new partitions. */
-  private long earlyAt = Long.MAX_VALUE;
+  private long earlyAt = NEVER;
 
   public LeaderRebalancer(long intervalNanos, long now) {
     this.intervalNanos = intervalNanos;
     this.nextAt = now + intervalNanos;
   }
 
+  /** Schedules an extra run if a new partition's preferred leader has joined the ISR. */
   public void isrChanged(PartitionState state, long now) {
     if (awaitsFirstMove(state)) {
       earlyAt = Math.min(earlyAt, now + NEXT_MOVES_NANOS);
     }
   }
 
+  /** Returns whether the partition still has its first leader, although the preferred leader is another replica that is now in sync. */
   private static boolean awaitsFirstMove(PartitionState state) {
     int preferred = state.replicas().get(0);
     return state.leaderEpoch() == 0
@@ -57,17 +58,18 @@ public final class LeaderRebalancer {
         && state.isr().contains(preferred);
   }
 
+  /** Moves leaderships to their preferred leaders, if a periodic or extra run is due. */
   public void step(MetadataBatchBuilder changes, long now) {
     if (now >= nextAt) {
       boolean isDone = move(changes, state -> true);
       nextAt = now + (isDone ? intervalNanos : Math.min(NEXT_MOVES_NANOS, intervalNanos));
     } else if (now >= earlyAt) {
       boolean isDone = move(changes, LeaderRebalancer::awaitsFirstMove);
-      earlyAt = isDone ? Long.MAX_VALUE : now + NEXT_MOVES_NANOS;
+      earlyAt = isDone ? NEVER : now + NEXT_MOVES_NANOS;
     }
   }
 
-  /** The number of each broker's replicas that are catching up. */
+  /** Counts the replicas that are catching up, by broker ID. */
   private static Map<Integer, Integer> replicasBehind(MetadataImage image) {
     Map<Integer, Integer> behind = new HashMap<>();
     for (PartitionState state : image.partitions().values()) {

@@ -34,11 +34,7 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
     return furthestOf(logs.stream());
   }
 
-  /**
-   * Returns the winner of a clean election, or empty if no complete replica has reported its log.
-   * The winner is the furthest complete log, unless another log continues it. Such a log may hold
-   * committed records that the complete replica's disk has lost.
-   */
+  /** Returns the winner of a clean election, or empty if no complete replica (a member of the ISR or ELR) has reported its log. The winner is the furthest complete log, unless another log continues it. Such a log may hold committed records that the complete replica's disk has lost. */
   Optional<ReplicaLogEnd> furthestComplete() {
     // A shortened log can be the furthest if it has led provisionally, so the other complete logs
     // are searched for a continuation too. They go first, because any other log may have diverged.
@@ -47,7 +43,7 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
         .map(best -> furthestContinuationOf(best, log -> !bringsBackRecords(log, best)));
   }
 
-  /** Returns whether the winner has all committed records even if one disk has lost some. */
+  /** Returns whether at least two members of the ISR or ELR have reported their logs. The winner then has all committed records even if one disk has lost some. */
   boolean hasTwoCompleteLogs() {
     return logs.stream().filter(this::isComplete).count() >= 2;
   }
@@ -56,6 +52,7 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
     return state.isComplete(log.brokerId());
   }
 
+  /** Returns the furthest candidate log that has the given log's records and more, or the given log if there is none. */
   private ReplicaLogEnd furthestContinuationOf(
       ReplicaLogEnd complete, Predicate<ReplicaLogEnd> isCandidate) {
     return furthestOf(logs.stream().filter(isCandidate).filter(log -> continues(log, complete)))

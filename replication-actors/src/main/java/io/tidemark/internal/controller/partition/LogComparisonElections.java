@@ -37,13 +37,13 @@ import java.util.concurrent.TimeUnit;
  * live.
  */
 public final class LogComparisonElections {
-  /** Keeps the requests for thousands of partitions from overflowing the transport's queues. */
+  /** The maximum number of partitions whose replicas are asked for their log ends in one tick. Requests for thousands of partitions would overflow the transport's queues. */
   static final int MAX_POLLS_PER_TICK = 250;
 
-  /** How long a clean election waits if it has only one complete log, which may be the bad one. */
+  /** How long a clean election waits for a second complete replica, in case the first one's disk has lost records. */
   static final long EXTENDED_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The session timeouts that the nodes have to start after a forced quorum recovery. */
+  /** How many session timeouts an election waits for missing replicas after a forced quorum recovery, so that their nodes have time to start. */
   static final int RECOVERY_WAIT_TIMEOUTS = 15;
 
   /** The reason why a partition may elect a leader. Only the first gives a clean election. */
@@ -116,6 +116,7 @@ public final class LogComparisonElections {
     undecided.add(partition);
   }
 
+  /** Stores a replica's report of where its log ends, if an election for its partition is in progress. */
   public void handleLogEnd(ReplicaLogEnd report, MetadataImage image, long now) {
     LogEndPoll poll = polls.get(report.partition());
     if (poll != null) {
@@ -148,13 +149,14 @@ public final class LogComparisonElections {
         || examined.nodes().survivor() != image.nodes().survivor();
   }
 
+  /** Elects a leader for the partition, if an election is allowed and all replicas have reported their logs or the wait for them has timed out. */
   private void tryToElect(
       PartitionId partition,
       MetadataBatchBuilder changes,
       long now,
       List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
-    PartitionState state = image.partition(partition);
+    PartitionState state = image.requirePartition(partition);
     PartitionLeaderElection election = changes.electionOf(partition);
     Optional<Reason> found = reasonToElect(partition, state, election);
     if (found.isEmpty()) {
@@ -185,6 +187,7 @@ public final class LogComparisonElections {
     }
   }
 
+  /** Returns why the partition may elect a leader now, or empty if it has one or must stay offline. */
   private Optional<Reason> reasonToElect(
       PartitionId partition, PartitionState state, PartitionLeaderElection election) {
     List<Integer> live = election.liveReplicas(state);

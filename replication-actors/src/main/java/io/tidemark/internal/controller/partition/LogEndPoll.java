@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.internal.controller.decision.ControllerEffect;
@@ -36,6 +37,7 @@ final class LogEndPoll {
     this.nextRequestAt = now;
   }
 
+  /** Stores a replica's report unless it is outdated. Each replica's first report restarts the wait for the others. */
   void addReport(ReplicaLogEnd report, MetadataImage image, long now) {
     if (isCurrent(report, image) && reports.put(report.brokerId(), report) == null) {
       waitingSince = now;
@@ -48,12 +50,12 @@ final class LogEndPoll {
     reports.values().removeIf(report -> !isCurrent(report, image));
     awaited = liveReplicas.stream().filter(replica -> !reports.containsKey(replica)).toList();
     return new LogComparison(
-        image.partition(partition),
+        image.requirePartition(partition),
         liveReplicas.stream().map(reports::get).filter(Objects::nonNull).toList());
   }
 
   private boolean isCurrent(ReplicaLogEnd report, MetadataImage image) {
-    PartitionState state = image.partition(partition);
+    PartitionState state = image.requirePartition(partition);
     RegisteredBroker broker = image.brokers().get(report.brokerId());
     return report.partitionEpoch() == state.partitionEpoch()
         && broker != null
@@ -65,16 +67,16 @@ final class LogEndPoll {
     return now - waitingSince;
   }
 
-  /** Returns when the next requests are due, or {@link Long#MAX_VALUE} if nobody is left to ask. */
+  /** Returns when the next requests are due, or {@code NEVER} if all live replicas have responded. */
   long nextRequestAt() {
-    return awaited.isEmpty() ? Long.MAX_VALUE : nextRequestAt;
+    return awaited.isEmpty() ? NEVER : nextRequestAt;
   }
 
-  /** Asks the live replicas that were missing from the last comparison. */
+  /** Requests the log ends of the live replicas that were missing from the last comparison. */
   void sendRequests(MetadataImage image, long now, List<ControllerEffect> effects) {
     nextRequestAt = now + RETRY_NANOS;
     for (int replica : awaited) {
-      effects.add(new RequestLogEnd(partition, image.brokers().get(replica)));
+      effects.add(new RequestLogEnd(partition, image.requireBroker(replica)));
     }
   }
 }

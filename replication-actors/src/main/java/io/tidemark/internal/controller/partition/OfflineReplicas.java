@@ -32,6 +32,7 @@ import java.util.Set;
 public final class OfflineReplicas {
   private OfflineReplicas() {}
 
+  /** Handles a broker's report of replicas whose logs have failed, are damaged, or work again, and elects new leaders where necessary. */
   public static ControllerResponse report(ReportReplicas request, MetadataBatchBuilder changes) {
     int id = request.brokerId();
     if (!isCurrent(id, request.brokerEpoch(), changes.image())) {
@@ -56,7 +57,7 @@ public final class OfflineReplicas {
     for (PartitionId partition : request.online()) {
       PartitionState state = changes.image().partition(partition);
       if (state != null && state.offline().contains(id)) {
-        setOffline(partition, id, false, changes);
+        setOffline(partition, id, /* isOffline= */ false, changes);
         changes.reelect(partition, PartitionLeaderElection::electNewLeader);
       }
     }
@@ -79,17 +80,16 @@ public final class OfflineReplicas {
     return new Done(ErrorCode.NONE);
   }
 
-  /** Returns whether the request would move this partition's leadership. */
+  /** Returns whether a degraded broker's request to give up its leaderships would move the leadership of this partition. */
   public static boolean handsOver(StepAside request, PartitionId partition, MetadataImage image) {
-    PartitionState state = image.partition(partition);
-    return state.leader() == request.brokerId()
+    PartitionState state = image.requirePartition(partition); return state.leader() == request.brokerId()
         && hasOtherInSyncReplica(image, partition, request.brokerId())
         && (!request.keepsMinInsync() || state.isr().size() > minInsync(image, partition));
   }
 
   public static int minInsync(MetadataImage image, PartitionId partition) {
-    int replicas = image.partition(partition).replicationFactor();
-    return image.topicsById().get(partition.topicId()).config().minIsr(replicas);
+    int replicas = image.requirePartition(partition).replicationFactor();
+    return image.requireTopic(partition.topicId()).config().minIsr(replicas);
   }
 
   private static boolean isCurrent(int id, long brokerEpoch, MetadataImage image) {
@@ -106,7 +106,7 @@ public final class OfflineReplicas {
   }
 
   private static void takeOffline(PartitionId partition, int id, MetadataBatchBuilder changes) {
-    setOffline(partition, id, true, changes);
+    setOffline(partition, id, /* isOffline= */ true, changes);
     changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), Loss.NOTHING));
   }
 
@@ -116,17 +116,16 @@ public final class OfflineReplicas {
    * sync, because the damaged log may be the last copy of committed records.
    */
   private static void markDamaged(PartitionId partition, int id, MetadataBatchBuilder changes) {
-    PartitionState state = changes.image().partition(partition);
-    if (hasOtherInSyncReplica(changes.image(), partition, id)) {
+    if (hasOtherInSyncReplica(changes.image(), partition, id)) { PartitionState state = changes.image().requirePartition(partition);
       if (!state.offline().contains(id)) {
-        setOffline(partition, id, true, changes);
+        setOffline(partition, id, /* isOffline= */ true, changes);
       }
       changes.reelect(
           partition, (election, now) -> election.leave(now, Set.of(id), Loss.WHOLE_LOG));
     }
   }
 
-  /** Returns whether another live replica is in sync. */
+  /** Returns whether the broker has a replica of the partition, and another live broker is in its ISR. */
   public static boolean hasOtherInSyncReplica(
       MetadataImage image, PartitionId partition, int broker) {
     PartitionState state = image.partition(partition);
@@ -134,12 +133,12 @@ public final class OfflineReplicas {
         && state.replicas().contains(broker)
         && state.isr().stream()
             .filter(member -> member != broker)
-            .anyMatch(member -> image.brokers().get(member).eligible());
+            .anyMatch(member -> image.requireBroker(member).eligible());
   }
 
   private static void setOffline(
       PartitionId partition, int id, boolean isOffline, MetadataBatchBuilder to) {
-    PartitionState state = to.image().partition(partition);
+    PartitionState state = to.image().requirePartition(partition);
     List<Integer> offline = new ArrayList<>(state.offline());
     offline.remove((Integer) id);
     if (isOffline) {

@@ -25,6 +25,7 @@ import java.util.Set;
 public final class PartitionReassignment {
   private PartitionReassignment() {}
 
+  /** Starts or replaces a partition's reassignment, or cancels it if the request's replicas are null. The response does not wait for the data to be copied. */
   public static ControllerResponse alter(
       AlterPartitionReassignment request, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
@@ -39,7 +40,7 @@ public final class PartitionReassignment {
           partitions.size() - 1);
     }
     PartitionId partition = partitions.get(request.partition());
-    PartitionState state = changes.image().partition(partition);
+    PartitionState state = changes.image().requirePartition(partition);
     ReplicaAssignment present = ReplicaAssignment.of(state);
     if (request.replicas() == null && present.original().equals(present.replicas())) {
       return refuse(
@@ -89,6 +90,7 @@ public final class PartitionReassignment {
     return new Done(ErrorCode.NONE);
   }
 
+  /** Allows automatic balancing to move the topic's partitions again. */
   public static ControllerResponse unpin(String topic, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(topic);
     if (partitions.isEmpty()) {

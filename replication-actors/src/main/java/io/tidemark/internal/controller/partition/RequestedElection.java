@@ -30,19 +30,15 @@ public final class RequestedElection {
           request.partition());
     }
     PartitionId partition = partitions.get(request.partition());
-    return request.unclean()
-        ? anyReplica(partition, elections, changes)
-        : preferred(partition, changes);
+    if (request.unclean()) { return anyReplica(partition, elections, changes); } return preferred(partition, changes);
   }
 
   private static ControllerResponse preferred(PartitionId partition, MetadataBatchBuilder changes) {
-    int first = changes.image().partition(partition).replicas().get(0);
+    int first = changes.image().requirePartition(partition).replicas().get(0);
     changes.reelect(
         partition,
         (election, state) -> election.preferFirst(state).filter(next -> next.leader() == first));
-    return changes.image().partition(partition).leader() == first
-        ? new Done(ErrorCode.NONE)
-        : refuse(
+    if (changes.image().requirePartition(partition).leader() == first) { return new Done(ErrorCode.NONE); } return refuse(
             ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
             "broker %s cannot lead %s; wait until it is in sync",
             first,
@@ -55,7 +51,7 @@ public final class RequestedElection {
    */
   private static ControllerResponse anyReplica(
       PartitionId partition, LogComparisonElections elections, MetadataBatchBuilder changes) {
-    PartitionState state = changes.image().partition(partition);
+    PartitionState state = changes.image().requirePartition(partition);
     if (state.leader() != PartitionState.NO_LEADER) {
       return new Done(ErrorCode.NONE);
     }

@@ -67,7 +67,7 @@ public final class NodeReplicaCounts {
               .filter(nodes::contains)
               .toList();
       if (TopicName.isOfMachines(topic) && !running.isEmpty() && running.size() < nodes.size()) {
-        hosts.put(image.topicsByName().get(topic).id(), running);
+        hosts.put(image.requireTopic(topic).id(), running);
       }
     }
     image
@@ -88,8 +88,9 @@ public final class NodeReplicaCounts {
     }
   }
 
+  /** Updates the counts for a planned move of the partition to the target replicas. */
   void moved(PartitionId id, List<Integer> target) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     add(id, state, ReplicaAssignment.of(state).target(), -1);
     add(id, state, target, 1);
     moved.add(id);
@@ -113,11 +114,12 @@ public final class NodeReplicaCounts {
    */
   boolean isMovable(PartitionId id) {
     return isAtRest(id)
-        && image.partition(id).isr().size() == image.partition(id).replicas().size();
+        && image.requirePartition(id).isr().size() == image.requirePartition(id).replicas().size();
   }
 
+  /** Returns whether the partition is neither pinned nor moving, and all of its replicas are on running nodes that are not being drained. */
   private boolean isAtRest(PartitionId id) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     return !state.pinned()
         && !isMoved(id)
         && !ReplicaAssignment.of(state).isInProgress()
@@ -136,7 +138,7 @@ public final class NodeReplicaCounts {
     return on(node)
         .filter(
             id -> {
-              PartitionState state = image.partition(id);
+              PartitionState state = image.requirePartition(id);
               return isAtRest(id)
                   && state.leader() != PartitionState.NO_LEADER
                   && state.replicas().stream()
@@ -150,9 +152,10 @@ public final class NodeReplicaCounts {
   }
 
   long racksOf(List<Integer> nodeIds) {
-    return nodeIds.stream().map(id -> image.brokers().get(id).rack()).distinct().count();
+    return nodeIds.stream().map(id -> image.requireBroker(id).rack()).distinct().count();
   }
 
+  /** Returns a copy of the replica list in which node {@code to} takes the position of node {@code from}. */
   public static List<Integer> replaced(List<Integer> target, int from, int to) {
     return target.stream().map(id -> id == from ? to : id).toList();
   }
@@ -177,8 +180,8 @@ public final class NodeReplicaCounts {
    * fewest replicas.
    */
   List<Integer> withMore(PartitionId id, int count) {
-    List<Integer> target = new ArrayList<>(image.partition(id).replicas());
-    List<Integer> preferred = hosts.getOrDefault(id.topicId(), nodes);
+    List<Integer> target = new ArrayList<>(image.requirePartition(id).replicas());
+    List<Integer> preferred = hostsOf(id);
     for (int left = Math.min(count, nodes.size()); left > 0; left--) {
       nodes.stream()
           .filter(to -> mayTake(target, to))
@@ -199,8 +202,8 @@ public final class NodeReplicaCounts {
    */
   List<PartitionId> withoutHost() {
     return hosts.keySet().stream()
-        .flatMap(it -> image.partitionsOf(image.topicsById().get(it).name()).stream())
-        .filter(id -> hostsIn(id, image.partition(id).replicas()) == 0)
+        .flatMap(it -> image.partitionsOf(image.requireTopic(it).name()).stream())
+        .filter(id -> hostsIn(id, image.requirePartition(id).replicas()) == 0)
         .toList();
   }
 
@@ -209,7 +212,7 @@ public final class NodeReplicaCounts {
    * replica whose node is down is replaced first.
    */
   Optional<List<Integer>> withHost(PartitionId id) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     List<Integer> target = ReplicaAssignment.of(state).target();
     // Keep in-sync replicas that the running reassignment has added. Changing the target would drop
     // them at once, before their replacement is in sync.
@@ -221,7 +224,7 @@ public final class NodeReplicaCounts {
                     .thenComparingInt(it -> -of(it)));
     return leaving.flatMap(
         from ->
-            hosts.get(id.topicId()).stream()
+            hostsOf(id).stream()
                 .filter(to -> mayTake(target, to))
                 .min(Comparator.comparingInt(this::of))
                 .map(to -> replaced(target, from, to)));
@@ -233,11 +236,15 @@ public final class NodeReplicaCounts {
    */
   boolean keepsHosts(PartitionId id, List<Integer> target) {
     return !hosts.containsKey(id.topicId())
-        || hostsIn(id, target) >= hostsIn(id, ReplicaAssignment.of(image.partition(id)).target());
+        || hostsIn(id, target) >= hostsIn(id, ReplicaAssignment.of(image.requirePartition(id)).target());
   }
 
-  private long hostsIn(PartitionId id, List<Integer> nodeIds) {
-    return nodeIds.stream().filter(hosts.get(id.topicId())::contains).count();
+  /** Returns the nodes that run the partition's state machine type, or all nodes if no node is preferable in that respect. */
+private List<Integer> hostsOf(PartitionId id) { return hosts.getOrDefault(id.topicId(), nodes); }
+
+/** Counts how many of the given nodes run the partition's state machine type. */
+private long hostsIn(PartitionId id, List<Integer> nodeIds) {
+    return nodeIds.stream().filter(hostsOf(id)::contains).count();
   }
 
   private boolean mayTake(List<Integer> target, int node) {
@@ -272,14 +279,14 @@ public final class NodeReplicaCounts {
       for (int to : leastLoadedFirst.subList(0, i)) {
         Optional<Move> move =
             movable.stream()
-                .filter(id -> evensOut(image.partition(id).replicas(), from, to))
-                .filter(id -> keepsHosts(id, replaced(image.partition(id).replicas(), from, to)))
+                .filter(id -> evensOut(image.requirePartition(id).replicas(), from, to))
+                .filter(id -> keepsHosts(id, replaced(image.requirePartition(id).replicas(), from, to)))
                 .max(Comparator.comparingInt(id -> ofTopic(id, from) - ofTopic(id, to)))
                 .map(
                     id ->
                         new Move(
                             id,
-                            replaced(image.partition(id).replicas(), from, to),
+                            replaced(image.requirePartition(id).replicas(), from, to),
                             ReassignmentPlan.Purpose.REPLICAS));
         if (move.isPresent()) {
           return move;
@@ -293,7 +300,7 @@ public final class NodeReplicaCounts {
     return byTopic.getOrDefault(new OfTopic(id.topicId(), node), 0);
   }
 
-  /** About how many replicas must still move for an even load; at least 1. */
+  /** Estimates how many replicas must still move for an even load. The result is at least 1. */
   int surplus() {
     double mean = nodes.stream().mapToInt(this::of).average().orElse(0);
     return Math.max(1, (int) nodes.stream().mapToDouble(it -> Math.max(0, of(it) - mean)).sum());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.placement;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -42,12 +43,12 @@ final class PreferredLeaderPlanner {
   /**
    * The last step of a chain of leadership transfers.
    *
-   * @param previous null for the first step
+   * @param previous the preceding step, or null if this is the first
    * @param sourceCount the number of this topic's preferred leaderships on the node that loses one
    *     through the chain
    */
   private record Transfer(
-      Transfer previous,
+      @Nullable Transfer previous,
       TopicLeaders topic,
       PartitionId partition,
       int from,
@@ -66,7 +67,7 @@ final class PreferredLeaderPlanner {
       return node == from || node == to || (previous != null && previous.visits(node));
     }
 
-    /** Chains with equal keys can continue in the same ways, so the search keeps only the first. */
+    /** Returns a key that is equal for chains that can continue in the same ways, so that the search keeps only the first of them. */
     Object searchKey() {
       return difference() > 0 ? to : List.of(to, topic, sourceCount);
     }
@@ -125,7 +126,7 @@ final class PreferredLeaderPlanner {
     }
   }
 
-  /** Searches breadth first for a chain to a node whose count is lower by at least two. */
+  /** Searches breadth first for a chain of leadership transfers from the busy node to a node that has at least two fewer preferred leaderships. */
   private Optional<Transfer> findChain(
       int busy, Collection<TopicLeaders> usable, IntUnaryOperator count) {
     Set<Object> seen = new HashSet<>();
@@ -155,7 +156,12 @@ final class PreferredLeaderPlanner {
     return Optional.empty();
   }
 
-  private List<Transfer> continuations(Transfer chain, int from, Collection<TopicLeaders> usable) {
+  /**
+   * Returns all ways to extend a chain by transferring one of the node's leaderships to a node that is not in the chain yet.
+   *
+   * @param chain the chain so far, or null to begin a new one
+   */
+  private List<Transfer> continuations(@Nullable Transfer chain, int from, Collection<TopicLeaders> usable) {
     List<Transfer> found = new ArrayList<>();
     for (TopicLeaders topic : usable) {
       int sourceCount =
@@ -164,7 +170,7 @@ final class PreferredLeaderPlanner {
         if (moves.containsKey(partition) || !loads.isMovable(partition)) {
           continue;
         }
-        for (int to : image.partition(partition).replicas()) {
+        for (int to : image.requirePartition(partition).replicas()) {
           if (to != from && (chain == null || !chain.visits(to))) {
             found.add(new Transfer(chain, topic, partition, from, to, sourceCount));
           }
@@ -180,7 +186,7 @@ final class PreferredLeaderPlanner {
     transfer.topic().ledBy(transfer.to()).add(partition);
     totals.merge(transfer.from(), -1, Integer::sum);
     totals.merge(transfer.to(), 1, Integer::sum);
-    List<Integer> target = new ArrayList<>(image.partition(partition).replicas());
+    List<Integer> target = new ArrayList<>(image.requirePartition(partition).replicas());
     Collections.swap(target, 0, target.indexOf(transfer.to()));
     moves.put(partition, new Move(partition, target, ReassignmentPlan.Purpose.LEADERS));
   }

@@ -18,6 +18,8 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
   public static final int MAX_MOVES = 50;
 
   /**
+   * A planned reassignment of one partition.
+   *
    * @param target the partition's replicas after the move, with the preferred leader first
    */
   public record Move(PartitionId partition, List<Integer> target, Purpose purpose) {}
@@ -39,6 +41,8 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
     Purpose(String text) {
       this.text = text;
     }
+
+/** Returns the purpose as a phrase that follows "moves 3 partitions" in a log line. */
 
     public String text() {
       return text;

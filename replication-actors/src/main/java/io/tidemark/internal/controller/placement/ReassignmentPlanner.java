@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.placement;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
@@ -39,6 +40,7 @@ public final class ReassignmentPlanner {
   private final NodeReplicaCounts loads;
   private final List<Move> moves = new ArrayList<>();
   private final Map<Obstacle, Integer> waiting = new EnumMap<>(Obstacle.class);
+  /** The nodes from which a running reassignment is already removing a replica. */
   private final Set<Integer> shedding = new HashSet<>();
   private final long downNodeCount;
   private int running;
@@ -91,7 +93,7 @@ public final class ReassignmentPlanner {
               }
               List<Integer> target = ReplicaAssignment.of(state).target();
               count(state, target);
-              (target.stream().anyMatch(it -> image.nodes().of(it).lost()) ? lost : others).add(id);
+              if (target.stream().anyMatch(it -> image.nodes().of(it).lost())) { lost.add(id); } else { others.add(id); }
             });
     lost.forEach(id -> replace(id, Purpose.HEAL));
     others.forEach(id -> replace(id, Purpose.DRAIN));
@@ -110,7 +112,7 @@ public final class ReassignmentPlanner {
   /**
    * Returns whether these replicas are in different racks, on nodes that are not leaving. Most
    * partitions are, and skipping them keeps planning short. That matters because the controller
-   * answers no fetch while it plans.
+   * responds to no fetch while it plans.
    */
   private boolean isWellPlaced(List<Integer> replicas) {
     return replicas.stream().allMatch(it -> image.nodes().of(it).stays()) && !sharesRack(replicas);
@@ -120,6 +122,7 @@ public final class ReassignmentPlanner {
     return loads.hasRacks() && loads.racksOf(replicas) < replicas.size();
   }
 
+  /** Counts the partition's running reassignment, if it has one, as either making progress or waiting for some reason. */
   private void count(PartitionState state, List<Integer> target) {
     if (!ReplicaAssignment.of(state).isInProgress()) {
       return;
@@ -133,7 +136,7 @@ public final class ReassignmentPlanner {
     } else if (state.adding().stream().anyMatch(id -> isFull(id) && !state.isr().contains(id))) {
       countWaiting(Obstacle.DISK_FULL, 1);
     } else if (target.stream()
-        .allMatch(id -> image.brokers().get(id).eligible() && !state.offline().contains(id))) {
+        .allMatch(id -> image.requireBroker(id).eligible() && !state.offline().contains(id))) {
       progressing++;
     } else {
       countWaiting(Obstacle.NODE_DOWN, 1);
@@ -145,7 +148,7 @@ public final class ReassignmentPlanner {
    * only when all of its target replicas are in sync.
    */
   private void replace(PartitionId id, Purpose purpose) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     List<Integer> before = ReplicaAssignment.of(state).target();
     // An in-sync replica that the running reassignment has added must leave in a later move.
     // Changing the target now would drop it before its replacement is in sync.
@@ -184,7 +187,7 @@ public final class ReassignmentPlanner {
    * topic's initial replication factor. It waits until all remaining replicas are in sync.
    */
   private List<Integer> shrunk(PartitionId id, List<Integer> before, List<Integer> leaving) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     List<Integer> kept = before.stream().filter(it -> !leaving.contains(it)).toList();
     boolean mayShrink =
         kept.size() >= image.replicaCountOf(id).fewestIn(state)
@@ -198,7 +201,7 @@ public final class ReassignmentPlanner {
    * completes, so writes continue meanwhile.
    */
   private void grow(PartitionId id) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     if (loads.isMoved(id)
         || !state.removing().isEmpty()
         || state.replicas().containsAll(loads.nodes())) {
@@ -214,8 +217,9 @@ public final class ReassignmentPlanner {
     }
   }
 
+  /** Plans to move one of the partition's replicas to a node that runs its state machine type. */
   private void moveToHost(PartitionId id) {
-    if (!loads.isMoved(id) && image.partition(id).leader() != PartitionState.NO_LEADER) {
+    if (!loads.isMoved(id) && image.requirePartition(id).leader() != PartitionState.NO_LEADER) {
       loads
           .withHost(id)
           .ifPresentOrElse(
@@ -229,7 +233,7 @@ public final class ReassignmentPlanner {
    * even load.
    */
   private void cancelIfUseless(PartitionId id) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     if (state.pinned()
         || state.adding().size() != 1
         || state.removing().size() != 1
@@ -244,7 +248,7 @@ public final class ReassignmentPlanner {
         && !state.isr().contains(added)
         && loads.evensOut(target, added, removed)
         && loads.keepsHosts(id, NodeReplicaCounts.replaced(target, added, removed))) {
-      start(id, NodeReplicaCounts.replaced(target, added, removed), Purpose.CANCEL, null);
+      addMove(id, NodeReplicaCounts.replaced(target, added, removed), Purpose.CANCEL);
     }
   }
 
@@ -274,12 +278,12 @@ public final class ReassignmentPlanner {
   }
 
   /**
-   * Cancels or redirects one unfinished move to a node whose disk is full. Cancelling all of them
+   * Cancels or redirects one unfinished move to a node whose disk is full, and returns whether it did. Cancelling all of them
    * at once would free so much space that the same moves would be planned again.
    */
   private boolean withdrawMoveTo(int node) {
     for (PartitionId id : image.partitionsOn(node)) {
-      PartitionState state = image.partition(id);
+      PartitionState state = image.requirePartition(id);
       boolean isManualMove =
           state.pinned() && state.removing().stream().allMatch(it -> image.nodes().of(it).stays());
       if (!isUnfinishedCopy(state, node) || isManualMove || loads.isMoved(id)) {
@@ -293,7 +297,7 @@ public final class ReassignmentPlanner {
               .map(back -> NodeReplicaCounts.replaced(before, node, back))
               .or(() -> loads.withSuccessor(before, node));
       if (target.isPresent() && obstacle() != Obstacle.PAUSED) {
-        start(id, target.get(), Purpose.DISK, null);
+        addMove(id, target.get(), Purpose.DISK);
         return true;
       }
     }
@@ -332,16 +336,16 @@ public final class ReassignmentPlanner {
         countWaiting(obstacle, loads.surplus());
         return;
       }
-      start(next.get().partition(), next.get().target(), Purpose.REPLICAS, null);
+      addMove(next.get().partition(), next.get().target(), Purpose.REPLICAS);
     }
   }
 
   private List<Integer> replicasOf(PartitionId id) {
-    return image.partition(id).replicas();
+    return image.requirePartition(id).replicas();
   }
 
   /** Returns why no further move may start now, or null if one may. */
-  private Obstacle obstacle() {
+  private @Nullable Obstacle obstacle() {
     if (image.settings().areMovesPaused()) {
       return Obstacle.PAUSED;
     }
@@ -349,19 +353,18 @@ public final class ReassignmentPlanner {
   }
 
   /**
-   * Returns why the partition may not get a new replica now, or null if it may. A provisional
-   * leader's log may be short, and a copy that joined the ISR would make its election final. Only
+   * Returns why the partition may not get a new replica now, or null if it may. A provisional leader was elected while an eligible replica was missing, so its log may be short. A copy that joined the ISR would make its election final. Only
    * healing and draining, which give a node up, may do that.
    */
-  private Obstacle obstacleToCopying(PartitionId id) {
-    return image.partition(id).provisional() ? Obstacle.PROVISIONAL_LEADER : obstacle();
+  private @Nullable Obstacle obstacleToCopying(PartitionId id) {
+    return image.requirePartition(id).provisional() ? Obstacle.PROVISIONAL_LEADER : obstacle();
   }
 
   /**
    * Returns why balancing must wait, or null. It waits while a node is temporarily down, because
    * the moves would have to be undone when that node returns.
    */
-  private Obstacle balanceObstacle() {
+  private @Nullable Obstacle balanceObstacle() {
     boolean isAnyTemporarilyDown =
         downNodeCount > 0
             && image.activeBrokers().stream()
@@ -369,14 +372,10 @@ public final class ReassignmentPlanner {
     return isAnyTemporarilyDown ? Obstacle.NODE_DOWN : obstacle();
   }
 
-  private void start(PartitionId id, List<Integer> target, Purpose purpose, Obstacle obstacle) {
-    if (obstacle == null) {
-      moves.add(new Move(id, target, purpose));
-      loads.moved(id, target);
-    } else {
-      countWaiting(obstacle, 1);
-    }
-  }
+  /** Adds the move to the plan if there is no obstacle, and otherwise counts it as waiting. */
+private void start(PartitionId id, List<Integer> target, Purpose purpose, @Nullable Obstacle obstacle) { if (obstacle == null) { addMove(id, target, purpose); } else { countWaiting(obstacle, 1); } }
+
+private void addMove(PartitionId id, List<Integer> target, Purpose purpose) { moves.add(new Move(id, target, purpose)); loads.moved(id, target); }
 
   private void countWaiting(Obstacle obstacle, int count) {
     waiting.merge(obstacle, count, Integer::sum);

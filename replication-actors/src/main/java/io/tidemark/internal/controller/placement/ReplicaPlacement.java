@@ -34,6 +34,8 @@ public final class ReplicaPlacement {
   }
 
   /**
+   * Chooses the brokers for the replicas of the given number of partitions.
+   *
    * @param start position of the first leader in the ring; any number
    * @param shift first distance between a leader and its followers; any number
    * @return the replicas of each partition, with the preferred leader first
@@ -59,11 +61,10 @@ public final class ReplicaPlacement {
   }
 
   /**
-   * Position of the first leader of a new topic: the broker that leads the fewest partitions.
-   * Otherwise, the leaders of many small topics would be distributed at random.
+   * Returns the position in the ring of the broker with the fewest preferred leaderships, which should lead a new topic's first partition. Otherwise, the leaders of many small topics would be distributed at random.
    *
-   * @param led of how many partitions each broker is the preferred leader
-   * @param toss selects between brokers with equally few leaderships; any number
+   * @param led the number of preferred leaderships, by broker ID
+   * @param toss an arbitrary number that selects among brokers with equally few leaderships
    */
   public int fewestLeaderships(Map<Integer, Integer> led, int replicationFactor, int toss) {
     List<RegisteredBroker> ring = replicationFactor > eligible.size() ? all : eligible;
@@ -75,6 +76,7 @@ public final class ReplicaPlacement {
         .orElse(0);
   }
 
+  /** Adds brokers from the ring to {@code chosen} until the partition has enough replicas or no broker is left, preferring the racks that it uses least. */
   private static void choose(
       List<RegisteredBroker> ring,
       int replicaCount,
@@ -95,10 +97,7 @@ public final class ReplicaPlacement {
     }
   }
 
-  /**
-   * The brokers in the order for one partition: its leader, then the others from the shifted
-   * position on.
-   */
+  /** Returns the ring's brokers in the order in which one partition considers them: first its leader, and then the others, beginning at the followers' distance from that leader. */
   private static List<RegisteredBroker> inTurn(
       List<RegisteredBroker> ring, int partition, int start, int shift) {
     int size = ring.size();
@@ -116,6 +115,7 @@ public final class ReplicaPlacement {
     return turn;
   }
 
+  /** Orders the brokers so that their racks alternate. */
   private static List<RegisteredBroker> ring(List<RegisteredBroker> brokers) {
     Map<String, List<RegisteredBroker>> racks = new TreeMap<>();
     brokers.stream()

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.recovery;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -47,10 +48,7 @@ import java.util.function.UnaryOperator;
  */
 public final class BackupChanges {
 
-  /**
-   * Once a metadata batch has this many records, no further topic is added. A topic is never split
-   * across batches.
-   */
+  /** The number of records in a metadata batch at which no further topic is added. A topic is never split across batches. */
   private static final int BATCH_RECORDS = 500;
 
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
@@ -66,6 +64,7 @@ public final class BackupChanges {
     };
   }
 
+  /** Returns a decision that updates this cluster's right to write to its folder in the backup store. */
   public static MetadataDecision writer(UnaryOperator<StoreOwnership> change) {
     return changes -> {
       changes.add(
@@ -77,6 +76,8 @@ public final class BackupChanges {
   /**
    * Confirms that no leader, topic or setting has changed while a backup manifest was captured.
    * Committing a record also proves that no newer controller has elected other leaders.
+   *
+   * @param asked the metadata at the time when the capture began
    */
   public static MetadataDecision confirmCut(MetadataImage asked, long backupId) {
     return changes -> {
@@ -88,9 +89,9 @@ public final class BackupChanges {
               && asked.partitions().keySet().stream()
                   .allMatch(
                       partition ->
-                          asked.partition(partition).leaderEpoch()
-                              == now.partition(partition).leaderEpoch());
-      return isSame ? writer(it -> it.advancedTo(backupId)).decide(changes) : CHANGED;
+                          asked.requirePartition(partition).leaderEpoch()
+                              == now.requirePartition(partition).leaderEpoch());
+      if (!isSame) { return CHANGED; } return writer(it -> it.advancedTo(backupId)).decide(changes);
     };
   }
 
@@ -98,7 +99,7 @@ public final class BackupChanges {
    * Returns a rejection if the metadata shows that the cluster has been used, or null if a whole
    * backup may be restored into it.
    */
-  public static ControllerResponse refuseRestore(MetadataImage image) {
+  public static @Nullable ControllerResponse refuseRestore(MetadataImage image) {
     if (image.backups().topics().isEmpty()
         && image.topicsByName().keySet().stream().anyMatch(TopicName::isOfJournal)) {
       // An entity that has already recovered from the empty journal would not see its restored
@@ -107,11 +108,10 @@ public final class BackupChanges {
     }
     // A producer ID that this cluster has assigned may also occur in the backup. The restored logs
     // would then drop that producer's batches as duplicates.
-    return image.nextProducerId() > 0 || !image.backups().topics().isEmpty()
-        ? notEmpty("producers have used it, or it was restored before")
-        : null;
+    if (image.nextProducerId() > 0 || !image.backups().topics().isEmpty()) { return notEmpty("producers have used it, or it was restored before"); } return null;
   }
 
+  /** Returns the rejection of a restore into a cluster that has already been used. */
   public static ControllerResponse notEmpty(String reason) {
     return refuse(
         ErrorCode.INVALID_REQUEST,
@@ -120,17 +120,14 @@ public final class BackupChanges {
   }
 
   /**
-   * Begins the restore of a whole cluster. Side effects are always paused, because only the
+   * Begins the restore of a whole cluster by blocking its writes. Side effects are always paused, because only the
    * operator knows whether the original cluster still runs the same timers and jobs.
    */
   public static MetadataDecision seal(
       BackupManifest manifest, RestoreState restore, RestoreOrigin origin) {
     return changes -> {
       ControllerResponse refusal = refuseRestore(changes.image());
-      refusal =
-          refusal != null
-              ? refusal
-              : FeatureLevelChanges.adopt(manifest.metadata().versions().level(), changes);
+      if (refusal == null) { refusal = FeatureLevelChanges.adopt(manifest.metadata().versions().level(), changes); }
       if (refusal != null) {
         return refusal;
       }
@@ -153,8 +150,7 @@ public final class BackupChanges {
         return DONE;
       }
       if (!isEmpty || refuseRestore(changes.image()) != null) {
-        changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE));
-        return enter(restore, Phase.NONE, changes);
+        return abandonRestore(restore, changes);
       }
       long firstId =
           epochBaseOf(manifest, changes).producerIdAfter(manifest.metadata().nextProducerId());
@@ -188,13 +184,14 @@ public final class BackupChanges {
           ControllerResponse refusal =
               add(manifest, topic, topic.name(), topic.id(), voters, changes);
           if (refusal != null) {
-            return changes.isEmpty() ? refusal : DONE;
+            // A rejection must add no records, so first commit what the batch already has.
+return changes.isEmpty() ? refusal : DONE;
           }
         }
       }
-      return changes.records().size() >= BATCH_RECORDS
-          ? DONE
-          : enter(changes.image().backups().restore(), Phase.FILLING, changes);
+      if (changes.records().size() >= BATCH_RECORDS) {
+// The batch is full, so some settings may be left for the next one.
+return DONE; } return enter(changes.image().backups().restore(), Phase.FILLING, changes);
     };
   }
 
@@ -240,7 +237,7 @@ public final class BackupChanges {
       BackupManifest manifest, RestoreState restore, UUID newId, int voters) {
     return changes -> {
       MetadataImage image = changes.image();
-      TopicImage topic = manifest.metadata().topicsByName().get(restore.copy().topic());
+      
       String name = restore.copy().newName();
       if (image.backups().isClosed()) {
         return refuse(
@@ -261,16 +258,15 @@ public final class BackupChanges {
           || newId.equals(PartitionId.METADATA.topicId())) {
         return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was deleted during its restore", name);
       }
-      ControllerResponse refusal = NewPartitions.refuseCount(name, 0, topic.partitions(), image);
-      refusal = refusal != null ? refusal : add(manifest, topic, name, newId, voters, changes);
-      return refusal != null ? refusal : enter(restore, Phase.FILLING, changes);
+      TopicImage topic = manifest.metadata().requireTopic(restore.copy().topic()); ControllerResponse refusal = NewPartitions.refuseCount(name, 0, topic.partitions(), image);
+      if (refusal == null) { refusal = add(manifest, topic, name, newId, voters, changes); } if (refusal != null) { return refusal; } return enter(restore, Phase.FILLING, changes);
     };
   }
 
   /**
    * Creates one of the backup's topics, without leaders. Returns a rejection, or null on success.
    */
-  private static ControllerResponse add(
+  private static @Nullable ControllerResponse add(
       BackupManifest manifest,
       TopicImage topic,
       String name,
@@ -279,7 +275,7 @@ public final class BackupChanges {
       MetadataBatchBuilder changes) {
     List<PartitionState> states =
         manifest.metadata().partitionsOf(topic.name()).stream()
-            .map(manifest.metadata()::partition)
+            .map(manifest.metadata()::requirePartition)
             .toList();
     int wanted =
         states.stream()
@@ -307,7 +303,7 @@ public final class BackupChanges {
     ReplicaCount replicas = new ReplicaCount(partitions.replicationFactor(), wanted);
     changes.add(
         new MetadataRecord.TopicCreated(name, id, topic.configs(), topic.defaults(), replicas));
-    changes.add(new MetadataRecord.TopicRestored(id, true));
+    changes.add(new MetadataRecord.TopicRestored(id, /* filling= */ true));
     List<List<Integer>> placed = partitions.placement(id, changes.image());
     RestoreEpochBase epochBase = epochBaseOf(manifest, changes);
     for (int i = 0; i < placed.size(); i++) {
@@ -339,9 +335,9 @@ public final class BackupChanges {
    * leader.
    */
   public static List<Integer> liveReplicas(PartitionId partition, MetadataImage image) {
-    PartitionState state = image.partition(partition);
+    PartitionState state = image.requirePartition(partition);
     return state.replicas().stream()
-        .filter(it -> image.brokers().get(it).eligible() && !state.offline().contains(it))
+        .filter(it -> image.requireBroker(it).eligible() && !state.offline().contains(it))
         .toList();
   }
 
@@ -356,12 +352,12 @@ public final class BackupChanges {
       MetadataImage image = changes.image();
       List<PartitionId> partitions = asked.partitionsOf(topic.name());
       if (!image.brokers().equals(asked.brokers())
-          || !partitions.stream().allMatch(it -> asked.partition(it).equals(image.partition(it)))) {
+          || !partitions.stream().allMatch(it -> asked.requirePartition(it).equals(image.partition(it)))) {
         return CHANGED;
       }
-      changes.add(new MetadataRecord.TopicRestored(topic.id(), false));
+      changes.add(new MetadataRecord.TopicRestored(topic.id(), /* filling= */ false));
       for (PartitionId id : partitions) {
-        if (PartitionLeaderElection.awaitsRecovery(image.partition(id))) {
+        if (PartitionLeaderElection.awaitsRecovery(image.requirePartition(id))) {
           // Before the forced recovery, the lost quorum may already have opened this partition for
           // writes. Leave it to an unclean election, which finds the longest log.
           continue;
@@ -396,18 +392,12 @@ public final class BackupChanges {
       BackupsImage before = changes.image().backups();
       RestoreState restore = before.restore();
       if (!restore.running()) {
-        return before.isClosed()
-            ? refuse(
-                ErrorCode.INVALID_REQUEST,
-                "the restore has not begun; restart the nodes without tidemark.restore.from")
-            : DONE;
+        if (before.isClosed()) { return refuse(ErrorCode.INVALID_REQUEST, "the restore has not begun; restart the nodes without tidemark.restore.from"); } return DONE;
       }
       if (restore.whole()) {
         // Until the cluster is known to be empty, it may have data of its own, so unblock its
         // writes instead of leaving it closed.
-        return restore.phase() == Phase.CHECKING && !before.isClosed()
-            ? checked(null, false).decide(changes)
-            : enter(restore, Phase.CANCELLED, changes);
+        if (restore.phase() == Phase.CHECKING && !before.isClosed()) { return abandonRestore(restore, changes); } return enter(restore, Phase.CANCELLED, changes);
       }
       before.topics().keySet().stream()
           .filter(before::fills)
@@ -417,6 +407,7 @@ public final class BackupChanges {
     };
   }
 
+  /** Handles the operator's request to resume the work that a restore has paused, such as timers and retention. It is rejected while the restore is incomplete. */
   public static ControllerResponse finish(MetadataBatchBuilder changes) {
     RestoreState restore = changes.image().backups().restore();
     if (restore.running() || changes.image().backups().isClosed()) {
@@ -431,8 +422,10 @@ public final class BackupChanges {
     if (origin.paused()) {
       changes.add(new MetadataRecord.OriginChanged(origin.with(origin.order(), false)));
     }
-    return restore.phase() == Phase.NONE ? DONE : enter(restore, Phase.NONE, changes);
-  }
+    if (restore.phase() == Phase.NONE) { return DONE; } return enter(restore, Phase.NONE, changes); }
+
+/** Gives up a restore that has not created anything yet, which unblocks the cluster's writes. */
+private static ControllerResponse abandonRestore(RestoreState restore, MetadataBatchBuilder changes) { changes.add(new MetadataRecord.OriginChanged(RestoreOrigin.NONE)); return enter(restore, Phase.NONE, changes); }
 
   private static ControllerResponse enter(
       RestoreState restore, Phase phase, MetadataBatchBuilder changes) {

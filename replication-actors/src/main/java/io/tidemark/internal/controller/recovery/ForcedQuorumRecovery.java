@@ -59,7 +59,7 @@ public final class ForcedQuorumRecovery {
   }
 
   /**
-   * The snapshot that replaces the survivor's log.
+   * Creates the snapshot that replaces the survivor's metadata log, and that lists the survivor as the only voter.
    *
    * @param image the metadata of the whole log
    */
@@ -87,6 +87,7 @@ public final class ForcedQuorumRecovery {
     return changes.image();
   }
 
+  /** Returns the metadata with which the rebuilt quorum starts: all brokers are fenced, the lost voters are marked for replacement, and no partition has a leader or in-sync replicas. */
   public static MetadataImage recover(MetadataImage image, List<Voter> voters, int survivor) {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
     changes.add(new MetadataRecord.QuorumRecovered(survivor));
@@ -117,16 +118,16 @@ public final class ForcedQuorumRecovery {
     return changes.image();
   }
 
-  /** Returns whether an empty log on the survivor means that the partition had no records. */
+  /** Returns whether the survivor's replica is believed to have kept up with the partition. Only then does an empty log on the survivor mean that the partition had no records. */
   private static boolean hasKeptUp(int survivor, PartitionId id, MetadataImage image) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     if (PartitionLeaderElection.awaitsRecovery(state)) {
       return survivor == image.nodes().survivor() && !state.recovering();
     }
     if (state.isr().isEmpty() && state.elr().isEmpty()) {
       return image.backups().fills(id.topicId());
     }
-    RegisteredBroker broker = image.brokers().get(survivor);
+    RegisteredBroker broker = image.requireBroker(survivor);
     boolean hasLeft =
         (broker.shuttingDown() || broker.expired()) && !state.adding().contains(survivor);
     return hasLeft || state.isComplete(survivor);
@@ -138,11 +139,12 @@ public final class ForcedQuorumRecovery {
    */
   public static void logLost(int brokerId, PartitionId id, MetadataBatchBuilder changes) {
     if (brokerId == changes.image().nodes().survivor()
-        && PartitionLeaderElection.awaitsRecovery(changes.image().partition(id))) {
+        && PartitionLeaderElection.awaitsRecovery(changes.image().requirePartition(id))) {
       changes.reelect(id, (election, state) -> Optional.of(election.alter(state, Set.of(), true)));
     }
   }
 
+  /** Returns the partition's state after a forced recovery, without a leader, ISR or ELR, and with epochs that have jumped ahead. */
   private static PartitionState distrusted(PartitionState state, boolean survivorHasKeptUp) {
     int epoch = state.leaderEpoch() + EPOCH_LEAP;
     return new PartitionState(

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.recovery;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.time.Instant;
 
 /**
@@ -20,7 +21,7 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
   private static final int MIN_EPOCHS = 1 << 20;
 
   /**
-   * Keeps a clock that is far ahead from using up more than half of all epochs. A correct clock
+   * The highest epoch that is derived from the clock. It keeps a clock that is far ahead from using up more than half of all epochs. A correct clock
    * reaches this limit in 2060.
    */
   private static final int MAX_EPOCH_BY_CLOCK = 1 << 30;
@@ -36,16 +37,18 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
     return Math.toIntExact(after(inBackup, 1));
   }
 
+  /** Returns the first producer ID after the restore, given the next unused ID in the backup. */
   long producerIdAfter(long inBackup) {
     return after(inBackup, PRODUCER_IDS_PER_SECOND);
   }
 
+  /** Returns a value above any that a counter can have reached since the backup, if it rises by at most {@code perSecond} each second. */
   private long after(long inBackup, long perSecond) {
     long least = inBackup + MIN_EPOCHS * perSecond;
-    long byClock = (restoreMs - FIRST_MS) / 1_000 * perSecond;
+    long byClock = MILLISECONDS.toSeconds(restoreMs - FIRST_MS) * perSecond;
     // Soon after an earlier restore, the minimum exceeds the value derived from the clock. Adding
     // the backup's age keeps two restores of the same backup from getting the same value.
-    long byAge = least + (restoreMs - backupMs) / 1_000 * perSecond;
+    long byAge = least + MILLISECONDS.toSeconds(restoreMs - backupMs) * perSecond;
     return Math.max(least, Math.min(Math.max(byClock, byAge), MAX_EPOCH_BY_CLOCK * perSecond));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.recovery;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -55,7 +56,7 @@ public final class StartupRestoreChanges {
    * null. The restore settings may be on only one voter. A node without them therefore cannot be
    * the first to register until all voters have asked to register, or ten seconds have passed.
    */
-  public ControllerResponse refusalAtFirstStart(
+  public @Nullable ControllerResponse refusalAtFirstStart(
       ControllerRequest request, MetadataImage committed, List<Voter> voters, long now) {
     if (!committed.brokers().isEmpty()) {
       return null;
@@ -78,15 +79,10 @@ public final class StartupRestoreChanges {
   }
 
   /** Returns a rejection if the request must wait for the restore, and otherwise null. */
-  public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
-    return image.backups().isClosed() && WAITING.contains(request.getClass())
-        ? refuse(
-            ErrorCode.RESTORING,
-            "%s",
-            image.backups().restore().cancelled()
-                ? RestoreState.CANCELLED_TEXT
-                : "the cluster is being restored; try again")
-        : null;
+  public static @Nullable ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
+    if (!image.backups().isClosed() || !WAITING.contains(request.getClass())) { return null; }
+if (image.backups().restore().cancelled()) { return refuse(ErrorCode.RESTORING, "%s", RestoreState.CANCELLED_TEXT); }
+return refuse(ErrorCode.RESTORING, "the cluster is being restored; try again");
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -42,11 +43,8 @@ public record NewPartitions(
    */
   public static final int MAX_PARTITIONS_IN_ALL = 10_000;
 
-  /**
-   * Returns a rejection, or null if the topic may grow from {@code present} to {@code total}
-   * partitions.
-   */
-  public static Failed refuseCount(String topic, int present, int total, MetadataImage image) {
+  /** Checks that a topic may grow from {@code present} to {@code total} partitions, given the limits per topic and per cluster. Returns a rejection, or null if it may. */
+  public static @Nullable Failed refuseCount(String topic, int present, int total, MetadataImage image) {
     if (total <= present || total > MAX_PARTITIONS) {
       return refuse(
           ErrorCode.INVALID_PARTITIONS,
@@ -80,8 +78,8 @@ public record NewPartitions(
         .sum();
   }
 
-  /** Returns a rejection, or null if the active brokers can host these partitions. */
-  public Failed refusal(MetadataImage image) {
+  /** Checks that the active brokers can host these partitions. Returns a rejection, or null if they can. */
+  public @Nullable Failed refusal(MetadataImage image) {
     Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
     image.activeBrokers().forEach(broker -> brokers.put(broker.id(), broker));
     if (brokers.values().stream().noneMatch(RegisteredBroker::eligible)) {
@@ -124,11 +122,13 @@ public record NewPartitions(
   }
 
   /**
-   * @param required this broker gets a replica of each partition, if it can take replicas
+   * Adds the records that create these partitions, with their first leaders. The topic must already exist in the batch's metadata.
+   *
+   * @param required a broker that gets a replica of each partition if it can host replicas, or {@link #ANY_BROKER}
    */
   void addTo(MetadataBatchBuilder changes, int required) {
     MetadataImage image = changes.image();
-    TopicImage known = image.topicsByName().get(topic);
+    TopicImage known = image.requireTopic(topic);
     PartitionLeaderElection election = new PartitionLeaderElection(image.brokers(), known.config());
     PartitionLeaderElection withoutRejoining =
         new PartitionLeaderElection(withRejoiningBrokersFenced(image), known.config());
@@ -154,20 +154,20 @@ public record NewPartitions(
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
     for (RegisteredBroker broker : image.brokers().values()) {
       if (isRejoining(broker, image)) {
-        brokers.put(broker.id(), broker.asFenced(/* forSilence= */ false));
+        brokers.put(broker.id(), broker.asFenced(/* sessionExpired= */ false));
       }
     }
     return brokers;
   }
 
-  /** A broker of a new cluster does not count, so that the first leaders are spread evenly. */
+  /** Returns whether the broker has restarted and is not back in the Akka cluster: it is no recognized member, and has replicas but none in sync. A broker of a new cluster does not count, so that the first leaders are spread evenly. */
   private static boolean isRejoining(RegisteredBroker broker, MetadataImage image) {
     if (image.nodes().recognized().hasMember(broker.uid())) {
       return false;
     }
     List<PartitionId> replicas = image.partitionsOn(broker.id());
     return !replicas.isEmpty()
-        && replicas.stream().noneMatch(it -> image.partition(it).isr().contains(broker.id()));
+        && replicas.stream().noneMatch(it -> image.requirePartition(it).isr().contains(broker.id()));
   }
 
   /**
@@ -185,12 +185,13 @@ public record NewPartitions(
     }
     int replaced =
         replicas.stream()
-            .filter(it -> image.brokers().get(it).rack().equals(broker.rack()))
+            .filter(it -> image.requireBroker(it).rack().equals(broker.rack()))
             .reduce((earlier, later) -> later)
             .orElse(replicas.get(replicas.size() - 1));
     return NodeReplicaCounts.replaced(replicas, replaced, required);
   }
 
+  /** Chooses the brokers for each new partition, with the preferred leader first. The topic's random ID serves as the seed, so that the controller stays deterministic. */
   public List<List<Integer>> placement(UUID topicId, MetadataImage image) {
     ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -34,7 +35,7 @@ import java.util.UUID;
 public final class StateTopicChanges {
   private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
 
-  /** These replace the configured topic defaults, which could delete state or block its writes. */
+  /** The default settings of these topics. They replace the configured topic defaults, which could delete state or block its writes. */
   private static final Map<String, String> DEFAULTS =
       Map.of(
           TopicConfig.MIN_INSYNC_REPLICAS, "2",
@@ -50,6 +51,7 @@ public final class StateTopicChanges {
 
   private StateTopicChanges() {}
 
+  /** Records that a node runs a state machine type or the journal, and creates its topic if necessary. */
   public static ControllerResponse host(HostState request, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     String name = request.topic().name();
@@ -78,7 +80,7 @@ public final class StateTopicChanges {
           new StateMachineHosts(before.removals(), newer(before.newest(), host.retention()), hosts);
       changes.add(new MetadataRecord.HostingChanged(name, after));
       if (TopicName.isOfMachines(name)) {
-        keepEvents(changes.image().topicsByName().get(name), after.retention().eventsMs(), changes);
+        keepEvents(changes.image().requireTopic(name), after.retention().eventsMs(), changes);
       }
     }
     return DONE;
@@ -97,6 +99,7 @@ public final class StateTopicChanges {
         .toList();
   }
 
+  /** Returns the declaration with the higher version, or the longer retention times of both if their versions are equal. */
   private static DeclaredRetention newer(DeclaredRetention one, DeclaredRetention other) {
     if (one.version() == other.version()) {
       return one.max(other);
@@ -125,6 +128,7 @@ public final class StateTopicChanges {
         changes);
   }
 
+  /** Sets the topic's minimum compaction lag, so that events are kept for at least the given time. */
   private static void keepEvents(TopicImage topic, long ms, MetadataBatchBuilder changes) {
     Map<String, String> configs = new TreeMap<>(topic.configs());
     configs.put(TopicConfig.MIN_COMPACTION_LAG, String.valueOf(ms));
@@ -133,6 +137,7 @@ public final class StateTopicChanges {
     }
   }
 
+  /** Removes a state machine type and deletes its topic. The request is rejected if a node runs the type, or has run it since the client's {@link #checkRemoval}. */
   public static ControllerResponse remove(RemoveMachineType request, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     if (image.deletedTopics().contains(request.topicId())) {
@@ -148,7 +153,7 @@ public final class StateTopicChanges {
       return rejectRemoval(
           request.type(), "a node ran it during the search for its unfinished messages. Try again");
     }
-    TopicImage topic = image.topicsById().get(request.topicId());
+    TopicImage topic = image.requireTopic(request.topicId());
     int removals = image.hosting(topic.name()).removals() + 1;
     changes.add(new MetadataRecord.TopicDeleted(topic.id()));
     changes.add(
@@ -178,7 +183,7 @@ public final class StateTopicChanges {
   }
 
   /** Returns why the state machine type's topic cannot be removed, or null if it can. */
-  private static String obstacle(String topic, MetadataImage image) {
+  private static @Nullable String obstacle(String topic, MetadataImage image) {
     if (topic.equals(TopicName.LOCKS)) {
       return "a caller may still hold a lock. 'tidemark release-lock' frees one";
     }
@@ -190,9 +195,7 @@ public final class StateTopicChanges {
       return "a cluster can remove types only %s times".formatted(StateMachineHosts.MAX_REMOVALS);
     }
     List<Integer> hosts = image.hostsOf(topic).stream().map(Host::brokerId).sorted().toList();
-    return hosts.isEmpty()
-        ? null
-        : "the nodes %s have started it. Restart them without it, and with its name in tidemark.retired-machine-types, or remove those that are gone for good"
+    if (hosts.isEmpty()) { return null; } return "the nodes %s have started it. Restart them without it, and with its name in tidemark.retired-machine-types, or remove those that are gone for good"
             .formatted(hosts);
   }
 }

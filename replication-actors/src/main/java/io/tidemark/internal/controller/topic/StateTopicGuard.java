@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -37,7 +38,7 @@ public final class StateTopicGuard {
    * Returns a rejection if the request would damage a state machine or journal topic, and otherwise
    * null.
    */
-  public static ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
+  public static @Nullable ControllerResponse refusal(ControllerRequest request, MetadataImage image) {
     if (request instanceof CreateTopic topicRequest && TopicName.hasStandbys(topicRequest.name())) {
       return refused(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -60,13 +61,11 @@ public final class StateTopicGuard {
       return refused(
           ErrorCode.INVALID_PARTITIONS, topicRequest.topic(), "its number of partitions is fixed");
     }
-    return request instanceof AlterTopicConfigs topicRequest
-            && TopicName.hasStandbys(topicRequest.topic())
-        ? refusalOfSettings(topicRequest, image)
-        : null;
+    if (request instanceof AlterTopicConfigs topicRequest && TopicName.hasStandbys(topicRequest.topic())) { return refusalOfSettings(topicRequest, image); } return null;
   }
 
-  private static ControllerResponse refusalOfSettings(
+  /** Checks that the request changes only harmless settings, and that the topic can still survive the loss of a node. Returns a rejection, or null if the change is allowed. */
+  private static @Nullable ControllerResponse refusalOfSettings(
       AlterTopicConfigs request, MetadataImage image) {
     String topic = request.topic();
     Set<String> allowed = new TreeSet<>(TUNABLE);
@@ -79,17 +78,16 @@ public final class StateTopicGuard {
       return refused(
           ErrorCode.INVALID_CONFIG, topic, "only these settings can be changed: " + allowed);
     }
-    int highestMinIsr =
+    // With a min ISR of 1, the loss of a node could lose writes. With all replicas, it would block them.
+int highestMinIsr =
         Math.max(
             2,
             image.partitionsOf(topic).stream()
-                .mapToInt(partition -> image.partition(partition).replicationFactor() - 1)
+                .mapToInt(partition -> image.requirePartition(partition).replicationFactor() - 1)
                 .min()
                 .orElse(0));
     String asked = request.set().getOrDefault(TopicConfig.MIN_INSYNC_REPLICAS, "2");
-    return IntStream.rangeClosed(2, highestMinIsr).mapToObj(String::valueOf).anyMatch(asked::equals)
-        ? null
-        : refused(
+    if (IntStream.rangeClosed(2, highestMinIsr).mapToObj(String::valueOf).anyMatch(asked::equals)) { return null; } return refused(
             ErrorCode.INVALID_CONFIG,
             topic,
             "it must survive the loss of a node: %s = %.20s; allowed: 2 to %s"

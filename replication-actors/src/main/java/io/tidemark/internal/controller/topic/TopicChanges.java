@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.controller.decision.ControllerRejections.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -34,6 +35,7 @@ public final class TopicChanges {
 
   private TopicChanges() {}
 
+  /** Deletes a topic if both its name and its ID match, so that a late retry cannot delete a newer topic of the same name. */
   public static ControllerResponse delete(DeleteTopic request, MetadataBatchBuilder changes) {
     if (changes.image().deletedTopics().contains(request.topicId())) {
       return DONE;
@@ -68,13 +70,13 @@ public final class TopicChanges {
           topic.name());
     }
     int replicas =
-        ReplicaAssignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
+        ReplicaAssignment.of(image.requirePartition(new PartitionId(topic.id(), 0))).target().size();
     NewPartitions added =
         new NewPartitions(
             topic.name(), request.count() - topic.partitions(), replicas, request.assignment());
     Failed refusal =
         NewPartitions.refuseCount(topic.name(), topic.partitions(), request.count(), image);
-    refusal = refusal == null ? added.refusal(image) : refusal;
+    if (refusal == null) { refusal = added.refusal(image); }
     if (refusal != null) {
       return refusal;
     }
@@ -133,21 +135,20 @@ public final class TopicChanges {
     return topic == null ? unknown(name) : new TopicConfigs(ErrorCode.NONE, topic.allConfigs());
   }
 
+  /** Looks up a topic and applies the change to it. Returns a rejection if the topic does not exist or is internal. */
   private static ControllerResponse change(
       String name, MetadataBatchBuilder changes, Function<TopicImage, ControllerResponse> change) {
     TopicImage topic = name == null ? null : changes.image().topicsByName().get(name);
     if (topic == null) {
       return unknown(name);
     }
-    return TopicName.INTERNAL.contains(name)
-        ? refuse(
+    if (TopicName.INTERNAL.contains(name)) { return refuse(
             ErrorCode.INVALID_TOPIC_EXCEPTION,
             "topic '%s' is internal; only its replicas can be changed",
-            name)
-        : change.apply(topic);
+            name); } return change.apply(topic);
   }
 
-  private static Failed unknown(String name) {
+  private static Failed unknown(@Nullable String name) {
     return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' does not exist", name);
   }
 }

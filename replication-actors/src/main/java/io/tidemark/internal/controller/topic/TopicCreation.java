@@ -26,7 +26,7 @@ import java.util.function.Function;
  */
 public final class TopicCreation {
 
-  /** Settings that the coordinators depend on, independent of defaults for other topics. */
+  /** The settings of internal topics. The coordinators depend on them, so the configured topic defaults do not apply. */
   private static final Map<String, String> INTERNAL_CONFIG =
       Map.of(
           TopicConfig.MIN_INSYNC_REPLICAS, "2",
@@ -60,7 +60,7 @@ public final class TopicCreation {
   }
 
   /**
-   * Creates a client's topic.
+   * Creates the topic that a client has requested.
    *
    * @param voters how many voters the quorum is meant to have
    */
@@ -101,9 +101,10 @@ public final class TopicCreation {
   }
 
   /**
-   * @param defaults for settings that the request does not contain. They are stored with the topic,
-   *     because the defaults can differ between nodes and change later
-   * @param required see {@link NewPartitions#addTo}
+   * Validates the topic's name, ID and partition count, and creates it. A retry with the same topic ID succeeds without a change.
+   *
+   * @param defaults the values of settings that the request does not contain. They are stored with the topic, because the defaults can differ between nodes and change later
+   * @param required a broker that should get a replica of each partition, or {@link NewPartitions#ANY_BROKER}
    */
   static ControllerResponse create(
       CreateTopic request,
@@ -132,7 +133,7 @@ public final class TopicCreation {
     }
     TopicImage known = image.topicsByName().get(name);
     if (known != null && known.id().equals(request.topicId())) {
-      // This is a retry: the answer to an earlier request was lost.
+      // This is a retry: the response to an earlier request was lost.
       return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
     }
     if (known != null || image.topicsById().containsKey(request.topicId())) {
@@ -144,9 +145,10 @@ public final class TopicCreation {
       return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
     }
     Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
-    return refusal != null ? refusal : place(request, defaults, required, changes);
+    if (refusal != null) { return refusal; } return place(request, defaults, required, changes);
   }
 
+  /** Validates the topic's replicas and settings, and adds the records that create the topic and its partitions. */
   private static ControllerResponse place(
       CreateTopic request,
       Map<String, String> defaults,

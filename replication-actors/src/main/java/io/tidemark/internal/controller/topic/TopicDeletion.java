@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.topic;
 
+import org.jspecify.annotations.Nullable;
+import java.util.UUID;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -15,33 +17,17 @@ import io.tidemark.internal.protocol.metadata.StoreOwnership;
  */
 public record TopicDeletion(TopicImage topic, MetadataDecision decision) {
 
-  /**
-   * Returns null unless the request would delete a topic that is being backed up. A topic with
-   * {@code retention-bytes} of 0 is deleted without waiting for a backup.
-   */
-  public static TopicDeletion of(ControllerRequest request, MetadataImage image) {
-    TopicDeletion deletion;
-    if (request instanceof ControllerRequest.DeleteTopic deleteRequest) {
-      deletion =
-          new TopicDeletion(
-              image.topicsById().get(deleteRequest.topicId()),
-              changes -> TopicChanges.delete(deleteRequest, changes));
-    } else if (request instanceof ControllerRequest.RemoveMachineType deleteRequest) {
-      deletion =
-          new TopicDeletion(
-              image.topicsById().get(deleteRequest.topicId()),
-              changes -> StateTopicChanges.remove(deleteRequest, changes));
-    } else {
-      return null;
-    }
-    return deletion.topic != null
-            && deletion.topic.config().retentionBytes() != 0
-            && image.backups().status().enabled()
-            && image.backups().writer().standing() != StoreOwnership.Status.FENCED
-            && !image.backups().fills(deletion.topic.id())
-            && StateTopicGuard.refusal(request, image) == null
-            && deletion.decision.decide(new MetadataBatchBuilder(image)).error() == ErrorCode.NONE
-        ? deletion
-        : null;
-  }
+  /** Returns the deletion to defer if the request would delete a topic that is being backed up, and otherwise null. A topic with {@code retention-bytes} of 0 is deleted without waiting for a backup. */
+  public static @Nullable TopicDeletion of(ControllerRequest request, MetadataImage image) {
+    UUID topicId; MetadataDecision deletion;
+if (request instanceof ControllerRequest.DeleteTopic deleteRequest) { topicId = deleteRequest.topicId(); deletion = changes -> TopicChanges.delete(deleteRequest, changes); }
+else if (request instanceof ControllerRequest.RemoveMachineType removeRequest) { topicId = removeRequest.topicId(); deletion = changes -> StateTopicChanges.remove(removeRequest, changes); }
+else { return null; }
+TopicImage topic = image.topicsById().get(topicId);
+if (topic == null || !needsFinalBackup(topic, image)) { return null; }
+// Try the deletion on a throwaway batch, so that an invalid request causes no backup.
+boolean isValid = StateTopicGuard.refusal(request, image) == null && deletion.decide(new MetadataBatchBuilder(image)).error() == ErrorCode.NONE;
+return isValid ? new TopicDeletion(topic, deletion) : null; }
+
+private static boolean needsFinalBackup(TopicImage topic, MetadataImage image) { return topic.config().retentionBytes() != 0 && image.backups().status().enabled() && image.backups().writer().standing() != StoreOwnership.Status.FENCED && !image.backups().fills(topic.id()); }
 }

@@ -16,8 +16,9 @@ import java.util.List;
 public final class UnlimitedRetentionWarning {
   private boolean warned;
 
+  /** Adds the warning to the effects if the new topic keeps its records forever without having asked for that, unless this controller has already warned. */
   public void created(CreateTopic request, MetadataImage image, List<ControllerEffect> effects) {
-    TopicConfig config = image.topicsById().get(request.topicId()).config();
+    TopicConfig config = image.requireTopic(request.topicId()).config();
     boolean asked =
         request.configs().containsKey(TopicConfig.RETENTION_BYTES)
             || request.configs().containsKey(TopicConfig.RETENTION_TIME);
