@@ -175,10 +175,10 @@ if (entries != null) { placed = place(write, entries, zeroAhead); }
     }
   }
 
-  /** Writes encoded entries to a segment, and adds them to its index. Any error marks the log as failed. */
+  /** Writes encoded entries to a segment, and adds them to its index. A failed write marks the log as failed. */
   private UnflushedWrite place(EncodedAtomicWrite write, ByteBuffer entries, boolean zeroAhead) throws IOException {
-    try {
-      Segment segment = files.requireSegments().prepareAppend(write, entries, end);
+    SegmentChain chain = segmentsForWrite();
+try { Segment segment = chain.prepareAppend(write, entries, end);
       long position = segment.append(entries, zeroAhead);
       segment.index.add(entries, position);
       UnflushedWrite placed =
@@ -241,12 +241,15 @@ if (entries != null) { placed = place(write, entries, zeroAhead); }
    * a write-ahead file, which can restore the lost bytes of a segment but not a lost segment file.
    */
   public void forceNames() throws IOException {
-    try {
-      files.requireSegments().names().force();
-    } catch (IOException | RuntimeException | Error e) {
-      throw failed(e);
-    }
-  }
+    SegmentChain chain = segmentsForWrite();
+try { chain.names().force(); } catch (IOException | RuntimeException | Error e) { throw failed(e); } }
+
+/** Returns the segments for a write in progress, or rejects it if the log has just been reset. */
+private SegmentChain segmentsForWrite() throws WriteRejectedException {
+SegmentChain chain = files.segments();
+if (chain == null) { throw new WriteRejectedException("Log of [" + persistenceId + "] was reset during the write"); }
+return chain;
+}
 
   /** Records that entries up to the sequence number are flushed in a write-ahead file. */
   public synchronized void isAhead(long sequenceNr) throws WriteRejectedException {
@@ -355,7 +358,9 @@ if (entries != null) { placed = place(write, entries, zeroAhead); }
 
   /** Detaches and returns the oldest segment if all its entries are deleted, and otherwise returns null. */
   private synchronized @Nullable Segment takeDeletedSegment() {
-    return files.requireSegments().takeDeleted(deleted(), end.highest());
+    // The log may have been quarantined between two steps of a background deletion.
+SegmentChain chain = files.segments();
+return chain == null ? null : chain.takeDeleted(deleted(), end.highest());
   }
 
   /** Returns the log's segments, or null if the log is not open. */
@@ -374,9 +379,12 @@ if (entries != null) { placed = place(write, entries, zeroAhead); }
   /** Returns a view for reading the entries that are acknowledged now. Opens the log if necessary. */
   LogView view() throws IOException {
     long upTo = acknowledged();
-    return new LogView(
-        persistenceId,
-        files.requireSegments().all(),
+    SegmentChain chain = files.segments();
+if (chain == null) {
+// Another thread has just reset the log, so it has to be opened again.
+return view();
+}
+return new LogView(persistenceId, chain.all(),
         checkpoints.deleted(),
         upTo,
         context.indexCache(),
