@@ -57,7 +57,11 @@ return parent;
       return;
     }
     Path parent = directory.toAbsolutePath().getParent();
-    createDirectory(parent);
+    if (parent == null) {
+// A root cannot be created. On Windows, this is a drive that does not exist.
+throw new NoSuchFileException(directory.toString());
+}
+createDirectory(parent);
     try {
       Files.createDirectory(directory, permissions(directory, "rwx------"));
     } catch (FileAlreadyExistsException e) {

@@ -1,5 +1,11 @@
 package io.tidemark.internal.journal.files;
 
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.nio.file.AccessDeniedException;
@@ -26,4 +32,12 @@ class WindowsFilesTest {
                   throw failures.next();
                 }));
   }
+
+@Test
+@EnabledOnOs(OS.WINDOWS)
+void creating_a_directory_on_a_missing_drive_fails_with_an_io_exception() {
+Path drive = Path.of("Q:\\");
+assumeFalse(Files.exists(drive));
+assertThrows(IOException.class, () -> DurableFiles.createDirectory(drive.resolve("data")));
+}
 }
