@@ -28,7 +28,7 @@ public record IndexRow(
   private static final int CRC_AT = BYTES - Integer.BYTES;
   /** The zeros that are stored in the slice's fields if a row points to whole entries. */
   private static final RecordSlice NO_SLICE =
-      new RecordSlice(0, 0, 0, 0, RecordSlice.ContinuedBatch.NONE);
+      new RecordSlice(/* firstOffset= */ 0, /* position= */ 0, /* length= */ 0, /* crc= */ 0, RecordSlice.ContinuedBatch.NONE);
 
   boolean hasRecords() {
     return firstOffset >= 0;
