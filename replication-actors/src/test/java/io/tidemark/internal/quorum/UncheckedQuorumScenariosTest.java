@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Scenarios without assertions, which only the production checks can fail. {@code
- * ProductionChecksTest} runs them again with deliberate bugs.
+ * ProtocolBugsTest} runs them again with deliberate bugs.
  */
 class UncheckedQuorumScenariosTest {
   private static final int EPOCH = 2;

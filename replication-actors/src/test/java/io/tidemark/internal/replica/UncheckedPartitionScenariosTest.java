@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Scenarios without assertions, which only the production checks can fail. {@code
- * ProductionChecksTest} runs them again with deliberate bugs.
+ * ProtocolBugsTest} runs them again with deliberate bugs.
  */
 class UncheckedPartitionScenariosTest {
   private static final int A = 1;

@@ -1,4 +1,4 @@
-package io.tidemark.simulation.mutant.source;
+package io.tidemark.simulation.mutant;
 
 import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
@@ -13,10 +13,14 @@ final class JavaSources {
   private static final List<Path> ROOTS =
       List.of(
           root("common", "main"),
+          root("protocol", "main"),
+          root("client", "main"),
           root("persistence", "main"),
           root("replication-actors", "main"),
           root("services", "main"),
           root("machines", "main"),
+          root("entities", "main"),
+          root("client", "test"),
           root("replication-actors", "test"),
           root("services", "test"),
           root("simulator", "test"));
@@ -48,8 +52,8 @@ final class JavaSources {
         sources.stream().filter(it -> it.file().endsWith(simpleName + ".java")).toList();
     if (found.size() != 1) {
       throw new IllegalArgumentException(
-          "source-mutants.txt names the class %s, but there are %s such classes in %s"
-              .formatted(simpleName, found.size(), ROOTS));
+          "%s names the class %s, but there are %s such classes in %s"
+              .formatted(SourceMutant.FILE, simpleName, found.size(), ROOTS));
     }
     return found.get(0);
   }

@@ -1,5 +1,9 @@
-package io.tidemark.simulation.mutant.source;
+package io.tidemark.simulation.mutant;
 
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Callable;
+import io.tidemark.internal.invariant.Invariant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
@@ -23,17 +27,39 @@ import javax.tools.ToolProvider;
  * classes stay unchanged, so other tests in this JVM never see a mutant.
  */
 public final class MutatedClasses extends ClassLoader {
-  static final int NO_MUTANT = -1;
+  private static final int NO_MUTANT = -1;
 
   /** The index of the enabled mutant. It is public because the mutated code reads it. */
   public static int enabled = NO_MUTANT;
 
+  private final List<SourceMutant> mutants;
   private final Path directory;
 
   MutatedClasses(List<SourceMutant> mutants, JavaSources sources, Path directory)
       throws IOException {
     super(MutatedClasses.class.getClassLoader());
+    this.mutants = mutants;
     this.directory = directory;
+    if (!mutants.isEmpty()) {
+      compile(sources);
+    }
+  }
+
+  /** Enables one mutant while the work runs on this thread, and returns the work's result. */
+  <T> T callWith(SourceMutant mutant, Callable<T> work) throws ExecutionException, InterruptedException {
+    FutureTask<T> task = new FutureTask<>(work);
+    enabled = mutants.indexOf(mutant);
+    if (mutant.violatesClusterInvariant()) {
+      // This mutant tests the simulator's checkers, so the nodes must not stop it first.
+      Invariant.suppressDuring(task);
+    } else {
+      task.run();
+    }
+    enabled = NO_MUTANT;
+    return task.get();
+  }
+
+  private void compile(JavaSources sources) throws IOException {
     List<String> arguments =
         new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8", "-d", directory.toString()));
     for (String name : mutants.stream().map(SourceMutant::mutatedClass).distinct().toList()) {
@@ -46,7 +72,7 @@ public final class MutatedClasses extends ClassLoader {
             .run(null, null, errors, arguments.toArray(String[]::new));
     if (status != 0) {
       throw new IllegalArgumentException(
-          "An entry of source-mutants.txt does not compile:\n" + errors.toString(UTF_8));
+          "An entry of " + SourceMutant.FILE + " does not compile:\n" + errors.toString(UTF_8));
     }
   }
 
@@ -75,7 +101,11 @@ public final class MutatedClasses extends ClassLoader {
   @Override
   protected synchronized Class<?> loadClass(String name, boolean resolve)
       throws ClassNotFoundException {
-    if (!name.startsWith("io.tidemark.") || name.equals(MutatedClasses.class.getName())) {
+    // The copy shares the classes through which a mutant is enabled and checks are suppressed.
+    boolean isShared =
+        name.equals(MutatedClasses.class.getName())
+            || name.startsWith(Invariant.class.getPackageName() + ".");
+    if (isShared || !name.startsWith("io.tidemark.")) {
       return super.loadClass(name, resolve);
     }
     Class<?> loaded = findLoadedClass(name);
