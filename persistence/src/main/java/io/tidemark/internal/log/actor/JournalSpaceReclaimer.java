@@ -26,6 +26,8 @@ import io.tidemark.internal.text.EscapingLogger;
  */
 final class JournalSpaceReclaimer {
   /**
+   * A snapshot that was stored since the log's actor started.
+   *
    * @param deadBytes size of the batches that no read needed when the snapshot was taken
    */
   private record Snapshot(long sequenceNr, long deadBytes) {
@@ -37,6 +39,7 @@ final class JournalSpaceReclaimer {
   private final String journal;
   private Snapshot older = Snapshot.NONE;
   private Snapshot newer = Snapshot.NONE;
+  /** The sequence number up to which the journal was last told to delete events. */
   private long deleted;
 
   JournalSpaceReclaimer(ActorContext<?> context, String persistenceId, String journal) {
@@ -58,7 +61,7 @@ final class JournalSpaceReclaimer {
   }
 
   /**
-   * After a compaction pass, even a few bytes are worth freeing, because the maximum compaction lag
+   * Returns whether enough records have been removed since the snapshot to be worth freeing. After a compaction pass, even a few bytes are worth freeing, because the maximum compaction lag
    * may require a value to be erased from disk.
    */
   private static boolean hasMoreDeadThan(Snapshot snapshot, LogState state) {

@@ -33,7 +33,7 @@ public final class LatestLogStates implements Extension {
     return Id.INSTANCE.get(system);
   }
 
-  /** The states by persistence ID. */
+  /** Returns the latest states of all logs by persistence ID. */
   public Map<String, LogState> all() {
     return Map.copyOf(states);
   }

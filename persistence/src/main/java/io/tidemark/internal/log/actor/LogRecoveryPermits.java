@@ -48,13 +48,14 @@ final class LogRecoveryPermits implements Extension {
     this.permitter = permitter;
   }
 
-  /** Asks for a permit. The actor must call {@link #release} after its recovery, or stop. */
+  /** Requests a recovery permit for a log's actor, and wraps its behavior so that only the first of its two permits is delivered. The actor must call {@link #release} after its recovery, or stop. */
   @SuppressWarnings("unchecked")
   static <T> Behavior<T> request(ActorContext<T> context, Behavior<T> eventSourced) {
     tell(context, RecoveryPermitter.RequestRecoveryPermit$.MODULE$);
     return (Behavior<T>) Behaviors.intercept(FirstPermit::new, (Behavior<Object>) eventSourced);
   }
 
+  /** Gives back the permit of an actor that has completed its recovery. */
   static void release(ActorContext<?> context) {
     tell(context, RecoveryPermitter.ReturnRecoveryPermit$.MODULE$);
   }

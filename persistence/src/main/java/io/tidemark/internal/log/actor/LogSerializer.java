@@ -19,7 +19,7 @@ import java.nio.ByteOrder;
  */
 public final class LogSerializer extends SerializerWithStringManifest
     implements ByteBufferSerializer, PayloadChecksum {
-  /** Akka stores this ID with all data that the serializer wrote. Never change it. */
+  /** The serializer's ID, which Akka stores with all data that the serializer wrote. Never change it. */
   public static final int IDENTIFIER = 7_216_001;
 
   private static final String EVENT = "E";
@@ -42,7 +42,7 @@ public final class LogSerializer extends SerializerWithStringManifest
     throw new IllegalArgumentException("neither a log event nor a log state: " + o.getClass());
   }
 
-  /** Akka's buffer may have another byte order, which is restored at the end. */
+  /** Serializes an event or a state in big-endian order, and then restores the buffer's own byte order. */
   @Override
   public void toBinary(Object o, ByteBuffer buf) {
     ByteOrder order = buf.order();
@@ -75,7 +75,7 @@ public final class LogSerializer extends SerializerWithStringManifest
     return bytes;
   }
 
-  /** Copies the bytes, because the journal uses its buffer again. */
+  /** Deserializes an event or a state from a copy of the bytes, because the journal reuses its buffer. */
   @Override
   public Object fromBinary(ByteBuffer buf, String manifest) {
     byte[] own = new byte[buf.remaining()];

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
@@ -18,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * first.
  */
 final class ShutdownSnapshot {
-  /** Replaying less than this at the next start is cheaper than a snapshot. */
+  /** The growth of the log from which a snapshot is taken. Replaying less is cheaper than a snapshot. */
   private static final long MIN_BYTES = 256 << 10;
 
   /**
@@ -27,11 +28,12 @@ final class ShutdownSnapshot {
   private static final long WAIT_MS = 1_000;
 
   private long bytesSinceSnapshot;
-  private Cancellable task;
+  private @Nullable Cancellable task;
 
   /** The state to save, or null. Only this field is read outside the log's actor. */
-  private volatile LogState unsaved;
+  private volatile @Nullable LogState unsaved;
 
+  /** Adds the task that takes the snapshot to Akka's coordinated shutdown. */
   void register(ActorSystem<?> system, String persistenceId, String snapshotStore) {
     task =
         CoordinatedShutdown.get(system)
@@ -41,6 +43,7 @@ final class ShutdownSnapshot {
                 () -> save(system, persistenceId, snapshotStore));
   }
 
+  /** Stores the snapshot, if one is needed. The result completes within a second, and never fails. */
   private CompletionStage<Done> save(
       ActorSystem<?> system, String persistenceId, String snapshotStore) {
     LogState state = unsaved;
@@ -54,7 +57,7 @@ final class ShutdownSnapshot {
         .completeOnTimeout(Done.done(), WAIT_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** Counts an event that is written or replayed. */
+  /** Adds the batches of a written or replayed event to the bytes that the next start would replay. */
   void count(LogEvent event) {
     if (event instanceof LogEvent.BatchesAppended appended) {
       bytesSinceSnapshot += appended.batches().remaining();
@@ -63,15 +66,18 @@ final class ShutdownSnapshot {
     }
   }
 
+  /** Remembers the state as the one to save at shutdown, if the log has grown enough since its last snapshot. */
   void persisted(LogState state) {
     unsaved = bytesSinceSnapshot < MIN_BYTES ? null : state;
   }
 
+  /** Notes that a regular snapshot was stored, so that none is needed at shutdown until the log grows again. */
   void snapshotTaken() {
     bytesSinceSnapshot = 0;
     unsaved = null;
   }
 
+  /** Removes the task from the coordinated shutdown, if it was registered. */
   void cancel() {
     if (task != null) {
       task.cancel();

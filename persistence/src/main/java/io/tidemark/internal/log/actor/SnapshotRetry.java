@@ -23,6 +23,7 @@ final class SnapshotRetry {
 
   private SnapshotRetry() {}
 
+  /** Stores the state as a snapshot. The result fails if the snapshot store reports a failure or does not respond. */
   static CompletionStage<Object> save(
       LogState state, String persistenceId, String snapshotStore, ActorSystem<?> system) {
     SnapshotMetadata metadata =
