@@ -20,7 +20,9 @@ final class CompactionPassCheck {
   private long next = NONE;
 
   /**
-   * @throws IllegalStateException at a gap
+   * Checks the log's next event, and ignores it unless it belongs to a compaction pass.
+   *
+   * @throws IllegalStateException if the compacted batches have a gap
    */
   void accept(LogEvent event) {
     if (event instanceof LogEvent.CleaningStarted) {
@@ -43,15 +45,20 @@ final class CompactionPassCheck {
       throw new IllegalStateException(
           "a cleaned batch begins at offset %s instead of %s".formatted(batch.baseOffset(), next));
     }
-    first = first == NONE ? batch.baseOffset() : first;
+    if (first == NONE) {
+first = batch.baseOffset();
+}
     next = batch.nextOffset();
   }
 
+  /** Throws unless the batches of a completed pass cover the offsets that the pass claims to have compacted. */
   private void requireCovered(CleanedRange range) {
-    boolean isCovered =
-        next == NONE
-            ? !hasSeenStart || range.start() >= range.end()
-            : next == range.end() && (!hasSeenStart || first <= range.start());
+    boolean isCovered;
+if (next == NONE) {
+isCovered = !hasSeenStart || range.start() >= range.end();
+} else {
+isCovered = next == range.end() && (!hasSeenStart || first <= range.start());
+}
     if (!isCovered) {
       throw new IllegalStateException(
           "the cleaned batches do not cover the offsets %s to %s of their pass"

@@ -1,5 +1,6 @@
 package io.tidemark.internal.inspect;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.journal.segment.StoredEntry;
 import io.tidemark.internal.log.LogEvent;
@@ -35,9 +36,11 @@ final class LogEventDescriber {
   private LogEventDescriber() {}
 
   /**
-   * @param event null when the entry is no log event, or an unreadable one
+   * Describes the journal entry at a byte position of a segment file.
+   *
+   * @param event the decoded entry, or null if the entry is unreadable or is not a log event
    */
-  static InspectedEntry entryOf(StoredEntry entry, Path file, long position, LogEvent event) {
+  static InspectedEntry entryOf(StoredEntry entry, Path file, long position, @Nullable LogEvent event) {
     LogEventDescriber describer = new LogEventDescriber();
     if (event != null) {
       describer.read(event);
@@ -123,9 +126,7 @@ final class LogEventDescriber {
         voters.stream().map(it -> it.id() + " " + it.directoryId() + " " + it.address()).toList());
   }
 
-  /**
-   * Returns an empty list when the bytes are not valid batches; the caller reports that as damage.
-   */
+  /** Parses an event's record batches. Returns an empty list if they are corrupt, which the replay of the log reports as damage. */
   private static List<RecordBatch> batchesOf(ParsedBatches content) {
     try {
       return content.list();
@@ -139,12 +140,13 @@ final class LogEventDescriber {
     return this;
   }
 
-  private LogEventDescriber with(String name, Object value) {
+  /** Adds a field to the description. Values other than numbers and lists are converted to strings. */
+  private LogEventDescriber with(String name, @Nullable Object value) {
     fields.put(name, value instanceof Number || value instanceof List ? value : text(value));
     return this;
   }
 
-  private static String text(Object value) {
+  private static @Nullable String text(@Nullable Object value) {
     return value == null ? null : value.toString();
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.inspect;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.ByteBuffer;
 import io.tidemark.internal.journal.check.DamageReport;
 import io.tidemark.internal.journal.segment.StoredEntry;
 import io.tidemark.internal.journal.snapshot.StoredSnapshot;
@@ -25,21 +27,25 @@ import java.util.Optional;
 final class LogEventReplay {
   private final List<DamageReport> damages = new ArrayList<>();
   private final CompactionPassCheck passes = new CompactionPassCheck();
-  private StoredSnapshot newest;
-  private LogState snapshot;
-  private LogState state;
+  /** The newest readable snapshot, or null if there is none. */
+  private @Nullable StoredSnapshot newest;
+  private @Nullable LogState snapshot;
+  /** The state after the events replayed so far, or null before the first event. */
+  private @Nullable LogState state;
+  /** Whether an event was invalid. Later events are then decoded, but no longer applied. */
   private boolean broken;
 
-  /** Must be called for all snapshots, newest first, before the first entry. */
+  /** Checks a snapshot, and keeps its state if it is the newest readable one. Call this for all snapshots, newest first, before the first entry. */
   void snapshot(StoredSnapshot found) {
-    if (!found.isReadable()) {
+    ByteBuffer payload = found.payload();
+if (payload == null) {
       damages.add(damage(found, "unreadable snapshot"));
     } else if (snapshot == null && found.serializerId() == LogSerializer.IDENTIFIER) {
       try {
-        snapshot = (LogState) LogSerializer.read(found.payload().duplicate(), found.manifest());
+        snapshot = (LogState) LogSerializer.read(payload.duplicate(), found.manifest());
         newest = found;
       } catch (IllegalArgumentException | ClassCastException e) {
-        damages.add(damage(found, e.getMessage()));
+        damages.add(damage(found, String.valueOf(e.getMessage())));
       }
     }
   }
@@ -48,7 +54,11 @@ final class LogEventReplay {
     return new DamageReport(found.file(), 0, found.sequenceNr(), what);
   }
 
-  /** Returns the entry's log event; empty for another kind of event or an unreadable one. */
+  /**
+   * Decodes and validates the next journal entry, applies it to the state, and records any damage.
+   *
+   * @return the entry's log event, or empty if the entry is unreadable or is another kind of event
+   */
   Optional<LogEvent> entry(StoredEntry entry, Path file, long position) {
     if (entry.serializerId() != LogSerializer.IDENTIFIER) {
       return Optional.empty();
@@ -69,18 +79,19 @@ final class LogEventReplay {
         | CorruptRecordException e) {
       if (!broken) {
         broken = true;
-        damages.add(new DamageReport(file, position, entry.sequenceNr(), e.getMessage()));
+        damages.add(new DamageReport(file, position, entry.sequenceNr(), String.valueOf(e.getMessage())));
       }
     }
     return Optional.ofNullable(event);
   }
 
+  /** Applies an event to the replayed state. At the sequence number of the newest snapshot, it also compares the result with that snapshot. */
   private void follow(LogEvent event, long sequenceNr) {
     if (state == null) {
-      if (sequenceNr > 1 && snapshot == null) {
-        throw new IllegalStateException("earlier events are deleted, and no snapshot covers them");
-      }
       state = sequenceNr == 1 ? LogState.EMPTY : snapshot;
+if (state == null) {
+throw new IllegalStateException("earlier events are deleted, and no snapshot covers them");
+}
     }
     if (sequenceNr > state.sequenceNr()) {
       state = state.apply(event);
@@ -90,7 +101,7 @@ final class LogEventReplay {
     }
   }
 
-  /** The log's state after the last event that could be applied. */
+  /** Returns the log's state after the last event that could be applied, or empty if there was neither a log event nor a snapshot. */
   Optional<LogState> state() {
     return Optional.ofNullable(state == null ? snapshot : state);
   }

@@ -51,6 +51,8 @@ public record LogInspectionReport(
   public record Epoch(int epoch, long startOffset) {}
 
   /**
+   * Says where a file is damaged, and how.
+   *
    * @param position bytes from the start of the file
    * @param sequenceNr the first affected sequence number
    */

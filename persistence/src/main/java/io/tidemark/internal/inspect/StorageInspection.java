@@ -56,7 +56,7 @@ public final class StorageInspection {
   }
 
   /**
-   * Says why this build does not support the directory's feature level; empty if it does.
+   * Returns the reason why this build does not support the directory's feature level, or empty if it does.
    *
    * @throws IOException when the directory's identity cannot be read
    */
@@ -69,6 +69,8 @@ public final class StorageInspection {
   }
 
   /**
+   * Opens a node's storage directory for reading.
+   *
    * @throws IOException when the directory cannot be read, or a newer version wrote it; the message
    *     says which
    */
@@ -80,10 +82,7 @@ public final class StorageInspection {
     }
   }
 
-  /**
-   * The format version and the directory ID; also the broker ID and the cluster ID if they are
-   * known.
-   */
+  /** Returns the directory's format version and ID, and also the broker ID and the cluster ID if they are known. */
   public Map<String, Object> identity() {
     DirectoryIdentity found = storage.identity();
     Map<String, Object> identity = new LinkedHashMap<>();
@@ -99,29 +98,27 @@ public final class StorageInspection {
     return storage.use();
   }
 
-  /** All persistence IDs, sorted. */
+  /** Returns the persistence IDs of all logs in the directory, in ascending order. */
   public List<String> persistenceIds() throws IOException {
     return storage.persistenceIds();
   }
 
-  /** Folders that contain data but whose persistence ID is unknown. */
+  /** Returns the folders that contain data but whose persistence ID is unknown. */
   public List<String> namelessFolders() throws IOException {
     return storage.namelessFolders().stream().map(Path::toString).toList();
   }
 
-  /**
-   * Write-ahead files that lost data after it was flushed, with the position of the first damage.
-   */
+  /** Returns the write-ahead log files that lost data after it was flushed, each with the byte position of its first damage. */
   public Map<Path, Long> damagedWriteAhead() throws IOException {
     return storage.damagedWriteAhead();
   }
 
-  /** Size of the ID's segments in bytes, which is how much {@link #inspect} will read. */
+  /** Returns the total size of a log's segment files, which is how much {@link #inspect} will read. */
   public long bytes(String persistenceId) throws IOException {
     return storage.bytes(persistenceId);
   }
 
-  /** Reads the record batches of a replicated log, and those in its snapshot. */
+  /** Passes each record batch that was appended to a replica's log to the consumer, followed by the batches in its metadata snapshot, if it has one. */
   public void batches(String persistenceId, Consumer<RecordBatch> reader) throws IOException {
     LogEventReplay replay = new LogEventReplay();
     storage.snapshots(persistenceId, replay::snapshot);
@@ -140,7 +137,7 @@ public final class StorageInspection {
         .ifPresent(content -> RecordBatches.list(content).forEach(reader));
   }
 
-  /** The state of a replicated log after its last readable event. Reads the whole log. */
+  /** Replays a whole log, and returns its state after the last readable event, or empty if the ID does not belong to a replica's log. */
   public Optional<LogState> state(String persistenceId) throws IOException {
     LogEventReplay replay = new LogEventReplay();
     storage.snapshots(persistenceId, replay::snapshot);
@@ -148,7 +145,7 @@ public final class StorageInspection {
     return replay.state();
   }
 
-  /** Reads and checks all files of the ID. */
+  /** Reads and verifies all snapshots and segments of a persistence ID, passes their contents to the listener, and returns a summary with any damage. */
   public LogInspectionReport inspect(String persistenceId, Listener listener) throws IOException {
     LogEventReplay replay = new LogEventReplay();
     List<StoredSnapshot> snapshots = new ArrayList<>();

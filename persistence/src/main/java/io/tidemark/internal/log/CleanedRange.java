@@ -11,10 +11,10 @@ import java.nio.ByteBuffer;
  * which the pass treated the log as committed. A log that is truncated below that offset has to be
  * fetched again.
  *
- * <p>Invariant: {@code firstDirty} ≤ {@code end} ≤ {@code highWatermark}.
+ * <p>Invariant: {@code firstDirtyOffset} ≤ {@code endOffset} ≤ {@code highWatermark}.
  *
  * @param start the log's start offset when the pass read it
- * @param end the cleaned batches cover all offsets from {@code start} to this one
+ * @param end the compacted batches cover all offsets from {@code startOffset} to this one
  * @param highWatermark the cleaned high watermark: the pass relied on all records below it
  * @param firstDirty the first offset whose record has not yet been used to remove older records
  *     with the same key
@@ -28,7 +28,7 @@ public record CleanedRange(
     long firstDirty,
     long tombstonesRemovedBelow,
     Tombstones expiring) {
-  public static final CleanedRange NONE = new CleanedRange(0, 0, 0, 0, 0, Tombstones.NONE);
+  public static final CleanedRange NONE = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 0, /* highWatermark= */ 0, /* firstDirtyOffset= */ 0, /* tombstonesRemovedBelow= */ 0, Tombstones.NONE);
 
   static final int BYTES = 7 * Long.BYTES;
 

@@ -29,12 +29,12 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
    * @param at when the scan began; 0 if the time was unknown
    * @param firstDirty the first offset that was not allowed to replace older records
    * @param appendedBytes the total size of all appends when the scan began
-   * @param dirtyBytes the size of the scanned records from {@code firstDirty} on
+   * @param dirtyBytes the size of the scanned records from {@code firstDirtyOffset} on
    * @param withoutSweep the number of scans since the last rewrite
    */
   public record Scan(
       long at, long firstDirty, long appendedBytes, long dirtyBytes, int withoutSweep) {
-    public static final Scan NONE = new Scan(0, 0, 0, 0, 0);
+    public static final Scan NONE = new Scan(/* startedAtMs= */ 0, /* firstDirtyOffset= */ 0, /* appendedBytes= */ 0, /* dirtyBytes= */ 0, /* scansSinceSweep= */ 0);
 
     static final int BYTES = 4 * Long.BYTES + Integer.BYTES;
 
@@ -85,6 +85,7 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
         sweptAt);
   }
 
+  /** Returns the history with the results of a new scan. The backlog is cleared once a completed pass has covered it. */
   CompactionHistory recorded(Scan newScan, ErasureProgress newErasure) {
     boolean hasSeenBacklog = newErasure.completed().endOffset() >= backlog.endOffset();
     return new CompactionHistory(
@@ -93,7 +94,7 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
 
   /**
    * Returns the history after the range was compacted or copied, on the cautious assumption that
-   * application data was removed from it. After its own sweep, a replica records what it really
+   * application data was removed from it. After compacting its own log, a replica records what it really
    * removed, but it may crash before it can do so.
    */
   CompactionHistory rewritten(CleanedRange range, long at) {
@@ -101,6 +102,7 @@ public record CompactionHistory(Scan scan, ErasureProgress erasure, Backlog back
     return new CompactionHistory(Scan.NONE, erasure.with(remains), backlog, at);
   }
 
+  /** Returns the history after the log was truncated, without any progress beyond the new end offset. */
   CompactionHistory truncatedTo(long endOffset) {
     return new CompactionHistory(
         scan.firstDirty() > endOffset ? Scan.NONE : scan,

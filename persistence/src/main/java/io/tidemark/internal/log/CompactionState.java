@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent.BatchesCleaned;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.index.LogLayout;
@@ -9,7 +10,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * The part of a {@link LogState} that locates the log's compacted (cleaned) batches, and tracks the
+ * The part of a {@link LogState} that locates the log's compacted batches, and tracks the
  * compaction pass in progress. It is immutable.
  *
  * <p>Compaction does not rewrite files in place. A pass appends the surviving batches to the local
@@ -25,20 +26,20 @@ import java.util.stream.LongStream;
  * @param running the pass in progress, or null if there is none
  * @param lastEvent sequence number of the last event that compaction wrote. The next append begins
  *     a new index entry, so that reads need not scan the pass's events
- * @param deadBytes size of the cleaned batches that no read needs any more
+ * @param deadBytes size of the compacted batches that no read needs any more
  */
 public record CompactionState(
     LogLayout layout,
     CleanedRange range,
     long began,
     long pass,
-    Running running,
+    @Nullable Running running,
     long lastEvent,
     long deadBytes,
     CompactionHistory history) {
   public static final CompactionState NONE =
       new CompactionState(
-          LogLayout.EMPTY, CleanedRange.NONE, 0, 0, null, 0, 0, CompactionHistory.NONE);
+          LogLayout.EMPTY, CleanedRange.NONE, /* passStartSequenceNr= */ 0, /* passEndSequenceNr= */ 0, /* runningPass= */ null, /* lastEventSequenceNr= */ 0, /* deadBytes= */ 0, CompactionHistory.NONE);
 
   /**
    * A compaction pass in progress.
@@ -63,7 +64,7 @@ public record CompactionState(
     return range.highWatermark();
   }
 
-  /** Size of the cleaned batches. */
+  /** Returns the total size of the compacted batches. */
   public long bytes() {
     return layout.bytes();
   }
@@ -77,18 +78,18 @@ public record CompactionState(
     return running == null ? first : Math.min(first, running.pinned());
   }
 
-  /** Returns whether the cleaned part or the running pass has an event in this inclusive range. */
+  /** Returns whether the compacted part of the log or the running pass needs an event in this inclusive range of sequence numbers. */
   public boolean needsEventIn(long first, long last) {
     return LongStream.of(began, pass, running == null ? 0 : running.began())
             .anyMatch(sequenceNr -> first <= sequenceNr && sequenceNr <= last)
         || layout.index().beginsSpanIn(first, last)
-        || running != null && running.written().index().beginsSpanIn(first, last);
+        || (running != null && running.written().index().beginsSpanIn(first, last));
   }
 
   /**
    * Returns the lowest sequence number, at or after the given one, of an event that the compacted
    * part needs, or {@link Long#MAX_VALUE} if there is none. A repair rebuilds such an event with
-   * {@code LostCleanedEvent}.
+   * {@code LostCompactedEvent}.
    */
   public long firstEventFrom(long sequenceNr) {
     if (began == 0 || sequenceNr > pass) {
@@ -99,7 +100,7 @@ public record CompactionState(
     return sequenceNr <= began ? began : next;
   }
 
-  /** The sequence number of the event with this offset; −1 when the offset is not cleaned. */
+  /** Returns the sequence number of the event that contains the offset, or −1 if the offset is not in the compacted part of the log. */
   public long eventAt(long offset) {
     return offset < end() ? layout.placeOf(offset).from() : -1;
   }
@@ -134,15 +135,18 @@ public record CompactionState(
         : this;
   }
 
+  /** Returns the state after a new pass has started, which abandons any running pass. */
   CompactionState started(Running next) {
     return new CompactionState(
         layout, range, began, pass, next, next.began(), stopped().deadBytes, history);
   }
 
+  /** Returns the state after the running pass, if there is one, was abandoned. No read needs the batches that it has written. */
   CompactionState stopped() {
-    return running == null
-        ? this
-        : new CompactionState(
+    if (running == null) {
+return this;
+}
+return new CompactionState(
             layout,
             range,
             began,
@@ -153,9 +157,11 @@ public record CompactionState(
             history);
   }
 
+  /** Adds an event's batches to the running pass. With the pass's last event, its batches replace the previous compacted part of the log. */
   CompactionState cleaned(BatchesCleaned event, long sequenceNr) {
     int size = event.content().buffer().remaining();
     if (running == null) {
+// The pass was abandoned, for example by a truncation, while this event was queued.
       return new CompactionState(
           layout, range, began, pass, null, sequenceNr, deadBytes + size, history);
     }
@@ -163,7 +169,7 @@ public record CompactionState(
     LogLayout written = running.written();
     if (!batches.isEmpty()) {
       MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.writtenAt());
-      written = written.append(batches.get(0).baseOffset(), sequenceNr, size, maxTimestamp, true);
+      written = written.append(batches.get(0).baseOffset(), sequenceNr, size, maxTimestamp, /* startNewSpan= */ true);
     }
     if (event.completed() == null) {
       Running next = new Running(running.began(), running.pinned(), running.deadBefore(), written);
@@ -180,22 +186,19 @@ public record CompactionState(
         history.rewritten(event.completed(), Math.max(history.sweptAt() + 1, event.writtenAt())));
   }
 
+  /** Returns the state after all of the log's records were removed. If the log now copies another replica's compacted log, the state records how far that replica has compacted. */
   CompactionState restarted(LogRestarted event, long sequenceNr) {
     long copied = event.cleanedHighWatermark();
     CleanedRange empty =
-        new CleanedRange(
-            0, 0, copied, 0, event.tombstonesRemovedBelow(), CleanedRange.Tombstones.NONE);
+        new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 0, copied, /* firstDirtyOffset= */ 0, event.tombstonesRemovedBelow(), CleanedRange.Tombstones.NONE);
     return new CompactionState(
         LogLayout.EMPTY,
-        empty,
-        0,
-        copied == 0 ? 0 : sequenceNr,
-        null,
-        0,
+        empty, /* passStartSequenceNr= */ 0, /* passEndSequenceNr= */ copied == 0 ? 0 : sequenceNr, /* runningPass= */ null, /* lastEventSequenceNr= */ 0,
         stopped().deadBytes + bytes(),
         history.truncatedTo(0).rewritten(empty, 0));
   }
 
+  /** Drops the compacted events that contain only offsets below the log's new start. */
   CompactionState truncateFromStart(long startOffset) {
     if (layout.index().isEmpty()) {
       return this;

@@ -41,6 +41,7 @@ public record ErasureProgress(
    */
   public record Remains(long repliesBelow, boolean hasTombstones) {}
 
+  /** Returns a copy which records that all deletions received before this time have been carried out. */
   public ErasureProgress withSince(long time) {
     return new ErasureProgress(time, firstDirty, completed, pending, remains);
   }
@@ -54,9 +55,10 @@ public record ErasureProgress(
    * that no pass has seen.
    */
   ErasureProgress truncatedTo(long endOffset) {
-    return endOffset >= Math.max(firstDirty, pending.endOffset())
-        ? this
-        : new ErasureProgress(
+    if (endOffset >= Math.max(firstDirty, pending.endOffset())) {
+return this;
+}
+return new ErasureProgress(
             since, Math.min(firstDirty, endOffset), Pass.NONE, Pass.NONE, remains);
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.index.LeaderEpochs;
@@ -20,7 +21,7 @@ public sealed interface LogEvent {
   /**
    * Returns the event with the time of its write, if this kind of event stores a time.
    *
-   * @param wallClockMs ms since the epoch
+   * @param wallClockMs the current time, in ms since the epoch
    */
   default LogEvent at(long wallClockMs) {
     return this;
@@ -47,7 +48,7 @@ public sealed interface LogEvent {
       this(content, highWatermark, UNKNOWN);
     }
 
-    /** The bytes of all batches; read them through {@link ByteBuffer#duplicate()}. */
+    /** Returns the bytes of all batches. The buffer is shared, so read it through {@link ByteBuffer#duplicate()}. */
     public ByteBuffer batches() {
       return content.buffer();
     }
@@ -109,7 +110,7 @@ public sealed interface LogEvent {
    * @param writtenAt time on this replica's clock, ms since the epoch
    * @param completed the result of the pass in its last event; null in all others
    */
-  record BatchesCleaned(ParsedBatches content, long writtenAt, CleanedRange completed)
+  record BatchesCleaned(ParsedBatches content, long writtenAt, @Nullable CleanedRange completed)
       implements CleanerEvent {}
 
   /** The high watermark, recorded while no records are appended. */
@@ -173,7 +174,7 @@ public sealed interface LogEvent {
   }
 
   /**
-   * The vote of a quorum member. It must be durable before the member answers any request (Raft
+   * The vote of a quorum member. It must be durable before the member responds to any request (Raft
    * §5.2, KIP-595).
    *
    * @param epoch the highest epoch that this member has seen
@@ -182,7 +183,7 @@ public sealed interface LogEvent {
    *     voted
    * @param votedDirectory the candidate's directory ID (KIP-853); null when it has not voted
    */
-  record QuorumVote(int epoch, int leaderId, int votedFor, UUID votedDirectory) {
-    public static final QuorumVote NONE = new QuorumVote(0, -1, -1, null);
+  record QuorumVote(int epoch, int leaderId, int votedFor, @Nullable UUID votedDirectory) {
+    public static final QuorumVote NONE = new QuorumVote(/* epoch= */ 0, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null);
   }
 }

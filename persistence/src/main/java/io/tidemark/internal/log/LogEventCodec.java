@@ -48,10 +48,7 @@ public final class LogEventCodec {
   private static final byte CLEANED = 12;
   private static final byte CLEANING_STOPPED = 13;
 
-  /**
-   * Distinct from {@code RESTARTED}, so that an older release cannot mistake a partly copied
-   * compacted log for a complete one.
-   */
+  /** The type of a {@link LogRestarted} event that begins to copy a compacted log. It differs from {@code RESTARTED}, so that an older release cannot mistake a partial copy for a complete log. */
   private static final byte COPY_STARTED = 14;
 
   private static final byte LOCAL_START_ADVANCED = 15;
@@ -67,7 +64,7 @@ public final class LogEventCodec {
 
   private LogEventCodec() {}
 
-  /** Maximum size of the output of {@link #encode}. */
+  /** Returns an upper bound for the number of bytes that {@link #encode} writes for the event. */
   public static int sizeOf(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
       return HEAD + 16 + appended.batches().remaining();
@@ -187,13 +184,14 @@ public final class LogEventCodec {
     out.putLong(event.tombstonesRemovedBelow());
   }
 
+  /** Writes an event's type, followed by its fields with a length prefix. */
   private static <T> void put(
       ByteBuffer out, byte kind, T event, BiConsumer<ByteBuffer, T> fields) {
     ExtensibleFields.write(out.put(kind), event, fields);
   }
 
   /**
-   * The checksum of the bytes that {@link #encode} wrote between the two positions. It combines the
+   * Returns the CRC32C of the bytes that {@link #encode} wrote between the two positions. It combines the
    * checksums of the batches, which were verified before the append.
    */
   public static int checksum(BatchesAppended event, ByteBuffer encoded, int from, int to) {
@@ -214,9 +212,11 @@ public final class LogEventCodec {
   }
 
   /**
-   * @param in read from its position to its limit; batches in the event share its bytes
-   * @throws NewerFormatException when only a later release can read it
-   * @throws IllegalArgumentException when the bytes are not a log event
+   * Decodes an event.
+   *
+   * @param in the encoded event, from the buffer's position to its limit. The event's batches share these bytes
+   * @throws NewerFormatException if only a later release can read the event
+   * @throws IllegalArgumentException if the bytes are not a log event
    */
   public static LogEvent decode(ByteBuffer in) {
     try {
@@ -227,18 +227,17 @@ public final class LogEventCodec {
         return new BatchesCleaned(
             new ParsedBatches(in.slice()), cleaned.writtenAt(), cleaned.completed());
       }
-      return event instanceof BatchesAppended head
-          ? new BatchesAppended(
-              new ParsedBatches(in.slice()), head.highWatermark(), head.appendedAt())
-          : event;
+      if (event instanceof BatchesAppended appended) {
+return new BatchesAppended(new ParsedBatches(in.slice()), appended.highWatermark(), appended.appendedAt());
+}
+return event;
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log event ends too early", e);
     }
   }
 
   /**
-   * Finds the record batches of an encoded event without decoding it. The bytes between the two
-   * positions may be anything.
+   * Finds the record batches of an encoded event without decoding it. It is safe to call this with arbitrary bytes.
    *
    * @return the position of the first batch, or −1 if the bytes are not an event with batches
    */
@@ -258,6 +257,7 @@ public final class LogEventCodec {
     return bytes.get(position + 1) == CLEANED;
   }
 
+  /** Decodes the fields of an event of the given type. The caller adds any record batches, which follow the fields. */
   private static LogEvent read(byte kind, ByteBuffer in) {
     return switch (kind) {
       case APPENDED -> new BatchesAppended(NO_BATCHES, in.getLong(), in.getLong());

@@ -60,7 +60,7 @@ public record LogState(
     localStartOffset = Math.max(startOffset, localStartOffset);
   }
 
-  /** A log that has all its records on the local disk. */
+  /** Creates the state of a log that has all its records on the local disk. */
   public LogState(
       long sequenceNr,
       long startOffset,
@@ -87,29 +87,24 @@ public record LogState(
   }
 
   public static final LogState EMPTY =
-      new LogState(
-          0,
-          0,
-          0,
-          0,
-          0,
+      new LogState(/* sequenceNr= */ 0, /* startOffset= */ 0, /* endOffset= */ 0, /* highWatermark= */ 0, /* appendedBytes= */ 0,
           LeaderEpochs.EMPTY,
           ProducerStates.EMPTY,
           QuorumLogState.NONE,
           LogLayout.EMPTY,
           CompactionState.NONE);
 
-  /** The vote of a quorum member. */
+  /** Returns this node's latest vote in the controller quorum. Only the metadata log has one. */
   public QuorumVote vote() {
     return quorum.vote();
   }
 
-  /** The voters of a quorum at this log's end; empty when unknown. */
+  /** Returns the controller quorum's voters as of this log's end, or an empty list if they are unknown. */
   public List<Voter> voters() {
     return quorum.voterSets().latest();
   }
 
-  /** The snapshot that replaces the records before the log's start. */
+  /** Returns the metadata snapshot that replaces the records before the start of the metadata log. */
   public QuorumLogSnapshot snapshot() {
     return quorum.snapshot();
   }
@@ -156,14 +151,12 @@ public record LogState(
     return endOffset < cleaning.highWatermark();
   }
 
-  /**
-   * Returns whether files may contain removed records that only another compaction pass can erase.
-   */
+  /** Returns whether the journal's files may still contain deleted or truncated records, which only another compaction pass can erase. */
   public boolean hasResidue() {
     return startOffset > cleaning.range().start() || layout.hasDeadBatchesAround(cleaning.began());
   }
 
-  /** Returns whether the log has changed in a way that no erasing pass has dealt with yet. */
+  /** Returns whether deleted or overwritten data may still be on disk, because records were appended or removed since compaction last erased such data. */
   public boolean mayHaveDataToErase() {
     return endOffset > cleaning.history().erasure().firstDirty() || hasResidue();
   }
@@ -172,15 +165,12 @@ public record LogState(
     return startOffset == endOffset;
   }
 
-  /**
-   * The epoch of the last record; for an empty log the latest epoch; −1 when unknown. A follower
-   * sends it as lastFetchedEpoch. Directly after a snapshot, the last record may be one that the
-   * snapshot replaces.
-   */
+  /** Returns the log's latest leader epoch, or −1 if none is known. A follower sends it as {@code lastFetchedEpoch}. Directly after a metadata snapshot, it may be the epoch of a record that the snapshot replaces. */
   public int lastEpoch() {
     return epochs.isEmpty() ? quorum.startEpoch() : epochs.latest();
   }
 
+  /** Returns where a leader epoch ends in this log; see {@link LeaderEpochs#endOffsetFor}. */
   public LeaderEpochs.OffsetsForLeaderEpoch endOffsetFor(int epoch) {
     return epochs.endOffsetFor(epoch, endOffset);
   }
@@ -200,20 +190,21 @@ public record LogState(
     long ofCleaned = retentionBytes < 0 ? -1 : Math.max(0, retentionBytes - layout.bytes());
     long next = cleaned.offsetOf(cleaned.expiredSpans(ofCleaned, oldestTimestamp), cleaning.end());
     int expired = layout.expiredSpans(retentionBytes, oldestTimestamp);
-    if (next == cleaning.end() && expired > 0) {
+    // The compacted part is older, so it must have expired completely before anything else does.
+if (next == cleaning.end() && expired > 0) {
       next = Math.max(next, layout.offsetOf(expired, endOffset));
     }
     return Math.max(startOffset, Math.min(next, limit));
   }
 
-  /** The lowest sequence number of an event that reads or a running pass need. */
+  /** Returns the sequence number of the oldest event that reads or a running compaction pass need. */
   public long firstLiveSequenceNr() {
     long first = layout.index().isEmpty() ? sequenceNr + 1 : layout.index().point(0).sequenceNr();
     return Math.min(first, cleaning.firstLiveSequenceNr());
   }
 
   /**
-   * How many bytes must be appended or deleted before a new snapshot is worth its cost. Snapshots
+   * Returns how many bytes must be appended or deleted before a new snapshot is worth its cost. Snapshots
    * then take less than 1% of the log's size.
    */
   public long bytesWorthASnapshot() {
@@ -223,9 +214,7 @@ public record LogState(
     return Math.max(LogLayout.SMALLEST_SPAN, 100 * (index + aborted));
   }
 
-  /**
-   * Size of the batches in events before {@link #firstLiveSequenceNr}, including deleted events.
-   */
+  /** Returns the total size of the batches that no read needs any more, whether or not their events have been deleted. These are the batches before {@link #firstLiveSequenceNr}. */
   public long deadBytes() {
     CompactionState.Running pass = cleaning.running();
     return pass == null ? layout.firstPosition() + cleaning.deadBytes() : pass.deadBefore();
@@ -237,6 +226,8 @@ public record LogState(
   }
 
   /**
+   * Returns the state that results from applying the log's next event.
+   *
    * @throws IllegalStateException when the event cannot follow this state. That is a bug in the
    *     code that wrote it, and continuing would hide a gap in the log
    */
@@ -265,37 +256,15 @@ public record LogState(
     } else if (event instanceof SnapshotTaken taken) {
       return snapshotTaken(taken, seq);
     } else if (event instanceof SnapshotInstalled installed) {
-      QuorumLogSnapshot snapshot = installed.snapshot();
-      long start = snapshot.endOffset();
-      QuorumLogState part =
-          quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
-      return restart(start, LeaderEpochs.EMPTY.assign(snapshot.epoch(), start), part, seq);
+      return installSnapshot(installed.snapshot(), seq);
     } else if (event instanceof HighWatermarkCheckpointed checkpoint) {
       return with(seq, startOffset, endOffset, clampHw(checkpoint.highWatermark()), epochs);
     } else if (event instanceof LogStartAdvanced advanced) {
       return advanceStart(advanced, seq);
     } else if (event instanceof LogEvent.LocalStartAdvanced advanced) {
-      long local = Math.max(localStartOffset, advanced.localStartOffset());
-      require(local <= endOffset, event);
-      return with(
-              seq,
-              producers.truncateFromStart(local),
-              layout.dropBefore(local, endOffset),
-              cleaning.truncateFromStart(local))
-          .withLocalStart(local);
+      return advanceLocalStart(advanced, seq);
     } else if (event instanceof LogEvent.RemotePartInstalled installed) {
-      long start = installed.startOffset();
-      long end = installed.endOffset();
-      require(start <= end, event);
-      LogState empty = restart(new LogRestarted(start), seq);
-      return empty
-          .with(seq, start, end, end, installed.epochs())
-          .with(
-              seq,
-              installed.producers().with(EarlierProducers.UNKNOWN),
-              empty.layout,
-              empty.cleaning)
-          .withLocalStart(end);
+      return installRemotePart(installed, seq);
     } else if (event instanceof LogEvent.ProducersLearned learned) {
       return with(seq, producers.with(learned.earlier()), layout, cleaning);
     } else if (event instanceof LogEvent.ProducersAged aged) {
@@ -316,6 +285,7 @@ public record LogState(
     return with(sequenceNr, producers.with(earlier), layout, cleaning);
   }
 
+  /** Returns a copy whose records on the local disk begin at the offset. The high watermark is at least that offset, because only committed records are uploaded. */
   LogState withLocalStart(long offset) {
     return new LogState(
         sequenceNr,
@@ -336,9 +306,11 @@ public record LogState(
     return startOffset < localStartOffset;
   }
 
+  /** Adds batches that compaction has written. If they complete the pass, the original batches of the compacted offsets are dropped. */
   private LogState cleaned(LogEvent.BatchesCleaned event, long seq) {
     CompactionState next = cleaning.cleaned(event, seq);
-    if (next.pass() != seq) {
+    boolean completesPass = next.pass() == seq;
+if (!completesPass) {
       return with(seq, producers, layout, next);
     }
     long end = next.end();
@@ -353,13 +325,16 @@ public record LogState(
         next.truncateFromStart(startOffset));
   }
 
+  /** Removes all records, and starts the log again at the event's offset. */
   private LogState restart(LogRestarted event, long seq) {
-    boolean skipsBatches = event.startOffset() > 0 || event.cleanedHighWatermark() > 0;
+    // A log that skips batches cannot know which producers wrote them.
+boolean skipsBatches = event.startOffset() > 0 || event.cleanedHighWatermark() > 0;
     return restart(event.startOffset(), LeaderEpochs.EMPTY, quorum, seq)
         .with(cleaning.restarted(event, seq))
         .with(skipsBatches ? EarlierProducers.UNKNOWN : EarlierProducers.NONE);
   }
 
+  /** Returns a state without records or producers, whose next record gets the given offset. */
   private LogState restart(long start, LeaderEpochs newEpochs, QuorumLogState part, long seq) {
     return new LogState(
         seq,
@@ -374,6 +349,7 @@ public record LogState(
         cleaning);
   }
 
+  /** Stores a new metadata snapshot, and drops the records below the event's start offset. */
   private LogState snapshotTaken(SnapshotTaken event, long seq) {
     QuorumLogSnapshot snapshot = event.snapshot();
     long start = event.startOffset();
@@ -395,6 +371,7 @@ public record LogState(
         localStartOffset);
   }
 
+  /** Appends the event's batches, and updates the log end offset, the high watermark, the leader epochs, the producers and the index. */
   private LogState append(BatchesAppended event, long seq) {
     long start = startOffset;
     long end = endOffset;
@@ -404,7 +381,8 @@ public record LogState(
     List<RecordBatch> batches = event.content().list();
     require(!batches.isEmpty(), event);
     for (RecordBatch batch : batches) {
-      boolean firstOfEmptyLog =
+      // The log start offset can be inside a batch, which a follower still fetches whole.
+boolean firstOfEmptyLog =
           start == end && batch.baseOffset() <= start && start <= batch.lastOffset();
       require(batch.baseOffset() == end || firstOfEmptyLog, event);
       newEpochs = newEpochs.assign(batch.leaderEpoch(), Math.max(start, batch.baseOffset()));
@@ -433,18 +411,18 @@ public record LogState(
         localStartOffset);
   }
 
+  /** Returns the compaction history after an append. It changes only if the log has a deadline for erasing deleted data ({@code max.compaction.lag.ms}). */
   private CompactionHistory historyAfter(BatchesAppended event) {
     CompactionHistory history = cleaning.history();
     boolean hasDeadline = history.erasure().since() > 0;
-    return hasDeadline
-        ? history.appended(
-            event.content().list(),
-            event.appendedAt(),
-            event.highWatermark() > endOffset,
-            !mayHaveDataToErase())
-        : history;
+    if (!hasDeadline) {
+return history;
+}
+boolean isCatchingUp = event.highWatermark() > endOffset;
+return history.appended(event.content().list(), event.appendedAt(), isCatchingUp, !mayHaveDataToErase());
   }
 
+  /** Removes the records from the event's offset on, together with their leader epochs and producer state. Truncating records that compaction has relied on empties the whole log. */
   private LogState truncate(LogTruncated event, long seq) {
     long end = event.endOffset();
     require(localStartOffset <= end && end <= endOffset, event);
@@ -472,6 +450,7 @@ public record LogState(
         localStartOffset);
   }
 
+  /** Raises the log start offset, and drops the epochs and index entries that are no longer needed. */
   private LogState advanceStart(LogStartAdvanced event, long seq) {
     long start = event.startOffset();
     require(startOffset <= start && start <= endOffset, event);
@@ -489,7 +468,30 @@ public record LogState(
         localStartOffset);
   }
 
-  private LogState with(long seq, long start, long end, long hw, LeaderEpochs newEpochs) {
+  /** Drops the local copies of records that are read from the object store from now on. */
+private LogState advanceLocalStart(LogEvent.LocalStartAdvanced event, long seq) {
+long localStart = Math.max(localStartOffset, event.localStartOffset());
+require(localStart <= endOffset, event);
+return with(seq, producers.truncateFromStart(localStart), layout.dropBefore(localStart, endOffset), cleaning.truncateFromStart(localStart)).withLocalStart(localStart);
+}
+
+/** Replaces the whole log with records that exist only in the object store. */
+private LogState installRemotePart(LogEvent.RemotePartInstalled event, long seq) {
+long start = event.startOffset();
+long end = event.endOffset();
+require(start <= end, event);
+LogState empty = restart(new LogRestarted(start), seq);
+return empty.with(seq, start, end, end, event.epochs()).with(seq, event.producers().with(EarlierProducers.UNKNOWN), empty.layout, empty.cleaning).withLocalStart(end);
+}
+
+/** Replaces the whole metadata log with a snapshot from another member of the quorum. */
+private LogState installSnapshot(QuorumLogSnapshot snapshot, long seq) {
+long start = snapshot.endOffset();
+QuorumLogState newQuorum = quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
+return restart(start, LeaderEpochs.EMPTY.assign(snapshot.epoch(), start), newQuorum, seq);
+}
+
+private LogState with(long seq, long start, long end, long hw, LeaderEpochs newEpochs) {
     return new LogState(
         seq,
         start,
@@ -535,10 +537,12 @@ public record LogState(
         localStartOffset);
   }
 
+  /** Limits a high watermark to the range from the local start offset to the log end offset. */
   private long clampHw(long hw) {
     return Math.max(localStartOffset, Math.min(hw, endOffset));
   }
 
+  /** Throws an {@link IllegalStateException} if a precondition of the event does not hold. */
   private void require(boolean holds, LogEvent event) {
     if (!holds) {
       throw new IllegalStateException(
@@ -556,6 +560,7 @@ public record LogState(
     return with(cleaning.with(history));
   }
 
+  /** Returns a copy with the hourly high watermarks that show how long each producer has been idle. */
   LogState withProducerHours(List<Long> hours) {
     return with(sequenceNr, producers.withHours(hours), layout, cleaning);
   }

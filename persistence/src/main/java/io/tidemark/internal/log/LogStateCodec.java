@@ -36,12 +36,15 @@ public final class LogStateCodec {
 
   private LogStateCodec() {}
 
+  /** Returns the oldest format version that can represent the state, so that older releases can read as many snapshots as possible. */
   private static byte versionOf(LogState state) {
-    return state.hasRemotePart()
-        ? VERSION
-        : state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
+    if (state.hasRemotePart()) {
+return VERSION;
+}
+return state.cleaning().equals(CompactionState.NONE) ? NEVER_CLEANED : CLEANED;
   }
 
+  /** Returns an upper bound for the number of bytes that {@link #encode} writes for the state. */
   public static int sizeOf(LogState state) {
     return 1
         + 4
@@ -58,14 +61,17 @@ public final class LogStateCodec {
         + (hasHistory(state) ? CompactionHistory.BYTES : 0);
   }
 
+  /** Returns whether the optional field with the IDs of producers whose batches the log lacks is written. An optional field can be left out only if all later fields are left out too. */
   private static boolean hasEarlierProducers(LogState state) {
     return hasHours(state) || !state.producers().earlier().equals(EarlierProducers.NONE);
   }
 
+  /** Returns whether the optional field with the hourly high watermarks, by which idle producers expire, is written. */
   private static boolean hasHours(LogState state) {
     return hasHistory(state) || !state.producers().hours().isEmpty();
   }
 
+  /** Returns whether the last optional field, the {@link CompactionHistory}, is written. */
   private static boolean hasHistory(LogState state) {
     return !state.cleaning().history().equals(CompactionHistory.NONE);
   }
@@ -175,6 +181,8 @@ public final class LogStateCodec {
   }
 
   /**
+   * Decodes a log's state from the bytes of a snapshot.
+   *
    * @throws NewerFormatException when only a later release can read it
    * @throws IllegalArgumentException when the bytes are not a log state
    */
@@ -214,6 +222,7 @@ public final class LogStateCodec {
     }
   }
 
+  /** Reads the hourly high watermarks by which idle producers expire. Returns an empty list if the snapshot ends before this field. */
   private static List<Long> hours(ByteBuffer in) {
     List<Long> hours = new ArrayList<>();
     for (int left = in.hasRemaining() ? in.getInt() : 0; left > 0; left--) {

@@ -10,9 +10,10 @@ import java.nio.ByteBuffer;
  */
 public interface PayloadChecksum {
   /**
-   * @param event the serialized event
-   * @param bytes contains the event's payload
-   * @return the CRC32C of the payload's bytes
+   * Returns the CRC32C of an event's serialized form.
+   *
+   * @param event the event that was serialized
+   * @param bytes contains the serialized event between the two positions
    */
   int checksum(Object event, ByteBuffer bytes, int from, int to);
 }

@@ -23,6 +23,8 @@ public record VoterSets(List<Entry> entries) {
   static final long BEFORE_THE_LOG = -1;
 
   /**
+   * One version of the voter set.
+   *
    * @param offset offset of the record with this voter set
    */
   record Entry(long offset, List<Voter> voters) {
@@ -35,17 +37,17 @@ public record VoterSets(List<Entry> entries) {
     entries = List.copyOf(entries);
   }
 
-  /** The current voter set; empty when unknown. */
+  /** Returns the current voters, or an empty list if they are unknown. */
   public List<Voter> latest() {
     return entries.isEmpty() ? List.of() : entries.get(entries.size() - 1).voters();
   }
 
-  /** The offset of the latest set's record; −1 when it does not come from a record. */
+  /** Returns the offset of the record with the current voters, or −1 if they do not come from a record. */
   public long latestOffset() {
     return entries.isEmpty() ? BEFORE_THE_LOG : entries.get(entries.size() - 1).offset();
   }
 
-  /** The voter set according to the records below an offset. */
+  /** Returns the voters according to the records below an offset. */
   public List<Voter> below(long offset) {
     return truncateFromEnd(offset).latest();
   }
@@ -54,6 +56,7 @@ public record VoterSets(List<Entry> entries) {
     return new VoterSets(List.of(new Entry(BEFORE_THE_LOG, voters)));
   }
 
+  /** Adds the voter set in a newly appended batch, if the batch contains one. */
   VoterSets append(RecordBatch batch) {
     List<Voter> voters = batch.isControl() ? VotersRecord.read(batch) : List.of();
     if (voters.isEmpty()) {
@@ -64,13 +67,14 @@ public record VoterSets(List<Entry> entries) {
     return new VoterSets(more);
   }
 
+  /** Drops the voter sets whose records are at or above the log's new end offset. */
   VoterSets truncateFromEnd(long endOffset) {
     return latestOffset() < endOffset
         ? this
         : new VoterSets(entries.stream().filter(entry -> entry.offset() < endOffset).toList());
   }
 
-  /** Drops older sets that a truncation cannot restore anymore. */
+  /** Drops the voter sets before the last committed one, because no truncation can restore them. */
   VoterSets committed(long highWatermark) {
     int first = 0;
     while (first + 1 < entries.size() && entries.get(first + 1).offset() < highWatermark) {

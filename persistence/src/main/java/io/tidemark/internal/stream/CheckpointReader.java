@@ -29,7 +29,7 @@ public final class CheckpointReader {
   }
 
   /**
-   * Reads a list from the bulk section. It fails before a malformed list can fill the heap.
+   * Reads a list from the checkpoint's section for large data. It fails once the elements take twice the account's limit, so that a malformed list cannot fill the heap.
    *
    * @param element reads one element, and counts it in the account
    */
@@ -47,6 +47,7 @@ public final class CheckpointReader {
         fields.list(it -> new LeaderEpochs.Entry((int) it.number(), it.number())));
   }
 
+  /** Throws if the checkpoint contains fields or indexes that have not been read. */
   public void requireEnd() {
     if (fields.rest().hasRemaining() || bulk.rest().hasRemaining() || indexes.hasNext()) {
       throw new IllegalArgumentException("there are bytes after the last field");

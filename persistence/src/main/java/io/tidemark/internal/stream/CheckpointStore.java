@@ -8,7 +8,7 @@ import java.util.Optional;
  * report a failure in their result instead of throwing, because the checkpoint is only a cache.
  */
 public interface CheckpointStore {
-  /** Returns empty if there is no checkpoint, or if it cannot be read. */
+  /** Reads the stored checkpoint. Returns empty if there is none, or if it cannot be read. */
   Optional<StateCheckpoint> read();
 
   /** Replaces the checkpoint atomically. Returns false if the older one may still be there. */

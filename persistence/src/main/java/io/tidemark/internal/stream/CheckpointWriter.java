@@ -33,6 +33,7 @@ public final class CheckpointWriter {
     deferred.add(work);
   }
 
+  /** Runs the deferred work and builds the checkpoint. This need not run on the thread that owns the indexes. */
   public StateCheckpoint finish(StateCheckpoint.Origin origin) {
     deferred.forEach(Runnable::run);
     return new StateCheckpoint(origin, fields.toBuffer(), bulk.toBuffer(), indexes);

@@ -42,7 +42,7 @@ public record StateCheckpoint(
    */
   public record Origin(String log, String schema, long offset, int leaderEpoch) {}
 
-  /** Writes the format of docs/internals/storage-format.md. */
+  /** Writes the checkpoint and its checksum in the format that docs/internals/storage-format.md describes. */
   public void write(OutputStream to) throws IOException {
     CheckedOutputStream checked = new CheckedOutputStream(to, new CRC32C());
     DataOutputStream out = new DataOutputStream(checked);
@@ -64,13 +64,16 @@ public record StateCheckpoint(
   }
 
   /**
+   * Reads a checkpoint that {@link #write} has written, and verifies its checksum.
+   *
    * @param bytes the length of the input
-   * @throws IOException also when the checkpoint is damaged, or has another version
+   * @throws IOException if the read fails, or the checkpoint is damaged, is too large for the heap or has another format version
    */
   public static StateCheckpoint read(InputStream from, long bytes) throws IOException {
     return read(from, bytes, Runtime.getRuntime().maxMemory());
   }
 
+  /** Reads a checkpoint, and rejects it if it is too large for a heap of the given size. */
   static StateCheckpoint read(InputStream from, long bytes, long heapBytes) throws IOException {
     CheckedInputStream checked = new CheckedInputStream(from, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
@@ -101,7 +104,7 @@ public record StateCheckpoint(
     return new StateCheckpoint(origin, fields, bulk, indexes);
   }
 
-  /** Reads only the beginning of a checkpoint, and therefore does not verify the checksum. */
+  /** Reads which log and offset a checkpoint was built from. It reads only the checkpoint's beginning, and therefore does not verify the checksum. */
   public static Origin readOrigin(DataInputStream in) throws IOException {
     int version = in.readInt();
     if (version != VERSION) {
@@ -110,6 +113,7 @@ public record StateCheckpoint(
     return new Origin(in.readUTF(), in.readUTF(), in.readLong(), in.readInt());
   }
 
+  /** Reads a length or a number of elements, and throws unless it is between 0 and {@code max}. */
   private static int readCount(DataInputStream in, long max) throws IOException {
     int count = in.readInt();
     if (count < 0 || count > max) {
@@ -118,7 +122,7 @@ public record StateCheckpoint(
     return count;
   }
 
-  /** Reads in chunks, because the JDK allocates direct memory of the size of each read. */
+  /** Reads the given number of bytes. It does so in chunks, because the JDK allocates direct memory of the size of each read. */
   private static ByteBuffer readSection(DataInputStream in, int length) throws IOException {
     byte[] bytes = new byte[length];
     for (long at = 0; at < length; at += CHUNK_BYTES) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.stream;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.KeyHash;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -39,13 +40,15 @@ public final class StreamIndex {
   private KeyHash hash;
 
   /** Computes the group of a key; null if this index does not group its keys. */
-  private ToIntFunction<ByteBuffer> groups;
+  private @Nullable ToIntFunction<ByteBuffer> groups;
 
   private long[] table;
   private int size;
 
   /**
-   * @param salt secret, so that nobody can choose keys that collide
+   * Creates an empty index.
+   *
+   * @param salt a secret for hashing, so that nobody can choose keys that collide
    */
   public StreamIndex(UUID salt) {
     this(salt, new long[LEAST_SLOTS * WORDS], 0);
@@ -91,7 +94,9 @@ public final class StreamIndex {
       grow();
     }
     int at = find(key);
-    size += isFree(at) ? 1 : 0;
+    if (isFree(at)) {
+size++;
+}
     table[at] = hash.first();
     table[at + 1] = secondOf(key);
     long previous = table[at + NUMBER];
@@ -140,7 +145,7 @@ public final class StreamIndex {
     }
   }
 
-  /** Computes each entry's number from its old number and its offset. */
+  /** Replaces each entry's sequence number with the result of a function, which receives the old sequence number and the entry's offset. */
   public void updateNumbers(LongBinaryOperator update) {
     for (int at = 0; at < table.length; at += WORDS) {
       if (!isFree(at)) {
@@ -163,7 +168,7 @@ public final class StreamIndex {
     return (long) size + streams >= slots() * 85L / 100 ? bytes() / 4 : 0;
   }
 
-  /** An independent copy, which another thread can write to a file. */
+  /** Returns an independent copy, which another thread can write to a file. */
   public StreamIndex copy() {
     return new StreamIndex(salt, table.clone(), size);
   }
@@ -216,12 +221,13 @@ public final class StreamIndex {
     return index;
   }
 
+  /** Hashes the key, and returns the position of its slot, or of the free slot in which it belongs. */
   private int find(ByteBuffer key) {
     hash.hash(key);
     return find(hash.first(), secondOf(key));
   }
 
-  /** Returns the second half of the hash, with the group. The key must have just been hashed. */
+  /** Returns the second half of the key's hash, which must have just been computed. In an index that groups its keys, the group's number takes the lower 32 bits. */
   private long secondOf(ByteBuffer key) {
     return groups == null
         ? hash.second()
@@ -258,14 +264,16 @@ public final class StreamIndex {
     return table.length / WORDS;
   }
 
+  /** Returns the position of the slot at which the search for this hash begins. */
   private int home(long first) {
-    return (int) ((first >>> 32) * slots() >>> 32) * WORDS;
+    return (int) (((first >>> 32) * slots()) >>> 32) * WORDS;
   }
 
   private int next(int at) {
     return at + WORDS == table.length ? 0 : at + WORDS;
   }
 
+  /** Returns how far a search moves from one position to another, wrapping around at the table's end. */
   private int distance(int from, int to) {
     return Math.floorMod(to - from, table.length);
   }

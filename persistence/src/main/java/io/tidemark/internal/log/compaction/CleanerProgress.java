@@ -3,7 +3,7 @@ package io.tidemark.internal.log.compaction;
 import io.tidemark.internal.log.LogEvent;
 
 /**
- * The result of one step of log compaction ({@code LogCleaner}), which tells the replica what to do
+ * The result of one step of log compaction ({@code LogCompactor}), which tells the replica what to do
  * next: run another step, decide whether rewriting the log would free enough space, or persist the
  * next compacted batches.
  */

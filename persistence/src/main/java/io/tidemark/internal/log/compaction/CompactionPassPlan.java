@@ -15,7 +15,7 @@ import java.util.UUID;
  *
  * @param end the pass rewrites the offsets below it; not above the last stable offset
  * @param highWatermark an offset below which all records are committed, including the markers of
- *     all transactions before {@code end}
+ *     all transactions before {@code endOffset}
  * @param retained the records that must stay
  * @param salt a new secret for hashing keys, so that producers cannot craft collisions
  * @param lags whether the log has committed records above {@code highWatermark}, because the pass
@@ -44,8 +44,10 @@ public record CompactionPassPlan(
 
   /** Returns whether the batch is a control batch or was aborted, and so supersedes no records. */
   boolean isHidden(RecordBatch batch) {
-    return batch.isControl()
-        || batch.isTransactional()
+    if (batch.isControl()) {
+return true;
+}
+return batch.isTransactional()
             && log
                 .transactions()
                 .aborted()
@@ -54,6 +56,7 @@ public record CompactionPassPlan(
                 .anyMatch(aborted -> aborted.producerId() == batch.producerId());
   }
 
+  /** Returns whether the record is a tombstone whose retention period has passed, and that this pass may remove. */
   boolean isExpired(RecordReader record) {
     return !retained.tombstones()
         && record.offset()
@@ -61,10 +64,7 @@ public record CompactionPassPlan(
         && KeepFromHeader.isTombstone(record);
   }
 
-  /**
-   * The base offsets of the batches and markers from which a replica that copies this log learns
-   * the sequences and epochs of the producers.
-   */
+  /** Returns the base offsets of the batches and transaction markers that the log's producer state refers to. Compaction keeps their headers, because a replica that copies this log learns the producers' sequence numbers and epochs from them. */
   Set<Long> rememberedBatches() {
     Set<Long> offsets = new HashSet<>();
     log.producers()

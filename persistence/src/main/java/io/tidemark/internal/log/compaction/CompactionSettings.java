@@ -1,5 +1,7 @@
 package io.tidemark.internal.log.compaction;
 
+import static java.util.concurrent.TimeUnit.DAYS;
+
 /**
  * The settings of a compacted topic, with the meaning that they have in Kafka.
  *
@@ -13,8 +15,9 @@ package io.tidemark.internal.log.compaction;
 public record CompactionSettings(
     long deleteRetentionMs, double minCleanableDirtyRatio, long minLagMs, long maxLagMs) {
   public static final CompactionSettings DEFAULT =
-      new CompactionSettings(86_400_000, 0.5, 0, Long.MAX_VALUE);
+      new CompactionSettings(/* deleteRetentionMs= */ DAYS.toMillis(1), /* minCleanableDirtyRatio= */ 0.5, /* minLagMs= */ 0, /* maxLagMs= */ Long.MAX_VALUE);
 
+  /** Returns whether the topic limits how long overwritten and deleted values may stay on disk. */
   public boolean hasMaxLag() {
     return maxLagMs != Long.MAX_VALUE;
   }

@@ -18,17 +18,17 @@ public final class KeyHash {
   private long v2;
   private long v3;
 
-  /** The two halves of the last hash. */
-  long first;
-
-  long second;
+  private long first;
+private long second;
 
   public KeyHash(UUID salt) {
     this.salt = salt;
   }
 
   /**
-   * @param key big-endian; its position does not change
+   * Hashes the key's remaining bytes. The result is available from {@link #first()} and {@link #second()} until the next call.
+   *
+   * @param key a big-endian buffer, whose position does not change
    */
   public void hash(ByteBuffer key) {
     v0 = salt.getMostSignificantBits() ^ 0x736f6d6570736575L;
@@ -50,25 +50,30 @@ public final class KeyHash {
     second = squeeze();
   }
 
+  /** Returns the first 64 bits of the last hash. */
   public long first() {
     return first;
   }
 
+  /** Returns the second 64 bits of the last hash. */
   public long second() {
     return second;
   }
 
+  /** Mixes eight bytes of the key into the hash's internal state. */
   private void absorb(long word) {
     v3 ^= word;
     mix(2);
     v0 ^= word;
   }
 
+  /** Runs SipHash's finalization rounds, and returns 64 bits of the hash. */
   private long squeeze() {
     mix(4);
     return v0 ^ v1 ^ v2 ^ v3;
   }
 
+  /** Applies SipHash's round function to the internal state the given number of times. */
   private void mix(int rounds) {
     for (int i = 0; i < rounds; i++) {
       v0 += v1;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.compaction;
 
+
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.record.RecordReader;
 import java.util.List;
@@ -17,14 +18,46 @@ final class KeyLookupBuffer {
 
   /** A record's key hash and position. Instances are reused to avoid allocations. */
   static final class Entry {
-    long first;
-    long second;
-    long offset;
-    long replacesBelow;
-    long number;
-    int bytes;
-    boolean isTombstone;
-    RecordContent content = RecordContent.DATA;
+    private long first;
+private long second;
+private long offset;
+private long replacesBelow;
+private long number;
+private int bytes;
+private boolean isTombstone;
+private RecordContent content = RecordContent.DATA;
+
+/** Notes in the map that this record supersedes older records with its key. Returns false if the key is new and the map is full. */
+boolean addTo(KeyOffsetMap keys) {
+return keys.raise(first, second, replacesBelow);
+}
+
+/** Returns whether, according to the map, a later record with the same key supersedes this one. */
+boolean isReplacedIn(KeyOffsetMap keys) {
+return offset < keys.get(first, second);
+}
+
+long offset() {
+return offset;
+}
+
+/** Returns the index of the record's bit in {@link ReplacedRecords}. */
+long recordIndex() {
+return number;
+}
+
+/** Returns the size of the record's key, value and headers. */
+int bytes() {
+return bytes;
+}
+
+boolean isTombstone() {
+return isTombstone;
+}
+
+RecordContent content() {
+return content;
+}
   }
 
   private final List<Entry> entries = Stream.generate(Entry::new).limit(CAPACITY).toList();
@@ -47,10 +80,10 @@ final class KeyLookupBuffer {
    * @return whether the buffer is now full
    */
   boolean add(RecordReader record, long number, long replacesBelow) {
-    hash.hash(record.key());
+    hash.hash(record.requireKey());
     Entry entry = entries.get(size++);
-    entry.first = hash.first;
-    entry.second = hash.second;
+    entry.first = hash.first();
+    entry.second = hash.second();
     entry.offset = record.offset();
     entry.replacesBelow = replacesBelow;
     entry.number = number;

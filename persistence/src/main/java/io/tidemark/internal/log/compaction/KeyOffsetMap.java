@@ -29,6 +29,8 @@ final class KeyOffsetMap {
   private long prefetched;
 
   /**
+   * Creates an empty map that can grow to {@code maxBytes}.
+   *
    * @param records the highest possible number of keys, which also limits the table's size
    */
   KeyOffsetMap(int maxBytes, long records) {
@@ -44,7 +46,7 @@ final class KeyOffsetMap {
     size = 0;
   }
 
-  /** Raises the offset of a key. Returns false when the key is new and the map is full. */
+  /** Notes that the records of the key with this hash are superseded below the offset, unless a higher offset is already known. Returns false if the key is new and the map is full. */
   boolean raise(long first, long second, long offset) {
     if (offset <= 0) {
       return true;
@@ -63,6 +65,7 @@ final class KeyOffsetMap {
     return true;
   }
 
+  /** Moves all entries to a larger table. Returns false if the table already has its maximum size. */
   private boolean grow() {
     if (capacity == maxCapacity) {
       return false;
@@ -83,16 +86,18 @@ final class KeyOffsetMap {
     return slots[find(first, second) + 2];
   }
 
-  /** Reads the memory where the search for this key begins, without waiting for it. */
+  /** Loads the slots at which the search for this hash begins into the CPU's cache, so that a later lookup need not wait for main memory. */
   void prefetch(long first) {
     int at = home(first);
     prefetched += slots[at] + slots[Math.min(at + CACHE_LINE_LONGS, slots.length - 1)];
   }
 
+  /** Returns the array index of the slot at which the search for this hash begins. */
   private int home(long first) {
     return LONGS * (int) (((first >>> Integer.SIZE) * capacity) >>> Integer.SIZE);
   }
 
+  /** Returns the array index of the slot with this hash, or of the free slot in which it belongs. */
   private int find(long first, long second) {
     int at = home(first);
     while (slots[at + 2] != 0 && (slots[at] != first || slots[at + 1] != second)) {

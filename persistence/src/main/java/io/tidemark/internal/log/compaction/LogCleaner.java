@@ -1,5 +1,7 @@
 package io.tidemark.internal.log.compaction;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Runs one compaction pass over a replica's log. {@link MarkPhase} first finds the records that
  * later ones with the same key supersede, and {@link SweepPhase} then produces new batches without
@@ -16,10 +18,11 @@ public final class LogCleaner {
   private final CleanerSizes sizes;
   private final ReplacedRecords replaced;
 
-  /** Exists only during the mark phase, because its key map takes much memory. */
-  private MarkPhase mark;
+  /** The first phase while it runs, and otherwise null, because its key map takes much memory. */
+  private @Nullable MarkPhase mark;
 
-  private SweepPhase sweep;
+  /** The second phase, or null until the first one is complete. */
+  private @Nullable SweepPhase sweep;
 
   public LogCleaner(CompactionPassPlan plan, CleanerSizes sizes) {
     this.plan = plan;
@@ -35,7 +38,7 @@ public final class LogCleaner {
    * Runs the next step of the pass, which reads from the source at most once.
    *
    * @param source reads the log as it was when the plan was made
-   * @param wallClockMs ms since the epoch
+   * @param wallClockMs the current time, in ms since the epoch
    * @throws RuntimeException when the log is unreadable; the pass cannot continue
    */
   public CleanerProgress step(BatchSource source, long wallClockMs) {

@@ -48,6 +48,7 @@ final class MarkPhase {
 
   private long roundEnd;
   private boolean lastRound;
+  /** Whether a superseded record could not be noted, because the bit set ran out of memory. */
   private boolean partial;
   private long youngTimestamp = Long.MIN_VALUE;
 
@@ -83,6 +84,7 @@ final class MarkPhase {
     beginFilling(plan.firstDirty());
   }
 
+  /** Reads the next batches, and either adds their keys to the map or marks their superseded records. The last step returns {@link CleanerProgress.Marked}. */
   CleanerProgress step(BatchSource source) {
     if (filling) {
       fill(scan.next(source));
@@ -105,12 +107,14 @@ final class MarkPhase {
     return new CleanerProgress.Reading();
   }
 
+  /** Begins to fill the key map with the keys of the records from this offset on. */
   private void beginFilling(long from) {
     filling = true;
     roundStart = from;
     scan = new OffsetRangeScanner(from, plan.end(), sizes.read());
   }
 
+  /** Adds the batches' keys to the map, and switches to marking when the map is full or no keys are left to add. */
   private void fill(List<RecordBatch> batches) {
     for (RecordBatch batch : batches) {
       if (!plan.isHidden(batch) && !fill(batch)) {
@@ -118,7 +122,7 @@ final class MarkPhase {
       }
     }
     if (fillWaiting() && scan.hasEnded()) {
-      beginMarking(plan.end(), true);
+      beginMarking(plan.end(), /* isFinalRound= */ true);
     }
   }
 
@@ -137,7 +141,7 @@ final class MarkPhase {
       }
       if (record.offset() >= plan.retained().fromOffset()) {
         if (fillWaiting()) {
-          beginMarking(record.offset(), true);
+          beginMarking(record.offset(), /* isFinalRound= */ true);
         }
         return false;
       }
@@ -154,14 +158,20 @@ final class MarkPhase {
   private boolean fillWaiting() {
     for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
       // If a record within the minimum compaction lag does not fit, leave it to a later pass.
-      if (!keys.raise(record.first, record.second, record.replacesBelow) && firstYoung < 0) {
-        beginMarking(record.offset, false);
+      if (!record.addTo(keys) && firstYoung < 0) {
+        beginMarking(record.offset(), /* isFinalRound= */ false);
         return false;
       }
     }
     return true;
   }
 
+  /**
+   * Stops filling the key map, and begins to scan the log from its start for superseded records.
+   *
+   * @param end the offset up to which keys were added to the map
+   * @param last whether no keys are left for another filling of the map
+   */
   private void beginMarking(long end, boolean last) {
     filling = false;
     roundEnd = firstYoung < 0 ? end : firstYoung;
@@ -188,11 +198,13 @@ final class MarkPhase {
     return offset -> offset >= unread || kept.contains(offset);
   }
 
+  /** Adds a batch's records to the size statistics, and queues their keys for the lookup that shows whether they are superseded. */
   private void mark(RecordBatch batch) {
     if (plan.lags()
         && batch.hasProducerId()
         && plan.log().producers().epochOf(batch.producerId()) >= 0) {
-      (batch.isControl() ? lastMarkers : lastBatches).put(batch.producerId(), batch.baseOffset());
+      Map<Long, Long> lastOffsets = batch.isControl() ? lastMarkers : lastBatches;
+lastOffsets.put(batch.producerId(), batch.baseOffset());
     }
     boolean hidden = plan.isHidden(batch);
     boolean keptMarker = batch.isControl() && remembered.contains(batch.baseOffset());
@@ -200,7 +212,9 @@ final class MarkPhase {
       int bytes = record.bodyBytes();
       allBytes += bytes;
       if (hidden) {
-        deadBytes += keptMarker ? 0 : bytes;
+        if (!keptMarker) {
+deadBytes += bytes;
+}
         removesData |= !batch.isControl();
       } else if (record.offset() >= roundEnd) {
         dirtyBytes += bytes;
@@ -221,6 +235,7 @@ final class MarkPhase {
     return RecordContent.of(record, plan.retained().isInternal()) == RecordContent.DATA;
   }
 
+  /** Tracks the timestamp of the oldest deletion or overwrite that cannot take effect yet, because it is beyond the offset up to which the log may be compacted. */
   private void noteIfBlocked(RecordReader record) {
     if (record.offset() >= plan.retained().fromOffset()
         && KeepFromHeader.of(record, plan.retained().isInternal()) > 0
@@ -229,21 +244,27 @@ final class MarkPhase {
     }
   }
 
+  /** Looks up the buffered keys in the map, and notes the superseded records in the bit set. */
   private void markWaiting() {
     long repliesBelow = plan.log().cleaning().history().erasure().remains().repliesBelow();
     for (KeyLookupBuffer.Entry record : pendingLookups.take(keys)) {
-      boolean isReplaced = record.offset < keys.get(record.first, record.second);
-      boolean isData = record.content == RecordContent.DATA;
-      removesData |= isReplaced && isData;
-      removesRemains |=
-          isReplaced && record.content == RecordContent.REPLIES && record.offset < repliesBelow;
-      if (isReplaced && replaced.add(record.number)) {
-        deadBytes += record.bytes;
-        dirtyBytes -= record.offset >= roundEnd ? record.bytes : 0;
-      } else {
-        partial |= isReplaced;
-        keepsTombstones |= isData && record.isTombstone && record.offset < roundEnd;
-        tombstoneBytes += record.isTombstone && record.offset < roundEnd ? record.bytes : 0;
+      boolean isReplaced = record.isReplacedIn(keys);
+boolean isData = record.content() == RecordContent.DATA;
+boolean isDirty = record.offset() >= roundEnd;
+removesData |= isReplaced && isData;
+removesRemains |= isReplaced && record.content() == RecordContent.REPLIES && record.offset() < repliesBelow;
+if (isReplaced && replaced.add(record.recordIndex())) {
+deadBytes += record.bytes();
+if (isDirty) {
+dirtyBytes -= record.bytes();
+}
+} else {
+// A superseded record that does not fit into the bit set stays until the next pass.
+partial |= isReplaced;
+if (record.isTombstone() && !isDirty) {
+keepsTombstones |= isData;
+tombstoneBytes += record.bytes();
+}
       }
     }
   }

@@ -24,7 +24,7 @@ final class OffsetRangeScanner {
     return offset >= until;
   }
 
-  /** The next batches; none at the end. */
+  /** Reads the next batches of the range. Returns an empty list at the range's end. */
   List<RecordBatch> next(BatchSource source) {
     if (hasEnded()) {
       return List.of();

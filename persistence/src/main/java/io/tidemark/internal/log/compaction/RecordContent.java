@@ -27,7 +27,7 @@ enum RecordContent {
 
   private static final ByteBuffer SESSION_PREFIX = bytes("\0\0s");
 
-  /** A state machine's ID may have this prefix, too, so only records with an empty value match. */
+  /** The key prefix of the compaction limits of the replicated journal's outboxes. A state machine's ID may have this prefix, too, so only records with an empty value match. */
   private static final ByteBuffer JOURNAL_OUTBOX_PREFIX = bytes("holds/");
 
   private static final List<ByteBuffer> BOOKKEEPING_PREFIXES =
@@ -41,11 +41,15 @@ enum RecordContent {
           .map(RecordContent::bytes)
           .toList();
 
+  /** Classifies the reader's current record by its key. Outside of Tidemark's internal topics, every record is application data. */
   static RecordContent of(RecordReader record, boolean isInternal) {
-    if (!isInternal || !record.hasKey()) {
-      return DATA;
-    }
-    ByteBuffer key = record.key();
+    if (!isInternal) {
+return DATA;
+}
+ByteBuffer key = record.key();
+if (key == null) {
+return DATA;
+}
     if (startsWith(key, SESSION_PREFIX)) {
       return record.hasValue() ? REPLIES : BOOKKEEPING;
     }
@@ -54,12 +58,14 @@ enum RecordContent {
         return BOOKKEEPING;
       }
     }
-    boolean isJournalOutbox =
-        startsWith(key, JOURNAL_OUTBOX_PREFIX)
-            && record.hasValue()
-            && !record.value().hasRemaining();
-    return isJournalOutbox ? BOOKKEEPING : DATA;
-  }
+    boolean isJournalOutbox = startsWith(key, JOURNAL_OUTBOX_PREFIX) && hasEmptyValue(record);
+return isJournalOutbox ? BOOKKEEPING : DATA;
+}
+
+private static boolean hasEmptyValue(RecordReader record) {
+ByteBuffer value = record.value();
+return value != null && !value.hasRemaining();
+}
 
   private static boolean startsWith(ByteBuffer key, ByteBuffer prefix) {
     int mismatch = key.mismatch(prefix);

@@ -21,7 +21,7 @@ final class ReplacedRecords {
     this.pagesLeft = Math.min(maxBytes, PAGES);
   }
 
-  /** Returns false when there is no memory left for this bit. */
+  /** Marks a record as superseded. Returns false if there is no memory left for its bit. */
   boolean add(long number) {
     int page = Math.toIntExact(number / pageBits);
     while (pages.size() <= page) {

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * the records that {@link MarkPhase} found to be superseded, expired tombstones and aborted
  * records, but keeps the batch headers needed to recognize producers' retries.
  *
- * <p>The batches are returned as {@code BatchesCleaned} events for the replica to persist. The log
+ * <p>The batches are returned as {@code BatchesCompacted} events for the replica to persist. The log
  * switches to them only with the last event, so an interrupted sweep loses nothing.
  */
 final class SweepPhase {
@@ -50,6 +50,7 @@ final class SweepPhase {
     this.tombstonesRemovedBelow = plan.log().cleaning().range().tombstonesRemovedBelow();
   }
 
+  /** Reads and compacts the next batches. Returns an event to persist once enough surviving batches have accumulated, or the end of the pass is reached. */
   CleanerProgress step(BatchSource source, long wallClockMs) {
     if (out.finishedBytes() < eventBytes) {
       scan.next(source).forEach(this::sweep);
@@ -65,6 +66,7 @@ final class SweepPhase {
         new LogEvent.BatchesCleaned(batches, wallClockMs, last ? result(wallClockMs) : null));
   }
 
+  /** Copies a batch's surviving records to the output. They are merged with those of other batches, unless the batch's header is needed for its producer's state. */
   private void sweep(RecordBatch batch) {
     if (batch.nextOffset() > plan.end()) {
       throw new IllegalStateException(
@@ -82,6 +84,7 @@ final class SweepPhase {
     recordIndex = first + batch.recordCount();
   }
 
+  /** Returns whether compaction keeps the record, and notes which tombstones are kept or removed. It counts the records, so it must be called once for each, in order. */
   private boolean survives(RecordReader record) {
     if (replaced.contains(recordIndex++) || record.offset() < plan.log().startOffset()) {
       return false;
@@ -95,7 +98,9 @@ final class SweepPhase {
   }
 
   /**
-   * Only one group of tombstones has a running retention period. Later tombstones start theirs when
+   * Returns the result of the completed pass, which its last event stores.
+   *
+   * <p>Only one group of tombstones has a running retention period. Later tombstones start theirs when
    * that group has expired, so that frequent passes cannot postpone expiry forever.
    */
   private CleanedRange result(long wallClockMs) {

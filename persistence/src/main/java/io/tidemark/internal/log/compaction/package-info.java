@@ -1,6 +1,6 @@
 /**
- * Log compaction, also called cleaning as in Kafka: it removes records that a later record with the
- * same key supersedes. Start with {@code LogCleaner}.
+ * Log compaction, the work of Kafka's log cleaner: it removes records that a later record with the
+ * same key supersedes. Start with {@code LogCompactor}.
  *
  * <p>One run over a log is a <em>pass</em>, whose inputs are fixed in a {@code CompactionPassPlan}.
  * {@code MarkPhase} collects the latest offset of each key in a {@code KeyOffsetMap}, and notes the

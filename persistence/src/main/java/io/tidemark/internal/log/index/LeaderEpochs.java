@@ -34,6 +34,8 @@ public final class LeaderEpochs {
   }
 
   /**
+   * Creates the mapping from its entries, oldest epoch first.
+   *
    * @throws IllegalArgumentException when the entries are not strictly increasing
    */
   public static LeaderEpochs of(List<Entry> entries) {
@@ -56,7 +58,7 @@ public final class LeaderEpochs {
     return entries.isEmpty();
   }
 
-  /** The latest known epoch, or −1 when none is known. */
+  /** Returns the latest known epoch, or −1 when none is known. */
   public int latest() {
     return entries.isEmpty() ? -1 : entries.get(entries.size() - 1).epoch();
   }
@@ -107,8 +109,8 @@ public final class LeaderEpochs {
   }
 
   /**
-   * The end of {@code epoch} in this log: the start of the next higher epoch, or the log's end for
-   * the latest epoch. The epoch in the answer is the highest known one that is not above the
+   * Returns the end offset of {@code epoch} in this log: the start of the next higher epoch, or the log's end for
+   * the latest epoch. The epoch in the result is the highest known one that is not above the
    * requested one. It tells the follower where to continue its search (KIP-279).
    */
   public OffsetsForLeaderEpoch endOffsetFor(int epoch, long logEndOffset) {
@@ -123,7 +125,7 @@ public final class LeaderEpochs {
     return new OffsetsForLeaderEpoch(known, entries.get(next).startOffset());
   }
 
-  /** The epoch of the record at {@code offset}, or −1 when it is unknown. */
+  /** Returns the epoch of the record at {@code offset}, or −1 when it is unknown. */
   public int epochAt(long offset) {
     int behind = BinarySearch.first(entries, entry -> entry.startOffset() > offset);
     return behind == 0 ? -1 : entries.get(behind - 1).epoch();

@@ -21,7 +21,7 @@ public record LogLayout(
   public static final long SMALLEST_SPAN = 1 << 20;
 
   /**
-   * Matches the journal's largest files. Space is freed file by file, so smaller spans would not
+   * The maximum size at which a new span begins, which matches the journal's largest files. Space is freed file by file, so smaller spans would not
    * free more of it.
    */
   static final long LARGEST_SPAN = 64 << 20;
@@ -38,9 +38,14 @@ public record LogLayout(
   }
 
   LogLayout append(long baseOffset, long sequenceNr, int bytes, MaxTimestamp records) {
-    return append(baseOffset, sequenceNr, bytes, records, false);
+    return append(baseOffset, sequenceNr, bytes, records, /* startNewSpan= */ false);
   }
 
+  /**
+   * Adds the batches of one event to the last span, or begins a new span with them if that one is full.
+   *
+   * @param newSpan whether to begin a new span in any case
+   */
   public LogLayout append(
       long baseOffset, long sequenceNr, int bytes, MaxTimestamp records, boolean newSpan) {
     boolean due =
@@ -49,15 +54,14 @@ public record LogLayout(
             || endPosition - index.last().position() >= spanBytes()
             // Start a span after a truncation, so that reads need not scan the truncated events.
             || isFirstAfterTruncation(sequenceNr);
-    return due
-        ? new LogLayout(
-            index.add(baseOffset, sequenceNr, endPosition, maxTimestamp),
-            truncations,
-            endPosition + bytes,
-            records)
-        : new LogLayout(index, truncations, endPosition + bytes, maxTimestamp.and(records));
+    if (due) {
+OffsetIndex newIndex = index.add(baseOffset, sequenceNr, endPosition, maxTimestamp);
+return new LogLayout(newIndex, truncations, endPosition + bytes, records);
+}
+return new LogLayout(index, truncations, endPosition + bytes, maxTimestamp.and(records));
   }
 
+  /** Returns whether the event with this sequence number is the first append since the log was truncated. */
   private boolean isFirstAfterTruncation(long sequenceNr) {
     if (truncations.list().isEmpty()) {
       return false;
@@ -66,6 +70,11 @@ public record LogLayout(
     return index.last().sequenceNr() < lastCut && lastCut <= sequenceNr;
   }
 
+  /**
+   * Records a truncation, and drops the spans that begin at or after the log's new end.
+   *
+   * @param sequenceNr the sequence number of the truncation's event
+   */
   public LogLayout truncateFromEnd(long endOffset, long sequenceNr) {
     OffsetIndex kept = index.truncateFromEnd(endOffset);
     TruncationHistory cut = truncations.add(endOffset, sequenceNr);
@@ -79,6 +88,7 @@ public record LogLayout(
         kept.isEmpty() ? MaxTimestamp.OF_NONE : kept.last().maxTimestamp());
   }
 
+  /** Drops the spans before the one that contains the log's new start offset. */
   public LogLayout truncateFromStart(long startOffset) {
     return new LogLayout(
         index.truncateFromStart(startOffset),
@@ -87,11 +97,16 @@ public record LogLayout(
         maxTimestamp);
   }
 
-  /** Like {@link #truncateFromStart}, but also drops the last span if it ends at the offset. */
+  /**
+   * Drops the spans that contain only lower offsets. Unlike {@link #truncateFromStart}, it also drops the last span if that ends at the offset.
+   *
+   * @param endOffset the offset at which the last span ends
+   */
   public LogLayout dropBefore(long offset, long endOffset) {
-    return offset < endOffset
-        ? truncateFromStart(offset)
-        : new LogLayout(
+    if (offset < endOffset) {
+return truncateFromStart(offset);
+}
+return new LogLayout(
             OffsetIndex.EMPTY,
             truncations.truncateFromStart(offset),
             endPosition,
@@ -108,21 +123,22 @@ public record LogLayout(
    * event, because a span begins before the event or the log was truncated after it.
    */
   public boolean hasDeadBatchesAround(long sequenceNr) {
-    return !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr
+    boolean hasOlderSpan = !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr;
+return hasOlderSpan
         || truncations.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
   }
 
-  /** Size of all spans. */
+  /** Returns the total size of the batches in all spans. */
   public long bytes() {
     return endPosition - firstPosition();
   }
 
-  /** The offset at which a span begins; {@code endOffset} after the last one. */
+  /** Returns the first offset of the span with this index, or {@code endOffset} for the index after the last span. */
   public long offsetOf(int span, long endOffset) {
     return span == index.size() ? endOffset : index.point(span).offset();
   }
 
-  /** Drops all batches; positions continue from the old end. */
+  /** Drops all batches, because the event with this sequence number has emptied the log. Byte positions continue from the old end. */
   public LogLayout restart(long sequenceNr) {
     return new LogLayout(
         OffsetIndex.EMPTY,
@@ -131,7 +147,7 @@ public record LogLayout(
         MaxTimestamp.OF_NONE);
   }
 
-  /** Total size of the batches before the first one that is still needed. */
+  /** Returns the byte position of the first span, which is the total size of the batches that were dropped before it. */
   public long firstPosition() {
     return index.isEmpty() ? endPosition : index.point(0).position();
   }
@@ -141,10 +157,10 @@ public record LogLayout(
   }
 
   /**
-   * How many spans at the start can be deleted.
+   * Returns how many of the oldest spans retention can delete, because they exceed either the size limit or the age limit.
    *
-   * @param retentionBytes size of the batches to keep; −1 keeps all
-   * @param oldestTimestamp records with this timestamp or a later one are kept too
+   * @param retentionBytes the size of the newest batches to keep, or −1 for no size limit
+   * @param oldestTimestamp a span expires when all of its records are older than this time, in ms since the epoch
    */
   public int expiredSpans(long retentionBytes, long oldestTimestamp) {
     int expired = 0;
@@ -169,7 +185,7 @@ public record LogLayout(
    * @param bytes approximate size of its batches
    */
   public record EventRange(long from, long until, long bytes) {
-    private static final EventRange NONE = new EventRange(-1, -1, 0);
+    private static final EventRange NONE = new EventRange(/* fromSequenceNr= */ -1, /* untilSequenceNr= */ -1, /* bytes= */ 0);
   }
 
   /**
@@ -179,25 +195,22 @@ public record LogLayout(
     return index.isEmpty() ? EventRange.NONE : placeOf(spanOf(offset));
   }
 
-  /** The number of the span that has an offset. */
+  /** Returns the index of the span that contains the offset, or 0 for an offset before the first span. */
   public int spanOf(long offset) {
     return Math.max(0, index.indexOf(offset));
   }
 
+  /** Returns the range of events in the span with this index. The range of the last span has no upper limit. */
   private EventRange placeOf(int span) {
     OffsetIndex.Point begin = index.point(span);
-    return isLast(span)
-        ? new EventRange(begin.sequenceNr(), Long.MAX_VALUE, endPosition - begin.position())
-        : new EventRange(
-            begin.sequenceNr(),
-            index.point(span + 1).sequenceNr(),
-            index.point(span + 1).position() - begin.position());
+    if (isLast(span)) {
+return new EventRange(begin.sequenceNr(), Long.MAX_VALUE, endPosition - begin.position());
+}
+OffsetIndex.Point end = index.point(span + 1);
+return new EventRange(begin.sequenceNr(), end.sequenceNr(), end.position() - begin.position());
   }
 
-  /**
-   * The offset from which to search for the first record with this timestamp or a later one; {@link
-   * Long#MAX_VALUE} if there is none.
-   */
+  /** Returns the offset from which to search for the first record with this timestamp or a later one, or {@link Long#MAX_VALUE} if there is no such record. */
   public long offsetForTimestamp(long timestamp) {
     int span = index.firstAtOrAfter(timestamp);
     if (span < index.size()) {

@@ -16,6 +16,7 @@ import java.util.List;
 public record MaxTimestamp(long timestamp, long agesFrom) {
   static final MaxTimestamp OF_NONE = new MaxTimestamp(Long.MIN_VALUE, Long.MIN_VALUE);
 
+  /** Returns the newest timestamp of batches that were appended at the given time. */
   public static MaxTimestamp of(List<RecordBatch> batches, long appendedAt) {
     MaxTimestamp maxTimestamp = OF_NONE;
     for (RecordBatch batch : batches) {
@@ -24,13 +25,14 @@ public record MaxTimestamp(long timestamp, long agesFrom) {
     return maxTimestamp;
   }
 
-  /** A negative time means unknown. If both times are unknown, the records never expire. */
+  /** Returns both variants for one batch, from its producer's timestamp and the time of its append. A negative time means unknown. If both times are unknown, the records never expire. */
   private static MaxTimestamp of(long timestamp, long appendedAt) {
     long given = timestamp < 0 ? Long.MAX_VALUE : timestamp;
     long latest = appendedAt < 0 ? Long.MAX_VALUE : appendedAt;
     return new MaxTimestamp(timestamp, Math.min(given, latest));
   }
 
+  /** Returns the newest timestamp of the records of both ranges. */
   MaxTimestamp and(MaxTimestamp other) {
     return new MaxTimestamp(
         Math.max(timestamp, other.timestamp), Math.max(agesFrom, other.agesFrom));

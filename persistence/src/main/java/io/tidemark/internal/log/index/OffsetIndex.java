@@ -75,6 +75,7 @@ public final class OffsetIndex {
     return new OffsetIndex(with(points.plus(point), size(), maxTimestamp));
   }
 
+  /** Sets the newest timestamp of the span at an index, and recomputes that span's running maximum. */
   private static PVector<Point> with(PVector<Point> points, int i, MaxTimestamp maxTimestamp) {
     Point point = points.get(i);
     long before = i == 0 ? Long.MIN_VALUE : points.get(i - 1).maxTimestampSoFar();
@@ -83,6 +84,7 @@ public final class OffsetIndex {
         i, new Point(point.offset(), point.sequenceNr(), point.position(), maxTimestamp, soFar));
   }
 
+  /** Removes the spans that begin at or after the log's new end offset. */
   OffsetIndex truncateFromEnd(long endOffset) {
     PVector<Point> kept = points;
     while (!kept.isEmpty() && kept.get(kept.size() - 1).offset() >= endOffset) {
@@ -112,7 +114,7 @@ public final class OffsetIndex {
     return new OffsetIndex(kept);
   }
 
-  /** The first span that begins after an event; the number of spans when there is none. */
+  /** Returns the index of the first span that begins after the event, or the number of spans if there is none. */
   public int firstAfterEvent(long sequenceNr) {
     return BinarySearch.first(points, point -> point.sequenceNr() > sequenceNr);
   }
@@ -122,15 +124,12 @@ public final class OffsetIndex {
     return firstAfterEvent(firstSequenceNr - 1) < firstAfterEvent(lastSequenceNr);
   }
 
-  /** The span that contains an offset; −1 when the log begins after it. */
+  /** Returns the index of the span that contains the offset, or −1 if the first span begins after it. */
   int indexOf(long offset) {
     return BinarySearch.first(points, point -> point.offset() > offset) - 1;
   }
 
-  /**
-   * The first span with a record of this timestamp or a later one; the number of spans when there
-   * is none.
-   */
+  /** Returns the index of the first span that has a record with this timestamp or a later one, or the number of spans if there is none. */
   int firstAtOrAfter(long timestamp) {
     return BinarySearch.first(points, point -> point.maxTimestampSoFar() >= timestamp);
   }

@@ -31,6 +31,7 @@ public final class TruncationHistory {
     return cuts;
   }
 
+  /** Adds a truncation to the offset. Earlier truncations to the same or a higher offset are dropped, because the new one discards their batches too. */
   TruncationHistory add(long offset, long firstLiveSequenceNr) {
     List<Truncation> kept = new ArrayList<>(cuts);
     kept.removeIf(truncation -> truncation.offset() >= offset);
@@ -38,10 +39,7 @@ public final class TruncationHistory {
     return new TruncationHistory(kept);
   }
 
-  /**
-   * Removes truncations at or below the log's start, because they only affect events that are no
-   * longer served.
-   */
+  /** Removes all but the last of the truncations at or below the log's start, because they only affect events that are no longer read. */
   TruncationHistory truncateFromStart(long startOffset) {
     if (cuts.isEmpty() || cuts.get(0).offset() > startOffset) {
       return this;

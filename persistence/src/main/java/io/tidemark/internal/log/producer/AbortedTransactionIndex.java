@@ -20,6 +20,8 @@ import org.pcollections.TreePVector;
 public final class AbortedTransactionIndex {
 
   /**
+   * One aborted transaction, which reaches from its first offset to its abort marker.
+   *
    * @param openFrom no transaction with a later marker begins before this offset
    */
   public record Entry(long producerId, long firstOffset, long markerOffset, long openFrom) {}
@@ -34,7 +36,9 @@ public final class AbortedTransactionIndex {
   }
 
   /**
-   * @param entries in the order of their markers
+   * Creates an index of the given transactions.
+   *
+   * @param entries the transactions, sorted by the offsets of their abort markers
    */
   public static AbortedTransactionIndex of(List<Entry> entries) {
     AbortedTransactionIndex index = EMPTY;
@@ -48,19 +52,19 @@ public final class AbortedTransactionIndex {
     return chunks;
   }
 
-  /** Unpacks all entries. */
+  /** Decodes and returns all entries, in the order of their abort markers. */
   public List<Entry> entries() {
     return chunks.stream().flatMap(chunk -> chunk.entries().stream()).toList();
   }
 
-  /** An estimate of the packed size that needs no pass over the chunks. */
+  /** Estimates the encoded size of the index, without iterating over it. */
   public long estimatedBytes() {
     return chunks.isEmpty()
         ? 0
         : (long) chunks.size() * chunks.get(chunks.size() / 2).bytes().length;
   }
 
-  /** The aborted transactions that overlap the offsets [{@code from}, {@code until}). */
+  /** Returns the aborted transactions that overlap the offsets [{@code from}, {@code until}). */
   public List<Entry> overlapping(long from, long until) {
     List<Entry> found = new ArrayList<>();
     for (int i = chunkFrom(from); i < chunks.size(); i++) {
@@ -69,6 +73,7 @@ public final class AbortedTransactionIndex {
           found.add(entry);
         }
         if (entry.markerOffset() >= from && entry.openFrom() >= until) {
+// All later transactions begin after the range.
           return found;
         }
       }
@@ -76,6 +81,7 @@ public final class AbortedTransactionIndex {
     return found;
   }
 
+  /** Returns the index with one more transaction, whose marker must follow those of all others. */
   AbortedTransactionIndex plus(Entry entry) {
     int last = chunks.size() - 1;
     return new AbortedTransactionIndex(
@@ -92,6 +98,7 @@ public final class AbortedTransactionIndex {
     return new AbortedTransactionIndex(trimmed(kept, 0, from, until));
   }
 
+  /** Removes the entries whose markers are outside of the offset range from one chunk of entries, and removes the chunk if it becomes empty. */
   private static PVector<Chunk> trimmed(PVector<Chunk> chunks, int index, long from, long until) {
     if (chunks.isEmpty()) {
       return chunks;
@@ -105,7 +112,7 @@ public final class AbortedTransactionIndex {
     return rest == Chunk.EMPTY ? chunks.minus(index) : chunks.with(index, rest);
   }
 
-  /** The first chunk with a marker at this offset or later. */
+  /** Returns the index of the first chunk of entries that has a marker at or after the offset, or the number of chunks if there is none. */
   private int chunkFrom(long offset) {
     return BinarySearch.first(chunks, chunk -> chunk.last().markerOffset() >= offset);
   }
@@ -135,7 +142,7 @@ public final class AbortedTransactionIndex {
   static final class Chunk {
     private static final int FULL_BYTES = 512;
 
-    static final Chunk EMPTY = new Chunk(new byte[0], new Entry(0, 0, 0, 0));
+    static final Chunk EMPTY = new Chunk(new byte[0], new Entry(/* producerId= */ 0, /* firstOffset= */ 0, /* markerOffset= */ 0, /* lastStableOffset= */ 0));
 
     private final byte[] bytes;
     private final Entry last;
@@ -146,6 +153,8 @@ public final class AbortedTransactionIndex {
     }
 
     /**
+     * Creates a chunk from its encoded form.
+     *
      * @param bytes an encoded chunk with at least one entry
      */
     static Chunk of(byte[] bytes) {

@@ -17,7 +17,7 @@ import java.util.Map;
 public final class EpochsAndProducersCodec {
   private EpochsAndProducersCodec() {}
 
-  /** The encoded size, including the transactions that {@link LogTransactionsCodec} writes. */
+  /** Returns the encoded size, including the transactions that {@link LogTransactionsCodec} writes. */
   public static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
     int bytes = 4 + epochs.entries().size() * 12 + 4;
     for (List<Batch> batches : producers.asMap().values()) {

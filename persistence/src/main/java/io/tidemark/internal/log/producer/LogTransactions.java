@@ -53,18 +53,17 @@ public record LogTransactions(
     return !open.isEmpty() && open.containsKey(producerId);
   }
 
+  /** Returns the producer's open transaction, or {@link Open#NONE} if it has none. */
   public Open openOf(long producerId) {
     return open.getOrDefault(producerId, Open.NONE);
   }
 
+  /** Returns the producer's last commit or abort marker, or {@link Marker#NONE} if none is known. */
   public Marker markerOf(long producerId) {
     return markers.isEmpty() ? Marker.NONE : markers.getOrDefault(producerId, Marker.NONE);
   }
 
-  /**
-   * The first offset of the transactions that are open at the high watermark; without any, the high
-   * watermark.
-   */
+  /** Returns the first offset of the oldest transaction that has no marker below the high watermark, but at most the high watermark. */
   public long firstUnstable(long highWatermark) {
     long first = firstOf(open, highWatermark);
     for (int i = recent.size() - 1; i >= 0 && recent.get(i).offset() >= highWatermark; i--) {
@@ -80,6 +79,7 @@ public record LogTransactions(
     return firstOf(open, Long.MAX_VALUE);
   }
 
+  /** Returns the lowest first offset of the given transactions, but at most {@code limit}. */
   private static long firstOf(PMap<Long, Open> open, long limit) {
     long first = limit;
     if (!open.isEmpty()) {
@@ -118,6 +118,7 @@ public record LogTransactions(
         aborted);
   }
 
+  /** Applies a commit or abort marker at the given offset. It closes the producer's transaction, remembers how to undo that, and adds an aborted transaction to the index. */
   private LogTransactions end(
       TransactionMarker marker, long offset, long highWatermark, int maxProducers) {
     long id = marker.producerId();
@@ -125,6 +126,10 @@ public record LogTransactions(
     List<Ended> kept = new ArrayList<>(recent.subList(committed, recent.size()));
     kept.add(new Ended(id, offset, openOf(id), markerOf(id)));
     PMap<Long, Open> stillOpen = open.minus(id);
+AbortedTransactionIndex newAborted = aborted;
+if (!marker.commit() && isOpen(id)) {
+newAborted = aborted.plus(new AbortedTransactionIndex.Entry(id, openOf(id).firstOffset(), offset, firstOf(stillOpen, offset + 1)));
+}
     return new LogTransactions(
         stillOpen,
         withRoomFor(id, maxProducers)
@@ -137,13 +142,10 @@ public record LogTransactions(
                     marker.transaction())),
         List.copyOf(kept),
         committed == 0 ? undoableFrom : recent.get(committed - 1).offset() + 1,
-        marker.commit() || !isOpen(id)
-            ? aborted
-            : aborted.plus(
-                new AbortedTransactionIndex.Entry(
-                    id, openOf(id).firstOffset(), offset, firstOf(stillOpen, offset + 1))));
+        newAborted);
   }
 
+  /** Returns the producers' last markers, after evicting those of idle producers if adding this producer would exceed the limit. */
   private PMap<Long, Marker> withRoomFor(long producerId, int maxProducers) {
     if (markers.size() < maxProducers || markers.containsKey(producerId)) {
       return markers;
@@ -153,6 +155,7 @@ public record LogTransactions(
             markers.keySet().stream().filter(id -> !needs(id)), id -> markerOf(id).offset()));
   }
 
+  /** Undoes the markers at or above the log's new end, which reopens their transactions, and drops the transactions that began there. */
   LogTransactions truncateFromEnd(long endOffset) {
     PMap<Long, Open> reopened = open;
     PMap<Long, Marker> last = markers;
@@ -177,6 +180,7 @@ public record LogTransactions(
         aborted.keep(0, endOffset));
   }
 
+  /** Drops the aborted transactions whose markers are below the log's new start. */
   LogTransactions truncateFromStart(long startOffset) {
     return new LogTransactions(
         open, markers, recent, undoableFrom, aborted.keep(startOffset, Long.MAX_VALUE));

@@ -113,6 +113,7 @@ public final class ProducerStates {
     return new ProducerStates(producers, transactions, others, hours);
   }
 
+  /** Returns the high watermark at the end of each of the last 24 hours that this replica has run, oldest first. */
   public List<Long> hours() {
     return hours;
   }
@@ -133,27 +134,30 @@ public final class ProducerStates {
     return (forgets ? withoutSilentSince(dayAgo) : this).withHours(later);
   }
 
+  /** Forgets the producers that have no batch or marker at or above the offset, unless a transaction still needs them. */
   private ProducerStates withoutSilentSince(long offset) {
     List<Long> silent =
         Stream.concat(producers.keySet().stream(), transactions.markers().keySet().stream())
             .filter(id -> !transactions.needs(id))
             .filter(id -> Math.max(lastOffsetOf(id), transactions.markerOf(id).offset()) < offset)
             .toList();
-    return silent.isEmpty()
-        ? this
-        : new ProducerStates(
+    if (silent.isEmpty()) {
+return this;
+}
+return new ProducerStates(
             producers.minusAll(silent),
             transactions.withoutMarkersOf(silent),
             EarlierProducers.UNKNOWN,
             hours);
   }
 
+  /** Returns the offset of the producer's last record, or −1 for an unknown producer. */
   private long lastOffsetOf(long producerId) {
     List<Batch> known = producers.get(producerId);
     return known == null ? -1 : known.get(known.size() - 1).lastOffset();
   }
 
-  /** All producers that have written below the high watermark, for a replica that lacks batches. */
+  /** Returns the IDs of all producers that have written below the high watermark, or a value that says that they are unknown. The leader sends them to a follower that could not fetch the oldest batches. */
   public EarlierProducers committed(long highWatermark) {
     Set<Long> ids = new HashSet<>(earlier.ids());
     producers.forEach(
@@ -165,19 +169,19 @@ public final class ProducerStates {
     return earlier.areKnown() ? EarlierProducers.of(ids) : earlier;
   }
 
-  /** The producer's highest epoch in a batch or a marker; −1 for an unknown producer. */
+  /** Returns the producer's highest epoch in a batch or a transaction marker, or −1 for an unknown producer. */
   public short epochOf(long producerId) {
     List<Batch> known = producers.get(producerId);
     short written = known == null ? -1 : known.get(known.size() - 1).producerEpoch();
     return (short) Math.max(written, transactions.markerOf(producerId).producerEpoch());
   }
 
-  /** The latest batches by producer ID, oldest first. */
+  /** Returns each producer's latest batches, oldest first, by producer ID. */
   public Map<Long, List<Batch>> asMap() {
     return producers;
   }
 
-  /** Applies the rules of idempotence to the producer's next batch. */
+  /** Checks a batch's producer epoch and sequence numbers, and returns whether the leader must append it, treat it as a duplicate or reject it. A batch of an unknown producer is accepted. */
   public Verdict check(RecordBatch batch) {
     List<Batch> known = batch.hasProducerId() ? producers.get(batch.producerId()) : null;
     short ended = transactions.markerOf(batch.producerId()).producerEpoch();
@@ -206,6 +210,8 @@ public final class ProducerStates {
   }
 
   /**
+   * Returns the state after a batch was appended to the log. A new producer may evict idle ones.
+   *
    * @param baseOffset offset of the batch in the log
    * @param highWatermark records below it can never be truncated
    */
@@ -248,6 +254,7 @@ public final class ProducerStates {
         hours);
   }
 
+  /** Forgets the batches and transaction markers at or above the log's new end offset. */
   public ProducerStates truncateFromEnd(long endOffset) {
     PMap<Long, List<Batch>> kept = producers;
     for (Map.Entry<Long, List<Batch>> producer : producers.entrySet()) {
@@ -266,10 +273,12 @@ public final class ProducerStates {
         hours.stream().map(highWatermark -> Math.min(highWatermark, endOffset)).toList());
   }
 
+  /** Forgets the aborted transactions that end below the log's new start. The producers' sequence numbers are kept, so that retries are still recognized. */
   public ProducerStates truncateFromStart(long startOffset) {
     return with(transactions.truncateFromStart(startOffset));
   }
 
+  /** Returns the IDs of the idle producers to evict when the partition has too many producers. */
   private List<Long> longestSilent() {
     return ProducerIds.toForget(
         producers.keySet().stream().filter(id -> !transactions.needs(id)), this::lastOffsetOf);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.read;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
@@ -33,12 +34,9 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
   final long limit;
   final long from;
   final int maxBytes;
-  int bytes;
-
-  /** The offset of the next batch, and the first event that can contain it. */
-  long nextOffset = -1;
-
-  long nextSequenceNr;
+  private int bytes;
+private long nextOffset = -1;
+private long nextSequenceNr;
 
   private boolean hasRecord;
   private boolean needsSeek;
@@ -55,7 +53,21 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     return maxBytes < LARGE;
   }
 
-  /** Returns the next offset to collect. */
+  int collectedBytes() {
+return bytes;
+}
+
+/** Returns the offset after the last collected batch, or −1 if none has been collected. */
+long nextOffset() {
+return nextOffset;
+}
+
+/** Returns the sequence number of the first event that can contain {@link #nextOffset()}. */
+long nextSequenceNr() {
+return nextSequenceNr;
+}
+
+/** Returns the next offset to collect. */
   long wanted() {
     return Math.max(from, nextOffset);
   }
@@ -88,6 +100,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
       return false;
     }
     if (event instanceof LogEvent.BatchesCleaned) {
+// Jump over the output of a compaction pass, to the appends that follow it.
       needsSeek = log.layout().placeOf(wanted()).from() > sequenceNr;
       return false;
     }
@@ -140,6 +153,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     return hasRecord || bytes >= MAX_WITHOUT_RECORD;
   }
 
+  /** Returns whether batches have been collected that can serve as the result of the read. */
   boolean hasAnswer() {
     return bytes > 0;
   }
@@ -163,7 +177,7 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
 
     @Override
     boolean add(RecordBatch batch, int bytesAfter) {
-      int size = bytes + batch.sizeInBytes();
+      int size = collectedBytes() + batch.sizeInBytes();
       if (size > found.capacity()) {
         int room = size < LARGE ? 2 * size : Math.max(4 * size, ANSWER);
         found = ByteBuffer.allocate(Math.max(size, Math.min(room, maxBytes))).put(found.flip());
@@ -177,9 +191,9 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
      * limits count only a buffer's content and not its capacity.
      */
     ByteBuffer found() {
-      return bytes >= found.capacity() * 2L / 5
+      return collectedBytes() >= found.capacity() * 2L / 5
           ? found.flip()
-          : ByteBuffer.allocate(bytes).put(found.flip()).flip();
+          : ByteBuffer.allocate(collectedBytes()).put(found.flip()).flip();
     }
   }
 
@@ -195,7 +209,8 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     private static final int LEAST_ANSWER = 256 << 10;
 
     private final List<FileRegion> found = new ArrayList<>();
-    private FileRegion event;
+    /** Where the current event is stored, or null if the journal does not report locations. */
+    private @Nullable FileRegion event;
     private int batches;
 
     Regions(LogState log, long from, long limit, int maxBytes) {
@@ -205,19 +220,21 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     @Override
     public boolean entry(long sequenceNr, ByteBuffer payload, FileRegion stored) {
       event = stored;
-      return entry(sequenceNr, payload) && found.size() < SMALL_REGIONS + bytes / LEAST_AVERAGE;
+      return entry(sequenceNr, payload) && found.size() < SMALL_REGIONS + collectedBytes() / LEAST_AVERAGE;
     }
 
     @Override
     boolean add(RecordBatch batch, int bytesAfter) {
-      if (event == null || found.isEmpty() && batch.baseOffset() > from) {
+      boolean missesFirstOffset = found.isEmpty() && batch.baseOffset() > from;
+if (event == null || missesFirstOffset) {
         return false;
       }
       long end = event.position() + event.bytes() - bytesAfter;
       long start = end - batch.sizeInBytes();
       FileRegion last = found.isEmpty() ? null : found.get(found.size() - 1);
       if (last != null && last.file() == event.file() && last.position() + last.bytes() == start) {
-        start = found.remove(found.size() - 1).position();
+        // Extend the previous region, so that adjacent batches take one system call.
+start = found.remove(found.size() - 1).position();
       }
       batches++;
       found.add(new FileRegion(event.file(), start, (int) (end - start)));
@@ -227,11 +244,12 @@ abstract class BatchCollector implements JournalEntrySource.Visitor {
     @Override
     boolean hasAnswer() {
       // Several batches above the size limit may have to be trimmed, which requires a copy.
-      return super.hasAnswer()
-          && (bytes <= maxBytes || batches == 1)
-          && (nextOffset >= limit || mayEnd() && bytes >= Math.min(maxBytes / 2, LEAST_ANSWER));
+boolean needsTrimming = collectedBytes() > maxBytes && batches != 1;
+boolean isLargeEnough = mayEnd() && collectedBytes() >= Math.min(maxBytes / 2, LEAST_ANSWER);
+return super.hasAnswer() && !needsTrimming && (nextOffset() >= limit || isLargeEnough);
     }
 
+    /** Returns the file regions with the batches, or an empty list if the batches should be copied instead. */
     List<FileRegion> found() {
       return hasAnswer() ? List.copyOf(found) : List.of();
     }

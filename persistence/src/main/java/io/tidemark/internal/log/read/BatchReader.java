@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.read;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.FileRegion;
@@ -88,6 +89,7 @@ public final class BatchReader {
     return collector.found();
   }
 
+  /** Passes the events with the requested offsets to the collector, and remembers where the read ended. */
   private void collect(LogState log, long from, long limit, BatchCollector collector)
       throws IOException {
     for (boolean more = from < limit; more; more = collector.continuesElsewhere()) {
@@ -96,12 +98,12 @@ public final class BatchReader {
         source.read(persistenceId, first, collector);
       }
     }
-    if (collector.hasAnswer() && collector.nextOffset > log.cleaning().end()) {
-      ended(collector.nextOffset, collector.nextSequenceNr);
+    if (collector.hasAnswer() && collector.nextOffset() > log.cleaning().end()) {
+      ended(collector.nextOffset(), collector.nextSequenceNr());
     }
   }
 
-  /** The event to start reading from for an offset; −1 when there is none. */
+  /** Returns the sequence number of the event at which a read of the offset begins, or −1 if there is none. */
   private long firstEventFor(LogState log, long offset) throws IOException {
     OffsetSearch search = OffsetSearch.in(log, offset);
     if (search.from() < 0 || search.until() == search.from() + 1) {
@@ -118,7 +120,7 @@ public final class BatchReader {
    * @return null if the log has no such batch
    * @throws IOException when the disk fails or an entry is damaged
    */
-  public RecordBatch batchAt(LogState log, long offset) throws IOException {
+  public @Nullable RecordBatch batchAt(LogState log, long offset) throws IOException {
     OffsetSearch search = OffsetSearch.in(log, offset);
     if (offset < log.localStartOffset() || search.from() < 0) {
       return null;
@@ -142,6 +144,7 @@ public final class BatchReader {
     return sequenceNr <= log.sequenceNr() ? sequenceNr : -1;
   }
 
+  /** Remembers the event at which a read of this offset can begin, and evicts the oldest such entry if there are too many. */
   private synchronized void ended(long nextOffset, long nextSequenceNr) {
     resumePoints.remove(nextOffset);
     resumePoints.put(nextOffset, nextSequenceNr);
@@ -158,15 +161,14 @@ public final class BatchReader {
   public record OffsetAndTimestamp(long offset, long timestamp) {}
 
   /**
-   * Finds the first record with this timestamp or a later one (KIP-79). The index gives the span,
-   * and the search then reads its records. Blocks on the disk.
+   * Finds the first record with this timestamp or a later one (KIP-79). The log's index gives the offset from which the records are scanned. Blocks on the disk.
    *
    * @param timestamp ms since the epoch
    * @param limit only records below this offset count
-   * @return null when there is none
+   * @return the record's offset and timestamp, or null if there is no such record
    * @throws IOException when the disk fails or an entry is damaged
    */
-  public OffsetAndTimestamp find(LogState log, long timestamp, long limit) throws IOException {
+  public @Nullable OffsetAndTimestamp find(LogState log, long timestamp, long limit) throws IOException {
     CompactionState cleaning = log.cleaning();
     long cleanedFrom =
         Math.max(log.localStartOffset(), cleaning.layout().offsetForTimestamp(timestamp));
@@ -178,7 +180,8 @@ public final class BatchReader {
         : search(log, timestamp, Math.max(appendedFrom, cleaning.end()), limit);
   }
 
-  private OffsetAndTimestamp search(LogState log, long timestamp, long from, long limit)
+  /** Scans the offsets [{@code from}, {@code limit}) for the first record with this timestamp or a later one. Returns null if there is none. */
+  private @Nullable OffsetAndTimestamp search(LogState log, long timestamp, long from, long limit)
       throws IOException {
     for (long next = from; next < limit; ) {
       List<RecordBatch> batches = RecordBatches.list(read(log, next, limit, SEARCH_BYTES));
@@ -196,10 +199,8 @@ public final class BatchReader {
     return null;
   }
 
-  /**
-   * The first record in [{@code from}, {@code limit}) with this timestamp or a later one, or null.
-   */
-  public static OffsetAndTimestamp firstIn(
+  /** Returns the batch's first record in [{@code from}, {@code limit}) that has this timestamp or a later one, or null if there is none. */
+  public static @Nullable OffsetAndTimestamp firstIn(
       RecordBatch batch, long timestamp, long from, long limit) {
     if (batch.maxTimestamp() < timestamp) {
       return null;

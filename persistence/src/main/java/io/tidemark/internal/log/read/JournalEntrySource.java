@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.read;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.record.RecordBatch;
 import java.io.IOException;
@@ -13,11 +14,10 @@ import java.nio.ByteBuffer;
 @FunctionalInterface
 public interface JournalEntrySource {
 
-  /**
-   * Receives the bytes of one event, which are valid only during the call. Returns false to stop.
-   */
+  /** Receives the events of a read, in order. */
   @FunctionalInterface
   interface Visitor {
+    /** Receives the bytes of one event, which are valid only during the call. Returns false to stop the read. */
     boolean entry(long sequenceNr, ByteBuffer payload);
 
     /** Returns whether the visitor needs only a few KiB, so that reading ahead would be wasted. */
@@ -52,7 +52,7 @@ public interface JournalEntrySource {
    * @return null if the index does not lead to an intact batch. The caller must then {@link #read}
    *     the events
    */
-  default RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+  default @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search) throws IOException {
     return null;
   }
 }

@@ -18,6 +18,7 @@ import io.tidemark.internal.record.RecordBatch;
  */
 public record OffsetSearch(long offset, long from, long until, TruncationHistory truncations) {
 
+  /** Creates the search for an offset, limited to the events that can contain it according to the log's index. */
   public static OffsetSearch in(LogState log, long offset) {
     if (offset < log.cleaning().end()) {
       long event = log.cleaning().eventAt(offset);

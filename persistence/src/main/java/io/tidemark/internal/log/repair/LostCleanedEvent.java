@@ -1,5 +1,7 @@
 package io.tidemark.internal.log.repair;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogEvent;
@@ -28,7 +30,9 @@ public final class LostCleanedEvent {
   private long fetchedTo;
 
   /**
-   * @param sequenceNr a result of {@link CompactionState#firstEventFrom}
+   * Prepares to rebuild a lost event, by looking up its offsets in the log's index.
+   *
+   * @param sequenceNr the lost event's sequence number, as returned by {@link CompactionState#firstEventFrom}
    */
   public LostCleanedEvent(LogState log, long sequenceNr) {
     LogLayout layout = log.cleaning().layout();
@@ -41,14 +45,14 @@ public final class LostCleanedEvent {
     this.out = new BatchRewriter(fetchedTo, BATCH_BYTES);
   }
 
-  /** The batches to fetch next; null when there are no more. */
-  public MissingRange missing() {
+  /** Returns the offsets to fetch next, which all belong to one leader epoch, or null if all have been fetched. */
+  public @Nullable MissingRange missing() {
     if (fetchedTo >= until) {
       return null;
     }
     int epoch = log.epochs().epochAt(fetchedTo);
     long end = log.epochs().endOffsetFor(epoch, until).endOffset();
-    return new MissingRange(fetchedTo, Math.min(until, end), epoch, true);
+    return new MissingRange(fetchedTo, Math.min(until, end), epoch, /* isCompacted= */ true);
   }
 
   /**
@@ -56,7 +60,7 @@ public final class LostCleanedEvent {
    * replica's compaction is incompatible with this log's.
    */
   public boolean add(ReplacementBatches supplied) {
-    ReplacementBatches.Pass other = supplied.pass();
+    ReplacementBatches.Pass other = requireNonNull(supplied.pass(), "compacted batches come with their supplier's pass");
     CleanedRange own = log.cleaning().range();
     long lacksTombstonesBelow =
         other.tombstonesRemovedBelow() > fetchedTo
@@ -76,7 +80,9 @@ public final class LostCleanedEvent {
       fetchedTo = Math.min(until, batch.nextOffset());
     }
     CleanedRange both = own.including(other.highWatermark(), lacksTombstonesBelow);
-    log = both.equals(own) ? log : log.with(log.cleaning().with(both));
+    if (!both.equals(own)) {
+log = log.with(log.cleaning().with(both));
+}
     return true;
   }
 
@@ -90,11 +96,11 @@ public final class LostCleanedEvent {
   /** Builds the replacement event. Call this only when no batch is {@link #missing}. */
   public LogEvent replacement(long wallClockMs) {
     CompactionState cleaning = log.cleaning();
-    return sequenceNr == cleaning.began()
-        ? new LogEvent.CleaningStarted(false)
-        : new LogEvent.BatchesCleaned(
-            out.take(Integer.MAX_VALUE),
-            wallClockMs,
-            sequenceNr == cleaning.pass() ? cleaning.range() : null);
+    if (sequenceNr == cleaning.began()) {
+return new LogEvent.CleaningStarted(/* erasesWriteAhead= */ false);
+}
+// Only the last event of a pass carries its result.
+CleanedRange completedRange = sequenceNr == cleaning.pass() ? cleaning.range() : null;
+return new LogEvent.BatchesCleaned(out.take(Integer.MAX_VALUE), wallClockMs, completedRange);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.repair;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -60,11 +61,11 @@ public final class LostEvents {
    * @param before the offset after the last untruncated batch before the events; 0 when there is
    *     none
    * @param after the first readable, untruncated batch after the events; null when there is none
-   * @return null when the events belong to a compaction pass, or may have had batches that were
+   * @return the plan, or null if the events cannot be rebuilt, because they belong to a compaction pass, or may have had batches that were
    *     copied from a compacted log
    */
-  public static LostEvents within(
-      LogState log, long first, long last, long before, RecordBatch after) {
+  public static @Nullable LostEvents within(
+      LogState log, long first, long last, long before, @Nullable RecordBatch after) {
     OffsetIndex index = log.layout().index();
     long until = after == null ? log.endOffset() : after.baseOffset();
     int span = index.firstAfterEvent(last);
@@ -86,10 +87,10 @@ public final class LostEvents {
    * Their content has to be inferred from that state and the next readable batch.
    *
    * @param after the first readable batch after the events; null when there is none
-   * @return null when the events may have truncated or compacted the log, or their offsets or
+   * @return the plan, or null if the events cannot be rebuilt, because they may have truncated or compacted the log, or their offsets or
    *     epochs are unknown
    */
-  public static LostEvents following(LogState log, long last, RecordBatch after) {
+  public static @Nullable LostEvents following(LogState log, long last, @Nullable RecordBatch after) {
     boolean isCleaning = log.cleaning().running() != null || log.isHalfCopied();
     if (after == null || after.baseOffset() < log.endOffset() || isCleaning) {
       return null;
@@ -104,15 +105,17 @@ public final class LostEvents {
         OffsetIndex.EMPTY, epoch, first, last, log.endOffset(), after.baseOffset());
   }
 
-  /** The batches of an event that the state does not know to be truncated. */
+  /** Returns the batches that an event appended, except those that the log has truncated since. */
   public static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
-    return event instanceof LogEvent.BatchesAppended appended
-        ? appended.content().list().stream()
+    if (!(event instanceof LogEvent.BatchesAppended appended)) {
+return List.of();
+}
+return appended.content().list().stream()
             .filter(batch -> log.layout().truncations().isLive(batch.baseOffset(), sequenceNr))
-            .toList()
-        : List.of();
+            .toList();
   }
 
+  /** Returns whether a replacement has been built for every lost event. */
   public boolean isReplaced() {
     return next > last;
   }
@@ -135,8 +138,9 @@ public final class LostEvents {
    *
    * @param highWatermark a high watermark that the log had reached before the lost events
    */
-  public LogEvent next(long highWatermark) {
-    int span = index.firstAfterEvent(next);
+  public @Nullable LogEvent next(long highWatermark) {
+    // Spread the offsets up to the next index entry evenly over the lost events before that entry.
+int span = index.firstAfterEvent(next);
     boolean endsEarlier = span < index.size() && index.point(span).sequenceNr() <= last;
     long events = (endsEarlier ? index.point(span).sequenceNr() : last + 1) - next;
     long offsets = (endsEarlier ? Math.min(until, index.point(span).offset()) : until) - placedTo;

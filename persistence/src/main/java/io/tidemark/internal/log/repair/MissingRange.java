@@ -21,7 +21,7 @@ public record MissingRange(long from, long until, int epoch, boolean isCleaned) 
     this(from, until, epoch, false);
   }
 
-  /** Returns whether this is the first batch of the range. */
+  /** Returns whether the batch is intact, has the range's leader epoch and contains its first offset. Unless the range is compacted, the batch must also end within it and have all of its records. */
   public boolean beginsWith(RecordBatch batch) {
     return batch.leaderEpoch() == epoch
         && batch.baseOffset() <= from
@@ -30,16 +30,17 @@ public record MissingRange(long from, long until, int epoch, boolean isCleaned) 
         && batch.checksumMatches();
   }
 
+  /** Returns whether compaction has removed none of the batch's records. */
   private static boolean hasAllRecords(RecordBatch batch) {
     return batch.recordCount() == batch.lastOffsetDelta() + 1;
   }
 
-  /** The rest of the range. */
+  /** Returns the part of the range that follows the batch. */
   public MissingRange after(RecordBatch first) {
     return new MissingRange(first.nextOffset(), until, epoch, isCleaned);
   }
 
-  /** The batches in another replica's answer, up to the first that is damaged or misplaced. */
+  /** Parses another replica's response for this range, and returns its batches up to the first one that is damaged or does not continue the range. */
   public ReplacementBatches batchesIn(ByteBuffer answer) {
     ByteBuffer in = answer.slice();
     boolean hasPass = isCleaned && in.remaining() >= ReplacementBatches.Pass.BYTES;
@@ -48,7 +49,8 @@ public record MissingRange(long from, long until, int epoch, boolean isCleaned) 
     try {
       MissingRange rest = this;
       for (RecordBatch batch : RecordBatches.list(in.slice())) {
-        if (!rest.beginsWith(batch) || !found.isEmpty() && batch.baseOffset() != rest.from) {
+        boolean isContiguous = found.isEmpty() || batch.baseOffset() == rest.from;
+if (!rest.beginsWith(batch) || !isContiguous) {
           break;
         }
         found.add(batch);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.repair;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.CleanedRange;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.RecordBatch;
@@ -13,7 +14,7 @@ import java.util.List;
  * @param pass how far the supplier has compacted its log, which decides whether the batches are
  *     usable; null if the range is not compacted
  */
-public record ReplacementBatches(List<RecordBatch> batches, Pass pass) {
+public record ReplacementBatches(List<RecordBatch> batches, @Nullable Pass pass) {
   public static final ReplacementBatches NONE = new ReplacementBatches(List.of(), null);
 
   /**
@@ -26,6 +27,7 @@ public record ReplacementBatches(List<RecordBatch> batches, Pass pass) {
     /** The encoded size in the supplier's response, where these fields precede the batches. */
     public static final int BYTES = 3 * Long.BYTES + Integer.BYTES;
 
+    /** Describes the last compaction pass of the log that supplies the batches. */
     public static Pass of(LogState log) {
       CleanedRange range = log.cleaning().range();
       return new Pass(

@@ -16,7 +16,7 @@ class KeyOffsetMapTest {
   private static String hashOf(String hex) {
     KeyHash hash = new KeyHash(SALT);
     hash.hash(bytes(hex));
-    return "%016x%016x".formatted(Long.reverseBytes(hash.first), Long.reverseBytes(hash.second));
+    return "%016x%016x".formatted(Long.reverseBytes(hash.first()), Long.reverseBytes(hash.second()));
   }
 
   private static ByteBuffer bytes(String hex) {
@@ -79,12 +79,12 @@ class KeyOffsetMapTest {
   private static boolean raise(KeyOffsetMap keys, ByteBuffer key, long offset) {
     KeyHash hash = new KeyHash(SALT);
     hash.hash(key);
-    return keys.raise(hash.first, hash.second, offset);
+    return keys.raise(hash.first(), hash.second(), offset);
   }
 
   private static long get(KeyOffsetMap keys, ByteBuffer key) {
     KeyHash hash = new KeyHash(SALT);
     hash.hash(key);
-    return keys.get(hash.first, hash.second);
+    return keys.get(hash.first(), hash.second());
   }
 }
