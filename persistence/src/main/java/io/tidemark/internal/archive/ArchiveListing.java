@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectName.Base;
@@ -41,7 +42,7 @@ public record ArchiveListing(List<ObjectName> names) {
         .cover(range);
   }
 
-  /** Selects the range's newest complete base, if there is one, and the uploads that follow it. */
+  /** Selects the objects that hold the range's records: the newest complete base, if there is one, and the uploads that follow it. If the range's oldest objects were deleted on purpose, the result starts after them. */
   public CoveringObjects cover(LogRange range) {
     CoveringObjects found = coverAll(range);
     long start = deletedBelow(range);
@@ -50,9 +51,11 @@ public record ArchiveListing(List<ObjectName> names) {
         : coverAll(new LogRange(start, range.end(), range.epochs()));
   }
 
+  /** Selects the newest complete base and the uploads after it, without regard to deletion markers. */
   private CoveringObjects coverAll(LogRange range) {
     List<ObjectName> objects = new ArrayList<>(newestBase(range));
-    objects.addAll(chain(range, null, objects.isEmpty() ? 0 : objects.get(0).base().end()));
+    Base base = baseOf(objects);
+objects.addAll(chain(range, null, base == null ? 0 : base.end()));
     return new CoveringObjects(range.start(), range.end(), List.copyOf(objects));
   }
 
@@ -79,7 +82,7 @@ public record ArchiveListing(List<ObjectName> names) {
    * Returns the range's objects that end above {@code from} and belong to the base (null for the
    * original uploads). An object is left out if another object contains all of its offsets.
    */
-  private List<ObjectName> chain(LogRange range, Base base, long from) {
+  private List<ObjectName> chain(LogRange range, @Nullable Base base, long from) {
     List<ObjectName> chain = new ArrayList<>();
     List<ObjectName> parts =
         names.stream()
@@ -99,7 +102,7 @@ public record ArchiveListing(List<ObjectName> names) {
     return chain;
   }
 
-  /** The offset below which the objects of the range may have been deleted on purpose. */
+  /** Returns the offset below which the range's objects may have been deleted on purpose, according to the deletion markers that {@link #deleteUnneeded} has left. */
   private long deletedBelow(LogRange range) {
     long below = range.start();
     for (ObjectName mark : names) {
@@ -120,8 +123,8 @@ public record ArchiveListing(List<ObjectName> names) {
    * the old start. Objects of later epochs are therefore kept, and an empty marker object tells the
    * new leader why older objects are missing.
    *
-   * @param oldest the partition in the oldest backup that is kept
-   * @param newest the partition in the newest backup
+   * @param oldest the partition's offsets and epochs in the oldest retained backup
+   * @param newest the partition's offsets and epochs in the newest backup
    */
   public void deleteUnneeded(PartitionFolder folder, LogRange oldest, LogRange newest) {
     long start = Math.min(oldest.start(), newest.start());
@@ -143,18 +146,26 @@ public record ArchiveListing(List<ObjectName> names) {
     unneeded.forEach(folder::delete);
   }
 
-  /** The base that all kept backups can use; null for none. */
-  private Base keptBase(LogRange oldest, LogRange newest) {
-    List<ObjectName> base = newestBase(oldest);
-    // A later leader may have a lower log start than the leader that uploaded the base. The base
-    // then lacks records that the original uploads must still provide.
-    return base.isEmpty()
-            || Math.min(oldest.start(), newest.start()) < base.get(0).first()
-            || !newest.includes(base.get(base.size() - 1))
-            || newest.end() < base.get(0).base().end()
-        ? null
-        : base.get(0).base();
-  }
+  /** Returns the base from which all retained backups, from the oldest to the newest, can be restored, or null if there is none. */
+  private @Nullable Base keptBase(LogRange oldest, LogRange newest) {
+List<ObjectName> parts = newestBase(oldest);
+Base base = baseOf(parts);
+if (base == null) {
+return null;
+}
+// A later leader may have a lower log start than the leader that uploaded the base. The base
+// then lacks records that the original uploads must still provide.
+if (Math.min(oldest.start(), newest.start()) < parts.get(0).first()) {
+return null;
+}
+boolean fitsNewestBackup = newest.includes(parts.get(parts.size() - 1)) && base.end() <= newest.end();
+return fitsNewestBackup ? base : null;
+}
+
+/** Returns the base to which the parts belong, or null if the list is empty. */
+private static @Nullable Base baseOf(List<ObjectName> parts) {
+return parts.isEmpty() ? null : parts.get(0).base();
+}
 
   /**
    * Returns which records no backup needs, by the same rule as {@link #deleteUnneeded}. This is for
@@ -168,8 +179,8 @@ public record ArchiveListing(List<ObjectName> names) {
         oldest.epochs().latest());
   }
 
-  /** An object that {@link ObjectName#replaces} this one; null for none. */
-  public ObjectName replacementOf(ObjectName name, long from) {
+  /** Returns a listed object, such as the result of a merge, that can be read in place of the named object from the given offset on (see {@link ObjectName#replaces}), or null if there is none. */
+  public @Nullable ObjectName replacementOf(ObjectName name, long from) {
     int first = BinarySearch.first(names, it -> it.end() >= name.end());
     return names
         .subList(first, Math.min(names.size(), first + PartitionFolder.NAMES_AT_OFFSET))
@@ -179,7 +190,8 @@ public record ArchiveListing(List<ObjectName> names) {
         .orElse(null);
   }
 
-  private static boolean replaces(Base base, ObjectName name) {
+  /** Returns whether the base makes the object unnecessary, because the object is an upload that ends within the base or is a part of an older base. */
+  private static boolean replaces(@Nullable Base base, ObjectName name) {
     return base != null
         && (name.base() == null
             ? name.end() <= base.end()

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -47,29 +48,20 @@ public record ArchiveProgress(
       PartitionFolder folder,
       LogState log,
       CoveringObjects found,
-      ArchivedObject uploaded,
+      @Nullable ArchivedObject uploaded,
       long wallClockMs) {
     CoveringObjects cover = found;
     List<ObjectName> lost = new ArrayList<>();
     while (true) {
       long offset = cover.firstMissingFrom(Math.max(cover.start(), log.localStartOffset()));
-      ObjectName last = cover.objectAt(offset - 1);
-      try {
-        ProducerStates producers =
-            last == null
-                ? ProducerStates.EMPTY
-                : (uploaded != null && uploaded.name().equals(last)
-                        ? uploaded
-                        : ArchivedObject.open(folder, last))
-                    .producersAt(last.end());
-        long bytes =
-            cover.objects().stream()
-                .filter(name -> name.base() == null)
-                .mapToLong(ObjectName::bytes)
-                .sum();
-        return new ArchiveProgress(
-            cover, offset, producers, List.of(), ProducerStates.EMPTY, bytes, wallClockMs);
-      } catch (ObjectStoreException e) {
+ObjectName last = cover.objectAt(offset - 1);
+if (last == null) {
+return withoutPendingBase(cover, offset, ProducerStates.EMPTY, wallClockMs);
+}
+try {
+ArchivedObject lastObject = uploaded != null && uploaded.name().equals(last) ? uploaded : ArchivedObject.open(folder, last);
+return withoutPendingBase(cover, offset, lastObject.producersAt(last.end()), wallClockMs);
+} catch (ObjectStoreException e) {
         if (!e.isLost()) {
           throw e;
         }
@@ -84,7 +76,14 @@ public record ArchiveProgress(
     }
   }
 
-  ArchiveProgress withBase(List<ObjectName> parts, ProducerStates atTheirEnd) {
+  /** Creates the progress of a log for which no base is being uploaded. */
+private static ArchiveProgress withoutPendingBase(CoveringObjects cover, long offset, ProducerStates producers, long wallClockMs) {
+long bytesAfterBase = cover.objects().stream().filter(name -> name.base() == null).mapToLong(ObjectName::bytes).sum();
+return new ArchiveProgress(cover, offset, producers, List.of(), ProducerStates.EMPTY, bytesAfterBase, wallClockMs);
+}
+
+/** Returns a copy that records the parts of an unfinished base that have been uploaded so far. */
+ArchiveProgress withBase(List<ObjectName> parts, ProducerStates atTheirEnd) {
     return new ArchiveProgress(
         cover, offset, producers, parts, atTheirEnd, bytesAfterBase, wallClockMs);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -21,14 +22,14 @@ import java.util.List;
  */
 public sealed interface ArchiveTask {
 
-  /** The state of the leader's log, whose latest leader epoch is that of this leader. */
+  /** Returns the state of the leader's log, whose latest leader epoch is that of this leader. */
   LogState log();
 
   /**
    * Runs the task, blocking on the disk and on the object store.
    *
-   * @param source reads {@link #log}
-   * @param wallClockMs ms since the epoch
+   * @param source reads the record batches of {@link #log}
+   * @param wallClockMs the current time, in ms since the epoch
    */
   ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs);
 
@@ -38,7 +39,7 @@ public sealed interface ArchiveTask {
    * @param before the earlier progress, from which a partly uploaded base is carried over; null for
    *     the first listing
    */
-  record Listing(LogState log, ArchiveProgress before) implements ArchiveTask {
+  record Listing(LogState log, @Nullable ArchiveProgress before) implements ArchiveTask {
     @Override
     public ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs) {
       ArchiveListing listed = ArchiveListing.list(folder);
@@ -57,19 +58,27 @@ public sealed interface ArchiveTask {
   /**
    * Uploads the next object.
    *
+   * @param before the result of the previous task
+   * @param limit the offset at which the object must end at the latest
    * @param base the full copy of the compacted log whose next part is to be uploaded, or null to
    *     upload the next new records
    */
   record Upload(
-      LogState log, ArchiveProgress before, long limit, ObjectName.Base base, int maxBytes)
+      LogState log, ArchiveProgress before, long limit, ObjectName.@Nullable Base base, int maxBytes)
       implements ArchiveTask {
     @Override
     public ArchiveProgress run(BatchSource source, PartitionFolder folder, long wallClockMs) {
       List<ObjectName> parts = new ArrayList<>(before.baseParts());
       parts.removeIf(it -> base != null && !base.equals(it.base()));
-      long reached =
-          base == null ? before.offset() : parts.isEmpty() ? -1 : parts.get(parts.size() - 1).end();
-      ProducerStates producers = base == null ? before.producers() : before.baseProducers();
+      long reached;
+ProducerStates producers;
+if (base == null) {
+reached = before.offset();
+producers = before.producers();
+} else {
+reached = parts.isEmpty() ? -1 : parts.get(parts.size() - 1).end();
+producers = before.baseProducers();
+}
       ArchivedObject uploaded =
           new ObjectUpload(
                   log,
@@ -84,11 +93,14 @@ public sealed interface ArchiveTask {
             .withBase(parts, before.baseProducers());
       }
       parts.add(uploaded.name());
-      return uploaded.name().end() < base.end()
-          ? before.withBase(parts, uploaded.trailer().state().producers())
-          : with(parts, uploaded, folder, wallClockMs);
+      if (uploaded.name().end() < base.end()) {
+// Readers cannot use a base until its last part has been uploaded.
+return before.withBase(parts, uploaded.trailer().state().producers());
+}
+return with(parts, uploaded, folder, wallClockMs);
     }
 
+    /** Returns the progress that results from adding the newly uploaded objects to the known ones. */
     private ArchiveProgress with(
         List<ObjectName> added, ArchivedObject last, PartitionFolder folder, long wallClockMs) {
       List<ObjectName> names = new ArrayList<>(before.cover().objects());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
@@ -42,6 +43,7 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     return next > start ? next : 0;
   }
 
+  /** Returns whether the objects contain every offset of the range. */
   public boolean isComplete() {
     return firstMissingFrom(start) >= end;
   }
@@ -51,19 +53,19 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     return BinarySearch.first(objects, it -> it.end() > offset);
   }
 
-  /** Returns null if no object has the offset. */
-  public ObjectName objectAt(long offset) {
+  /** Returns the object that contains the offset, or null if there is none. */
+  public @Nullable ObjectName objectAt(long offset) {
     int i = indexOf(offset);
     return i < objects.size() && objects.get(i).first() <= offset ? objects.get(i) : null;
   }
 
   /**
-   * The end of the last object that retention deletes; {@code from} if there is none.
+   * Applies retention by size and by age to the objects, and returns the new log start offset, which is the end of the last expired object.
    *
-   * @param limit only the objects up to this offset count
-   * @param retentionBytes size of the records to keep; −1 keeps all
-   * @param oldestTimestamp records with this timestamp or a later one are kept, in ms since the
-   *     epoch
+   * @param from the current log start offset, which is returned if no object has expired
+   * @param limit only the objects that end at or below this offset are considered
+   * @param retentionBytes the size of the newest records to keep, or −1 for no size limit
+   * @param oldestTimestamp an object expires when all of its records are older than this time, in ms since the epoch
    */
   public long expiredTo(long from, long limit, long retentionBytes, long oldestTimestamp) {
     int first = indexOf(from);
@@ -71,7 +73,8 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
     int kept = retentionBytes < 0 ? first : until;
     for (long bytes = 0; kept > first && bytes < retentionBytes; ) {
       ObjectName object = objects.get(--kept);
-      long own =
+      // Count only the offsets that the previous object lacks, because objects may overlap.
+long own =
           object.end() - Math.max(object.first(), kept == 0 ? 0 : objects.get(kept - 1).end());
       bytes += (long) ((double) object.bytes() * own / (object.end() - object.first()));
     }
@@ -95,22 +98,22 @@ public record CoveringObjects(long start, long end, List<ObjectName> objects) {
   }
 
   /** Returns the compacted copy of the log (base) with which the objects begin, or null. */
-  public ObjectName.Base base() {
+  public ObjectName.@Nullable Base base() {
     return objects.isEmpty() ? null : objects.get(0).base();
   }
 
   /** Returns the end offset of the base, or 0 without one. The records below it are compacted. */
   public long cleanedHighWatermark() {
-    return base() == null ? 0 : base().end();
+    ObjectName.Base base = base();
+return base == null ? 0 : base.end();
   }
 
-  /** Returns the event that prepares an empty log for these objects' batches. May block. */
+  /** Returns the event that a restore writes to an empty log before it appends these objects' batches. If the objects begin with a compacted copy of the log, this blocks on the store to read that copy's metadata. */
   public LogRestarted firstEvent(PartitionFolder folder) {
-    return cleanedHighWatermark() == 0
-        ? new LogRestarted(start)
-        : new LogRestarted(
-            start,
-            cleanedHighWatermark(),
-            ArchivedObject.open(folder, objects.get(0)).trailer().tombstonesRemovedBelow());
+    if (cleanedHighWatermark() == 0) {
+return new LogRestarted(start);
+}
+ArchivedObject firstPart = ArchivedObject.open(folder, objects.get(0));
+return new LogRestarted(start, cleanedHighWatermark(), firstPart.trailer().tombstonesRemovedBelow());
   }
 }

@@ -14,7 +14,7 @@ import io.tidemark.internal.archive.format.ObjectName;
  *     election, a later epoch can have different records at the same offsets
  */
 record ErasableRecords(long start, long baseEnd, int epoch) {
-  static final ErasableRecords NOTHING = new ErasableRecords(0, 0, -1);
+  static final ErasableRecords NOTHING = new ErasableRecords(/* startOffset= */ 0, /* baseEndOffset= */ 0, /* maxEpoch= */ -1);
 
   /** Returns the first offset to keep in the object, or its end offset if all may be erased. */
   long keptFrom(ObjectName name) {

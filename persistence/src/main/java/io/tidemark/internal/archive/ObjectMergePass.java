@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
@@ -24,10 +25,11 @@ public final class ObjectMergePass {
   private final PartitionFolder folder;
   private final ObjectPrefetcher.Threads threads;
   private final ArchiveListing listing;
+  /** For each replacement object that this pass has read back, whether it was intact. */
   private final Map<ObjectName, Boolean> verified = new HashMap<>();
 
   /** The first damage found. It is thrown at the end, so that the other objects are processed. */
-  private ObjectStoreException firstDamage;
+  private @Nullable ObjectStoreException firstDamage;
 
   private boolean hasWritten;
 
@@ -41,13 +43,13 @@ public final class ObjectMergePass {
   /**
    * Runs the pass, blocking on the object store.
    *
-   * @param oldest the partition in the oldest backup that is kept; null erases nothing
-   * @param newest the partition in the newest backup
+   * @param oldest the partition's offsets and epochs in the oldest retained backup, or null if no records may be erased
+   * @param newest the partition's offsets and epochs in the newest backup
    * @return whether new objects were written, whose sources a later pass must delete. That pass
    *     must wait a moment, because a listing that is running now could miss both the new and the
    *     old objects
    */
-  public boolean run(LogRange oldest, LogRange newest, ObjectMergePolicy policy) {
+  public boolean run(@Nullable LogRange oldest, LogRange newest, ObjectMergePolicy policy) {
     ErasableRecords erased =
         oldest == null ? ErasableRecords.NOTHING : listing.erased(oldest, newest);
     List<ObjectName> staying = new ArrayList<>();
@@ -58,7 +60,8 @@ public final class ObjectMergePass {
         continue;
       }
       if (name.first() < Math.min(from, erased.start())) {
-        folder.put(ObjectName.deletedBelow(erased.start(), erased.epoch()), List.of());
+        // Write the marker first, so that the erased records are never mistaken for lost ones.
+folder.put(ObjectName.deletedBelow(erased.start(), erased.epoch()), List.of());
       }
       ObjectName replacement = replacementOf(name, erased);
       if (replacement != null) {
@@ -79,12 +82,13 @@ public final class ObjectMergePass {
     return hasWritten;
   }
 
-  /** Returns a replacement for the object that this pass will not delete in turn; null for none. */
-  private ObjectName replacementOf(ObjectName name, ErasableRecords erased) {
+  /** Returns an object that has all needed records of the named object, and that has not been replaced itself. Returns null if the named object has no replacement. */
+  private @Nullable ObjectName replacementOf(ObjectName name, ErasableRecords erased) {
     ObjectName next = listing.replacementOf(name, erased.keptFrom(name));
     return next == null ? null : Objects.requireNonNullElse(replacementOf(next, erased), next);
   }
 
+  /** Deletes an object, provided that its replacement can be read back intact. */
   private void replace(ObjectName name, ObjectName replacement) {
     if (verified.computeIfAbsent(replacement, this::verify)) {
       folder.delete(name);
@@ -103,6 +107,7 @@ public final class ObjectMergePass {
     return isSound;
   }
 
+  /** Lists the folder again, and returns whether the objects from which the named object was built still cover all of its offsets. */
   private boolean hasSources(ObjectName name) {
     long next = name.first();
     for (ObjectName source : ArchiveListing.list(folder).names()) {
@@ -113,6 +118,7 @@ public final class ObjectMergePass {
     return next == name.end();
   }
 
+  /** Uploads one new object with the sources' records from the given offset on. Writes nothing if a source is missing or damaged. */
   private void rewrite(List<ObjectName> sources, long from) {
     ObjectPrefetcher objects = threads.open(folder, sources);
     ObjectRewrite rewrite = new ObjectRewrite(from);
@@ -122,7 +128,7 @@ public final class ObjectMergePass {
     }
   }
 
-  /** Returns false if the object is missing or damaged. */
+  /** Runs a read of the named object, and returns false if the object is missing or damaged. The first damage is remembered, and thrown at the end of the pass. */
   private boolean tryRead(ObjectName name, Runnable read) {
     try {
       read.run();

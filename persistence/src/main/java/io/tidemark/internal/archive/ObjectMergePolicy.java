@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import static java.util.concurrent.TimeUnit.DAYS;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import java.util.List;
 public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final int MIN_OBJECTS = 8;
   private static final int MAX_OBJECTS = 256;
-  private static final long DAY_MS = 86_400_000;
+  private static final long DAY_MS = DAYS.toMillis(1);
   private static final int OBJECTS_PER_RETENTION = 16;
 
   /** Limits the list of epoch ends in an object's name, which must fit into 255 characters. */
@@ -68,10 +69,8 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
       ObjectRewrite.addEnds(next, ends);
       bytes += next.bytes();
       largest = Math.max(largest, next.bytes());
-      if (bytes > maxBytes
-          || i > 0 && next.first() > objects.get(i - 1).end()
-          || next.uploadedAt() / periodMs != first.uploadedAt() / periodMs
-          || ObjectName.textOf(ends).length() > MAX_ENDS_LENGTH) {
+      boolean followsGap = i > 0 && next.first() > objects.get(i - 1).end();
+if (bytes > maxBytes || followsGap || next.uploadedAt() / periodMs != first.uploadedAt() / periodMs || ObjectName.textOf(ends).length() > MAX_ENDS_LENGTH) {
         break;
       }
       if (i + 1 >= minObjects && 2 * bytes >= minObjects * largest) {

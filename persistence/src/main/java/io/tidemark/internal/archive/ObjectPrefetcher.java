@@ -41,6 +41,7 @@ public final class ObjectPrefetcher {
   private final List<ObjectName> names;
   private final Deque<CompletableFuture<ByteBuffer>> requests = new ArrayDeque<>();
   private int opened;
+  /** The total size of the record batches in the pending downloads. */
   private long batchBytes;
 
   /**
@@ -78,6 +79,7 @@ public final class ObjectPrefetcher {
     }
   }
 
+  /** Returns the byte position from which to download an object: 0 for a small object, and the start of the metadata at its end for a large one. */
   private static int positionIn(ObjectName name) {
     return name.bytes() <= ArchivedObject.RANGE_BYTES ? 0 : name.bytes();
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectName.End;
@@ -44,11 +46,14 @@ public final class ObjectRewrite {
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
   private long maxTimestamp;
   private long uploadedAt;
-  private RemotePartInstalled earliest;
-  private ArchivedObject last;
+  /** The producer state at the lowest offset at which a reader can stop using the new object, or null until the first source has been added. */
+  private @Nullable RemotePartInstalled earliest;
+  private @Nullable ArchivedObject last;
 
   /**
-   * @param from an offset of the first source. Earlier records are left out
+   * Starts a new object that has no records yet.
+   *
+   * @param from the new object's first offset, which must be in the first source object. Earlier records are left out
    */
   ObjectRewrite(long from) {
     this.from = from;
@@ -95,10 +100,7 @@ public final class ObjectRewrite {
     return this;
   }
 
-  /**
-   * Extends the new object's {@link ObjectName#ends} with those of the next source object. The
-   * list's first element never changes.
-   */
+  /** Adds the end offsets of a source object's leader epochs to the list for the new object's name ({@link ObjectName#ends}). The list's first element never changes. */
   static void addEnds(ObjectName source, List<End> ends) {
     for (End each : source.ends()) {
       End known = ends.get(ends.size() - 1);
@@ -125,6 +127,7 @@ public final class ObjectRewrite {
     }
   }
 
+  /** Adds the batches of one downloaded byte range of a source, skipping those that the new object already has. */
   private void addBatches(ArchivedObject source, ByteBuffer range) {
     if (rangeBytes > 0 && rangeBytes + range.remaining() > ArchivedObject.RANGE_BYTES) {
       finishRange();
@@ -133,7 +136,8 @@ public final class ObjectRewrite {
       if (batch.nextOffset() <= next || next >= source.name().end()) {
         continue;
       }
-      if (next > from && batch.baseOffset() != next || batch.nextOffset() > source.name().end()) {
+      boolean isOutOfSequence = next > from && batch.baseOffset() != next;
+if (isOutOfSequence || batch.nextOffset() > source.name().end()) {
         throw new IllegalStateException(
             "the object %s%s does not fit the log at offset %s"
                 .formatted(source.folder().path(), source.name(), next));
@@ -148,6 +152,7 @@ public final class ObjectRewrite {
     }
   }
 
+  /** Appends the collected batches to the object's content, and adds one index entry for them. */
   private void finishRange() {
     ByteBuffer range = RecordBatches.join(batches).slice();
     long latest = batches.stream().mapToLong(RecordBatch::maxTimestamp).reduce(0, Math::max);
@@ -162,6 +167,7 @@ public final class ObjectRewrite {
 
   /** Uploads the new object, blocking on the store. Call it once, after adding the last source. */
   void writeTo(PartitionFolder folder) {
+requireNonNull(last, "a source is added before the object is written");
     finishRange();
     content.add(
         new ObjectTrailer(

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectTrailer;
@@ -18,13 +19,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads record batches from a leader's local log, starting at offset {@code from}, and writes them
+ * Reads record batches from a leader's local log, starting at {@code fromOffset}, and writes them
  * to the object store as one object. It appends an {@link ObjectTrailer} with an index and the
  * producer state, so that the object can be used without the local log.
  *
  * @param limit the offset at which to stop at the latest; not above the last stable offset, so that
  *     the log knows how each transaction of the object ends
- * @param before the state of the idempotent producers at {@code from}
+ * @param before the state of the idempotent producers at {@code fromOffset}
  * @param base null unless the object is a part of a base, that is, of a full copy of a compacted
  *     log
  * @param maxBytes the size at which to stop adding batches. The object may be somewhat larger
@@ -34,13 +35,13 @@ public record ObjectUpload(
     long from,
     long limit,
     ProducerStates before,
-    ObjectName.Base base,
+    ObjectName.@Nullable Base base,
     int maxBytes) {
 
   /**
    * Reads the batches and uploads the object, blocking on the disk and on the store.
    *
-   * @param wallClockMs ms since the epoch
+   * @param wallClockMs the current time, in ms since the epoch
    */
   public ArchivedObject run(BatchSource source, PartitionFolder folder, long wallClockMs) {
     // End an ordinary upload with its leader epoch, so that the epoch in the object's name is
@@ -101,13 +102,13 @@ public record ObjectUpload(
                 log.startOffset(),
                 next,
                 log.epochs().truncateFromEnd(next),
-                producers.truncateFromStart(next)),
-            null);
+                producers.truncateFromStart(next)), /* earliestState= */ null);
     content.add(trailer.encode());
     folder.put(name, content);
-    return new ArchivedObject(folder, name, trailer, null);
+    return new ArchivedObject(folder, name, trailer, /* content= */ null);
   }
 
+  /** Fails the upload if a read did not return the expected batch, because the log has changed since the upload began. */
   private static void require(boolean isNext, long offset) {
     if (!isNext) {
       throw new IllegalStateException("the log has changed at offset " + offset + " meanwhile");

@@ -1,5 +1,7 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
@@ -32,16 +34,17 @@ public final class RangePrefetcher {
   private final Executor executor;
   private final Map<ObjectName, CompletableFuture<ArchivedObject>> trailers = new HashMap<>();
   private final Map<RangeId, CompletableFuture<ByteBuffer>> ranges = new HashMap<>();
-  private ArchivedObject current;
+  /** The object that was read last, or null before the first read. */
+  private @Nullable ArchivedObject current;
 
   /** The account that is charged for prefetched data; null while reading ahead is disabled. */
-  private MemoryAccount memory;
+  private @Nullable MemoryAccount memory;
 
   public RangePrefetcher(ObjectPrefetcher.Threads threads) {
     this.executor = threads.executor();
   }
 
-  /** Allows reading ahead, at the expense of this account. */
+  /** Enables reading ahead, and charges the prefetched bytes to the given account. */
   public void start(MemoryAccount account) {
     memory = account;
   }
@@ -52,9 +55,13 @@ public final class RangePrefetcher {
     memory = null;
   }
 
-  /** Returns the verified batches of the range that contains the offset. Blocks. */
+  /**
+   * Returns the record batches of the byte range that contains the offset, after verifying their checksum. Blocks until they are downloaded.
+   *
+   * @param offset an offset that one of the objects contains
+   */
   public ByteBuffer read(PartitionFolder folder, CoveringObjects cover, long offset) {
-    ObjectName name = cover.objectAt(offset);
+    ObjectName name = requireNonNull(cover.objectAt(offset), "the caller has found an object with the offset");
     try {
       if (current == null || !current.name().equals(name)) {
         CompletableFuture<ArchivedObject> trailer = trailers.remove(name);
@@ -63,19 +70,21 @@ public final class RangePrefetcher {
       int index = current.rangeOf(offset);
       CompletableFuture<ByteBuffer> range = ranges.remove(idOf(current, index));
       if (memory != null) {
-        readAhead(folder, cover, offset);
+        readAhead(folder, cover, offset, current, memory);
       }
       return range == null ? current.read(index) : range.join();
     } catch (RuntimeException e) {
       // The other requests have probably failed too, and must not fail the retry.
       discardAllBut(List.of(), List.of());
-      throw e instanceof CompletionException && e.getCause() instanceof RuntimeException cause
-          ? cause
-          : e;
+      if (e instanceof CompletionException && e.getCause() instanceof RuntimeException cause) {
+throw cause;
+}
+throw e;
     }
   }
 
-  private void readAhead(PartitionFolder folder, CoveringObjects cover, long offset) {
+  /** Starts downloading the byte ranges after the offset and the indexes of the next large objects, as far as the memory budget allows, and cancels all other downloads. */
+private void readAhead(PartitionFolder folder, CoveringObjects cover, long offset, ArchivedObject current, MemoryAccount memory) {
     List<ObjectName> following =
         cover.objects().subList(cover.indexOf(offset) + 1, cover.objects().size()).stream()
             .filter(name -> name.bytes() > ArchivedObject.RANGE_BYTES)
@@ -94,19 +103,20 @@ public final class RangePrefetcher {
     }
     discardAllBut(following, wanted.keySet());
     for (ObjectName name : following) {
-      if (!trailers.containsKey(name) && reserve(current.trailer().heapBytes())) {
+      if (!trailers.containsKey(name) && reserve(memory, current.trailer().heapBytes())) {
         trailers.put(
             name, CompletableFuture.supplyAsync(() -> ArchivedObject.open(folder, name), executor));
       }
     }
     wanted.forEach(
         (id, object) -> {
-          if (!ranges.containsKey(id) && reserve(id.bytes())) {
+          if (!ranges.containsKey(id) && reserve(memory, id.bytes())) {
             ranges.put(id, CompletableFuture.supplyAsync(() -> object.read(id.index()), executor));
           }
         });
   }
 
+  /** Adds an object's byte ranges, from the given index on, to those that should be prefetched, until there are enough. */
   private static void addRanges(
       Map<RangeId, ArchivedObject> wanted,
       ArchivedObject object,
@@ -122,18 +132,23 @@ public final class RangePrefetcher {
     return new RangeId(object.name(), index, object.trailer().ranges().get(index).bytes());
   }
 
-  private static ArchivedObject resultOf(CompletableFuture<ArchivedObject> trailer) {
+  /** Returns the opened object if its index has been downloaded successfully, and otherwise null. */
+private static @Nullable ArchivedObject resultOf(@Nullable CompletableFuture<ArchivedObject> trailer) {
     return trailer == null || !trailer.isDone() || trailer.isCompletedExceptionally()
         ? null
         : trailer.join();
   }
 
-  private boolean reserve(long bytes) {
-    boolean hasRoom = memory.hasRoom(bytes);
-    memory.add(hasRoom ? bytes : 0);
-    return hasRoom;
+  /** Charges the bytes to the account if it has room for them, and returns whether it had. */
+private static boolean reserve(MemoryAccount memory, long bytes) {
+    if (!memory.hasRoom(bytes)) {
+return false;
+}
+memory.add(bytes);
+return true;
   }
 
+  /** Discards all prefetched indexes and byte ranges except the given ones, and releases their memory. */
   private void discardAllBut(Collection<ObjectName> keptTrailers, Collection<RangeId> keptRanges) {
     cancelAllBut(trailers, keptTrailers);
     cancelAllBut(ranges, keptRanges);
@@ -145,12 +160,14 @@ public final class RangePrefetcher {
     }
   }
 
-  /** Cancels all other downloads. A download that is still waiting for a thread never starts. */
+  /** Cancels and removes all downloads except those with the given keys. A download that is still waiting for a thread never starts. */
   private static <K, V> void cancelAllBut(
       Map<K, CompletableFuture<V>> requests, Collection<K> kept) {
-    for (K key : List.copyOf(requests.keySet())) {
-      if (!kept.contains(key)) {
-        requests.remove(key).cancel(false);
+    for (var entries = requests.entrySet().iterator(); entries.hasNext(); ) {
+Map.Entry<K, CompletableFuture<V>> entry = entries.next();
+if (!kept.contains(entry.getKey())) {
+entry.getValue().cancel(false);
+entries.remove();
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -34,6 +35,8 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
   private static final int ATTEMPTS = 3;
 
   /**
+   * The record batches that a read has fetched from the object store.
+   *
    * @param aborted includes all aborted transactions that overlap the batches
    */
   public record Read(ByteBuffer batches, AbortedTransactionIndex aborted) {}
@@ -47,10 +50,11 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
     return cover(log, objects -> has(objects, from, log))
         .thenCompose(
             cover -> {
-              if (!has(cover, from, log)) {
+              ObjectName name = findObject(cover, from, log);
+if (name == null) {
                 throw folder.lacks(from);
               }
-              return open(cover.objectAt(from))
+              return open(name)
                   .thenCompose(
                       object -> {
                         int index = object.rangeOf(from);
@@ -82,20 +86,25 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
               cache.forget(folder);
               Throwable cause =
                   failure instanceof CompletionException ? failure.getCause() : failure;
-              return attempts > 1
-                      && cause instanceof ObjectStoreException storeFailure
-                      && storeFailure.isLost()
-                  ? retried(attempts - 1, read)
-                  : CompletableFuture.failedFuture(failure);
+              boolean isMissingOrDamaged = cause instanceof ObjectStoreException storeFailure && storeFailure.isLost();
+if (isMissingOrDamaged && attempts > 1) {
+return retried(attempts - 1, read);
+}
+return CompletableFuture.failedFuture(failure);
             });
   }
 
   private static boolean has(CoveringObjects cover, long offset, LogState log) {
-    ObjectName name = cover.objectAt(offset);
-    return name != null && LogRange.of(log, log.endOffset()).includes(name);
+return findObject(cover, offset, log) != null;
+}
+
+/** Returns the object that holds the log's record at the offset, or null if there is none. The leader epoch is checked again, because the listing may have been cached before an unclean election. */
+private static @Nullable ObjectName findObject(CoveringObjects cover, long offset, LogState log) {
+ObjectName name = cover.objectAt(offset);
+return name != null && LogRange.of(log, log.endOffset()).includes(name) ? name : null;
   }
 
-  /** Lists the folder again unless the known objects suffice. */
+  /** Returns the log's objects from the cached listing if they satisfy the predicate, and otherwise from a new listing. */
   private CompletableFuture<CoveringObjects> cover(
       LogState log, Predicate<CoveringObjects> suffices) {
     return listed(log)
@@ -122,6 +131,7 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
                     : CompletableFuture.completedFuture(objects));
   }
 
+  /** Returns the log's objects from the cache, or lists the folder if they are not cached. */
   private CompletableFuture<CoveringObjects> listed(LogState log) {
     return cache.get(
         folder,
@@ -136,11 +146,13 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
         object -> object.trailer().heapBytes());
   }
 
+  /** Returns the batches of one entry of the object's index, from the cache or by downloading them. */
   private CompletableFuture<ByteBuffer> range(ArchivedObject object, int index) {
     return cache.get(
         List.of(folder, object.name(), index), () -> object.read(index), ByteBuffer::remaining);
   }
 
+  /** Starts loading the given number of byte ranges into the cache, and continues in the next object if this one has too few. */
   @SuppressWarnings("FutureReturnValueIgnored") // A failed prefetch is repeated on demand.
   private void readAhead(CoveringObjects cover, ArchivedObject object, int first, int ranges) {
     int until = Math.min(first + ranges, object.ranges());
@@ -173,11 +185,8 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
     return ByteBuffer.allocate(end - begin).put(range.slice(begin, end - begin)).flip();
   }
 
-  /**
-   * Finds the first record below the local start and below {@code limit} with this timestamp or a
-   * later one; null when there is none.
-   */
-  public CompletableFuture<BatchReader.OffsetAndTimestamp> find(
+  /** Finds the first record with this timestamp or a later one, among the records below {@code limit} that exist only in the object store. The future completes with null if there is no such record. */
+  public CompletableFuture<BatchReader.@Nullable OffsetAndTimestamp> find(
       LogState log, long timestamp, long limit) {
     long until = Math.min(limit, log.localStartOffset());
     var key = List.of(folder, timestamp, log.startOffset(), until, log.epochs().epochAt(until - 1));
@@ -195,7 +204,8 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
                             key, () -> search(cover, timestamp, log.startOffset(), until))));
   }
 
-  private BatchReader.OffsetAndTimestamp search(
+  /** Searches the offsets [{@code from}, {@code until}) for the first record with this timestamp or a later one, and returns null if there is none. It blocks on the store, so it runs on the cache's threads. */
+  private BatchReader.@Nullable OffsetAndTimestamp search(
       CoveringObjects cover, long timestamp, long from, long until) {
     for (long next = from; next < until; ) {
       ObjectName name = cover.objectAt(next);
@@ -233,6 +243,7 @@ public record RemoteLogReader(PartitionFolder folder, RemoteReadCache cache) {
         ATTEMPTS, () -> cache.getUncached(key, () -> installOnce(start, localStart, epoch)));
   }
 
+  /** Makes one attempt at {@link #install}: finds the object that reaches the leader's local start offset, and reads the leader epochs and the producer state from it. It blocks on the store, so it runs on the cache's threads. */
   private RemotePartInstalled installOnce(long start, long localStart, int epoch) {
     ObjectName name =
         folder.list(localStart, PartitionFolder.NAMES_AT_OFFSET).stream()

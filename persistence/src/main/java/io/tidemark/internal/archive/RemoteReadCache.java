@@ -34,8 +34,8 @@ public final class RemoteReadCache {
   private final Reads reads;
   private final MemoryAccount memory;
 
-  /** Least recently used first. */
-  private final Map<Object, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+  /** The cached and the pending reads by their keys, with the least recently used first. */
+  private final Map<Object, Entry> entries = new LinkedHashMap<>(/* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
   public RemoteReadCache(Reads reads, MemoryAccount memory) {
     this.reads = reads;
@@ -81,6 +81,7 @@ public final class RemoteReadCache {
     return (CompletableFuture<T>) reads.run(read::get);
   }
 
+  /** Charges a completed read to the memory account, and evicts the least recently used results while the cache exceeds its share of the memory. */
   private synchronized void addSizeAndEvict(Object key, Entry entry, long size) {
     if (entries.get(key) == entry) {
       entry.bytes += size;
@@ -106,6 +107,8 @@ public final class RemoteReadCache {
 
   private synchronized void remove(Object key) {
     Entry removed = entries.remove(key);
-    memory.add(removed == null ? 0 : -removed.bytes);
+    if (removed != null) {
+memory.add(-removed.bytes);
+}
   }
 }

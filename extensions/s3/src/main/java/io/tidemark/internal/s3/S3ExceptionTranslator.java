@@ -14,7 +14,9 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 record S3ExceptionTranslator(S3Location location) {
 
   /**
-   * @param action a verb, such as "read"
+   * Translates the failure of a request for the named object or folder.
+   *
+   * @param action a verb for the error message, such as "read"
    */
   ObjectStoreException of(String action, String name, RuntimeException failure) {
     // The SDK wraps the exception for an exceeded limit if it is thrown while a response is read.
@@ -45,6 +47,7 @@ record S3ExceptionTranslator(S3Location location) {
         : refusal.awsErrorDetails().errorCode();
   }
 
+  /** Explains an error response from the server, and says what the operator can do about it. */
   private String reasonOf(AwsServiceException refusal) {
     String code = codeOf(refusal);
     String server = location.server();
@@ -66,6 +69,7 @@ record S3ExceptionTranslator(S3Location location) {
     };
   }
 
+  /** Explains the failure of a request that got no response, such as a timeout or a DNS error. */
   private String reasonWithoutResponse(RuntimeException failure) {
     String text = String.valueOf(failure.getMessage());
     if (text.startsWith("Unable to load credentials")) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.s3;
 
+import org.jspecify.annotations.Nullable;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.Map;
@@ -10,9 +11,9 @@ import java.util.Map;
  *
  * @param prefix the prefix of all object keys, which is empty or ends with {@code /}
  * @param endpoint the address of an S3-compatible server, or null for Amazon S3
- * @param region null to let the AWS SDK determine the region
+ * @param region the bucket's AWS region, or null to let the AWS SDK determine the region
  */
-record S3Location(String bucket, String prefix, URI endpoint, String region) {
+record S3Location(String bucket, String prefix, @Nullable URI endpoint, @Nullable String region) {
 
   /**
    * Parses the URL. Error messages never quote it, because an invalid URL may contain a secret.
@@ -58,7 +59,7 @@ record S3Location(String bucket, String prefix, URI endpoint, String region) {
     return "s3://" + bucket + "/" + prefix + name;
   }
 
-  /** Names the server in error messages. */
+  /** Returns the name of the server for use in error messages. */
   String server() {
     return endpoint == null ? "Amazon S3" : endpoint.toString();
   }

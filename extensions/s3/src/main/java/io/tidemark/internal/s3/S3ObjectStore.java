@@ -1,5 +1,6 @@
 package io.tidemark.internal.s3;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.store.BoundedListing;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -55,10 +56,12 @@ final class S3ObjectStore implements ObjectStore {
   private final AwsCredentialsProvider credentials;
   private final Duration timeout;
 
-  /** Created on first use, because determining the region may need the network. */
-  private volatile S3Client client;
+  /** The SDK's client. It is created on first use, because finding the region may need the network. */
+  private volatile @Nullable S3Client client;
 
   /**
+   * Creates the store without contacting the server.
+   *
    * @param credentials the provider of credentials, which is closed with the store
    * @param timeout the time limit for one request, including its retries
    */
@@ -83,11 +86,12 @@ final class S3ObjectStore implements ObjectStore {
   private static InputStream streamOf(List<ByteBuffer> content) {
     List<InputStream> parts = new ArrayList<>();
     for (ByteBuffer buffer : content) {
-      parts.add(
-          buffer.hasArray()
-              ? new ByteArrayInputStream(
-                  buffer.array(), buffer.arrayOffset() + buffer.position(), buffer.remaining())
-              : BinaryUtils.toStream(buffer));
+      if (buffer.hasArray()) {
+int start = buffer.arrayOffset() + buffer.position();
+parts.add(new ByteArrayInputStream(buffer.array(), start, buffer.remaining()));
+} else {
+parts.add(BinaryUtils.toStream(buffer));
+}
     }
     return new SequenceInputStream(Collections.enumeration(parts));
   }
@@ -119,6 +123,7 @@ final class S3ObjectStore implements ObjectStore {
                 (answer, body) -> read(answer, body, position, maxBytes, urlOf(name)));
           } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+// The position is at or beyond the end of the object, so there is nothing to read.
               return ByteBuffer.allocate(0);
             }
             throw e;
@@ -174,6 +179,11 @@ final class S3ObjectStore implements ObjectStore {
         page -> page.commonPrefixes().stream().map(CommonPrefix::prefix));
   }
 
+  /**
+   * Requests one page of a listing after the other, until the listing is complete or has reached its limit, and returns the names.
+   *
+   * @param keys extracts the wanted S3 keys from a page
+   */
   private List<String> collect(
       String folder,
       ListObjectsV2Request request,
@@ -193,7 +203,8 @@ final class S3ObjectStore implements ObjectStore {
             if (listing.isFull() || token == null || token.isEmpty()) {
               break;
             }
-            if (++pages == MAX_PAGES || token.equals(lastToken)) {
+            // A faulty server could otherwise keep this thread listing forever.
+if (++pages == MAX_PAGES || token.equals(lastToken)) {
               throw new IllegalStateException(
                   "the listing repeats itself, or has over %s pages".formatted(MAX_PAGES));
             }
@@ -260,6 +271,12 @@ final class S3ObjectStore implements ObjectStore {
     return key.substring(location.prefix().length());
   }
 
+  /**
+   * Runs a request with the SDK's client, and translates any failure into an {@link ObjectStoreException}.
+   *
+   * @param action a verb for the error message, such as "read"
+   * @param name the object or folder that the request is about
+   */
   private <T> T call(String action, String name, Function<S3Client, T> request) {
     try {
       return request.apply(client == null ? connect() : client);
@@ -292,6 +309,7 @@ final class S3ObjectStore implements ObjectStore {
     return client;
   }
 
+  /** Returns the region from the URL, or else from the SDK's default provider chain, or else {@code us-east-1}. */
   private Region region() {
     try {
       return location.region() != null

@@ -1,5 +1,7 @@
 package io.tidemark.internal.archive.format;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.RecordBatch;
@@ -22,7 +24,7 @@ import java.util.function.Supplier;
  *     otherwise null
  */
 public record ArchivedObject(
-    PartitionFolder folder, ObjectName name, ObjectTrailer trailer, ByteBuffer content) {
+    PartitionFolder folder, ObjectName name, ObjectTrailer trailer, @Nullable ByteBuffer content) {
 
   /** The maximum size of a range, the unit of a download, unless a single batch is larger. */
   public static final int RANGE_BYTES = 4 << 20;
@@ -33,6 +35,7 @@ public record ArchivedObject(
    */
   private static final int USUAL_TRAILER_BYTES = 1 << 20;
 
+  /** Opens an object by downloading and verifying its trailer. The batches are downloaded on demand. */
   public static ArchivedObject open(PartitionFolder folder, ObjectName name) {
     return of(folder, name, name.bytes(), download(folder, name, name.bytes()));
   }
@@ -46,6 +49,8 @@ public record ArchivedObject(
   }
 
   /**
+   * Opens an object from bytes that were already downloaded, and checks that its trailer is intact and matches its name.
+   *
    * @param position where the bytes begin in the object: at 0, or at the trailer
    * @param bytes the result of {@link #download}
    */
@@ -71,6 +76,7 @@ public record ArchivedObject(
     return new ArchivedObject(folder, name, trailer, content);
   }
 
+  /** Returns all bytes of the trailer. If the first download may have cut it off, the trailer is downloaded again with the size that it declares. */
   private static ByteBuffer wholeTrailer(
       PartitionFolder folder, ObjectName name, ByteBuffer beginning) {
     if (beginning.remaining() < USUAL_TRAILER_BYTES) {
@@ -98,6 +104,7 @@ public record ArchivedObject(
     }
   }
 
+  /** Returns the number of byte ranges in the object's index, each of which is downloaded as a whole. */
   public int ranges() {
     return trailer.ranges().size();
   }
@@ -129,7 +136,7 @@ public record ArchivedObject(
     return batches;
   }
 
-  /** Reads and checks every batch. */
+  /** Reads the whole object, and throws if the checksum of any byte range or batch is wrong. */
   public void verify() {
     for (int i = 0; i < ranges(); i++) {
       for (RecordBatch batch : RecordBatches.list(read(i))) {
@@ -142,17 +149,17 @@ public record ArchivedObject(
   }
 
   /**
-   * The producers and open transactions at an offset. Within a merged object, this reads the
-   * batches.
+   * Returns the state of the idempotent producers and open transactions at an offset. For the object's end, that state is in the trailer. For an offset within a merged object, it is rebuilt by reading the batches.
    *
-   * @param offset not below the lowest offset at which a reader can stop using the object
+   * @param offset an offset from the first entry of {@link ObjectName#ends} up to the object's end
    */
   public ProducerStates producersAt(long offset) {
     if (offset == trailer.state().endOffset()) {
       return trailer.state().producers();
     }
-    long from = trailer.earliest().endOffset();
-    ProducerStates producers = trailer.earliest().producers();
+    RemotePartInstalled earliestState = requireNonNull(trailer.earliest(), "only a merged object has state before its end");
+long from = earliestState.endOffset();
+ProducerStates producers = earliestState.producers();
     for (int i = rangeOf(from); from < offset && i <= rangeOf(offset - 1); i++) {
       for (RecordBatch batch : RecordBatches.list(read(i))) {
         if (from < batch.nextOffset() && batch.nextOffset() <= offset) {

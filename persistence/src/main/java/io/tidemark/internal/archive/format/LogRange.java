@@ -1,10 +1,11 @@
 package io.tidemark.internal.archive.format;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 
 /**
- * Identifies the records of a partition at the offsets [{@code start}, {@code end}), in order to
+ * Identifies the records of a partition at the offsets [{@code startOffset}, {@code endOffset}), in order to
  * decide which objects in the object store contain them.
  *
  * <p>Offsets alone are not enough, because after an unclean leader election the store can hold
@@ -13,7 +14,7 @@ import io.tidemark.internal.log.index.LeaderEpochs;
  */
 public record LogRange(long start, long end, LeaderEpochs epochs) {
 
-  /** The records of a leader's log below an offset. The last epoch is that of the leader. */
+  /** Returns the range from a log's start up to the given offset, with all of the log's leader epochs. */
   public static LogRange of(LogState log, long end) {
     return new LogRange(log.startOffset(), end, log.epochs());
   }
@@ -39,7 +40,7 @@ public record LogRange(long start, long end, LeaderEpochs epochs) {
    * Returns the part of an object that belongs to this log, or null if none does. After an unclean
    * election, the log may share only the beginning of a merged object.
    */
-  public ObjectName partOf(ObjectName object) {
+  public @Nullable ObjectName partOf(ObjectName object) {
     if (includes(object)) {
       return object;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive.format;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.encoding.BinarySearch;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,8 +39,7 @@ public record ObjectName(
     int epoch,
     long maxTimestamp,
     long uploadedAt,
-    int bytes,
-    Base base,
+    int bytes, @Nullable Base base,
     List<End> ends) {
 
   /** An offset at which a reader can stop, and the leader epoch of the batches just before it. */
@@ -47,7 +47,7 @@ public record ObjectName(
 
   /** Creates the name of an original upload, which has not been merged. */
   public ObjectName(
-      long end, long first, int epoch, long maxTimestamp, long uploadedAt, int bytes, Base base) {
+      long end, long first, int epoch, long maxTimestamp, long uploadedAt, int bytes, @Nullable Base base) {
     this(end, first, epoch, maxTimestamp, uploadedAt, bytes, base, List.of(new End(end, epoch)));
   }
 
@@ -60,7 +60,7 @@ public record ObjectName(
    *     compacted log instead
    */
   public record Base(long end, int leaderEpoch, long pass) {
-    /** Older bases first. */
+    /** Sorts bases from the oldest to the newest. */
     public static final Comparator<Base> ORDER =
         Comparator.comparingLong(Base::end)
             .thenComparingInt(Base::leaderEpoch)
@@ -78,44 +78,42 @@ public record ObjectName(
    * this offset and epoch were deleted on purpose.
    */
   public static ObjectName deletedBelow(long offset, int epoch) {
-    return new ObjectName(offset, offset, epoch, 0, 0, 0, null);
+    return new ObjectName(offset, offset, epoch, /* maxTimestamp= */ 0, /* uploadedAtMs= */ 0, /* batchBytes= */ 0, /* base= */ null);
   }
 
-  /** Returns null for a name that no node would have written. */
-  public static ObjectName parse(String name) {
-    ObjectName parsed = parseFields(name);
-    return parsed != null
-            && parsed.ends.stream().allMatch(it -> it.offset >= parsed.first)
-            && parsed.toString().equals(name)
-        ? parsed
-        : null;
-  }
+  /** Parses an object's name. Returns null unless the name has exactly the form that {@link #toString} produces, so that files of other programs are ignored. */
+  public static @Nullable ObjectName parse(String name) {
+ObjectName parsed = parseFields(name);
+if (parsed == null) {
+return null;
+}
+boolean hasValidOffsets = parsed.ends.stream().allMatch(it -> it.offset >= parsed.first);
+return hasValidOffsets && parsed.toString().equals(name) ? parsed : null;
+}
 
-  private static ObjectName parseFields(String name) {
-    Matcher matcher = FORM.matcher(name);
-    try {
-      return !matcher.matches()
-          ? null
-          : new ObjectName(
-              Long.parseLong(matcher.group(1)),
-              Long.parseLong(matcher.group(2)),
-              Integer.parseInt(matcher.group(3)),
-              Long.parseLong(matcher.group(4)),
-              Long.parseLong(matcher.group(5)),
-              Integer.parseInt(matcher.group(6)),
-              matcher.group(7) == null
-                  ? null
-                  : new Base(
-                      Long.parseLong(matcher.group(7)),
-                      Integer.parseInt(matcher.group(8)),
-                      Long.parseLong(matcher.group(9))),
-              endsIn(matcher));
-    } catch (NumberFormatException tooLarge) {
+/** Parses a name without checking that its fields are consistent. Returns null if it is malformed. */
+private static @Nullable ObjectName parseFields(String name) {
+Matcher matcher = FORM.matcher(name);
+if (!matcher.matches()) {
+return null;
+}
+try {
+return new ObjectName(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)), Integer.parseInt(matcher.group(3)), Long.parseLong(matcher.group(4)), Long.parseLong(matcher.group(5)), Integer.parseInt(matcher.group(6)), parseBase(matcher), endsIn(matcher));
+} catch (NumberFormatException tooLarge) {
       return null;
     }
   }
 
-  private static List<End> endsIn(Matcher name) {
+  /** Returns the base that the name refers to, or null if the object is not a part of a base. */
+private static @Nullable Base parseBase(Matcher name) {
+if (name.group(7) == null) {
+return null;
+}
+return new Base(Long.parseLong(name.group(7)), Integer.parseInt(name.group(8)), Long.parseLong(name.group(9)));
+}
+
+/** Decodes the offsets at which a reader can stop, which {@link #textOf} has encoded in the name. */
+private static List<End> endsIn(Matcher name) {
     List<End> ends = new ArrayList<>();
     ends.add(new End(Long.parseLong(name.group(1)), Integer.parseInt(name.group(3))));
     String[] steps = name.group(10) == null ? new String[0] : SEPARATOR.split(name.group(10), -1);
@@ -143,7 +141,7 @@ public record ObjectName(
     return text.toString();
   }
 
-  /** The epoch of an offset of the object. */
+  /** Returns the leader epoch that the name gives for one of the object's offsets. */
   public int epochAt(long offset) {
     return ends.get(BinarySearch.first(ends, it -> it.offset > offset)).epoch;
   }
@@ -157,13 +155,14 @@ public record ObjectName(
    * Returns a name that refers to only those of this object's batches that are below the offset.
    */
   public ObjectName upTo(long offset) {
-    return offset == end
-        ? this
-        : new ObjectName(
+    if (offset == end) {
+return this;
+}
+return new ObjectName(
             offset, first, epochAt(offset - 1), maxTimestamp, uploadedAt, bytes, base, ends);
   }
 
-  /** Undoes {@link #upTo}. */
+  /** Returns the name of the whole stored object, even if {@link #upTo} has limited this name to a part of it. */
   public ObjectName whole() {
     return upTo(ends.get(ends.size() - 1).offset);
   }

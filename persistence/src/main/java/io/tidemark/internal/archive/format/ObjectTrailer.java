@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive.format;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
@@ -32,7 +33,7 @@ public record ObjectTrailer(
     AbortedTransactionIndex aborted,
     long tombstonesRemovedBelow,
     RemotePartInstalled state,
-    RemotePartInstalled earliest) {
+    @Nullable RemotePartInstalled earliest) {
   private static final byte VERSION = 1;
   private static final int ENTRY_BYTES = 32;
 
@@ -46,14 +47,14 @@ public record ObjectTrailer(
   public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
 
   /**
-   * The largest trailer that an object may have. The fixed part is for the producer state, and the
+   * Returns the maximum size of the named object's trailer. The fixed part is for the producer state, and the
    * rest is for aborted transactions, whose number grows with the size of the batches.
    */
   static int maxBytesOf(ObjectName name) {
     return (16 << 20) + name.bytes() / 2;
   }
 
-  /** The size that a trailer claims to have. */
+  /** Returns the size of an encoded trailer according to its length field, which has not been verified yet. */
   static long declaredBytes(ByteBuffer beginning) {
     int lengthAt = Integer.BYTES + 1;
     return lengthAt + Integer.BYTES + Integer.toUnsignedLong(beginning.getInt(lengthAt));
@@ -111,11 +112,11 @@ public record ObjectTrailer(
   }
 
   /**
-   * Returns null if the checksum is wrong.
+   * Decodes a trailer. Returns null if the bytes are truncated or their checksum is wrong.
    *
    * @throws NewerFormatException when only a later release can read it
    */
-  static ObjectTrailer decode(ByteBuffer in) {
+  static @Nullable ObjectTrailer decode(ByteBuffer in) {
     if (in.remaining() <= Integer.BYTES
         || in.getInt() != Crc32cCombiner.of(in, in.position(), in.limit())) {
       return null;

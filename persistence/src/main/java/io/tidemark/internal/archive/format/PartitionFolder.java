@@ -34,11 +34,12 @@ public record PartitionFolder(ObjectStore store, String path) {
         .toList();
   }
 
-  /** Returns whether a new listing has the object. */
+  /** Lists the folder, and returns whether the object exists. */
   public boolean has(ObjectName name) {
     return list(name.whole().end(), NAMES_AT_OFFSET).contains(name.whole());
   }
 
+  /** Uploads an object, whose content consists of its record batches and its trailer. */
   public void put(ObjectName name, List<ByteBuffer> content) {
     // Reject an oversized object now. Readers would treat it as damaged, but only after replicas
     // had begun to rely on it.
@@ -61,7 +62,8 @@ public record PartitionFolder(ObjectStore store, String path) {
 
   /** Copies an object to a folder in the same store or in another one. */
   public void copyTo(ObjectName name, PartitionFolder other) {
-    if (get(name, maxBytesOf(name), 1).hasRemaining()) {
+    // Probe for a byte beyond the maximum size, so that an oversized object is never downloaded.
+if (get(name, maxBytesOf(name), 1).hasRemaining()) {
       throw oversized(name);
     }
     if (store.equals(other.store)) {
@@ -71,6 +73,7 @@ public record PartitionFolder(ObjectStore store, String path) {
     }
   }
 
+  /** Returns the maximum size of an intact object with this name, including its trailer. */
   private static long maxBytesOf(ObjectName name) {
     return (long) name.bytes() + ObjectTrailer.maxBytesOf(name);
   }
@@ -83,7 +86,7 @@ public record PartitionFolder(ObjectStore store, String path) {
     return ObjectStoreException.damaged(store.urlOf(path + name), why);
   }
 
-  /** The error for offsets that no object has. */
+  /** Creates the exception for an offset that none of the folder's objects contains. */
   public ObjectStoreException lacks(long offset) {
     return ObjectStoreException.missing("with offset " + offset + " in " + store.urlOf(path));
   }

@@ -26,7 +26,7 @@ public final class BoundedListing {
   private final int maxBytes;
   private long bytes;
 
-  /** Takes the arguments of {@link ObjectStore#list}. */
+  /** Creates an empty listing for a call of {@link ObjectStore#list} with the same arguments. */
   public BoundedListing(ObjectStore store, String folder, String after, int limit) {
     this(store, folder, after, limit, StoreLimits.MAX_METADATA_BYTES);
   }
@@ -39,6 +39,11 @@ public final class BoundedListing {
     this.maxBytes = maxBytes;
   }
 
+  /**
+   * Adds a name, unless it is invalid or was not requested. Beyond the limit, the name that sorts last is dropped.
+   *
+   * @throws ObjectStoreException if the names take too much heap
+   */
   public void add(String name) {
     if (!name.startsWith(folder)
         || name.compareTo(after) <= 0
@@ -49,7 +54,9 @@ public final class BoundedListing {
     }
     bytes += OVERHEAD_BYTES + name.length();
     if (names.size() > limit) {
-      bytes -= OVERHEAD_BYTES + names.pollLast().length();
+      String dropped = names.last();
+names.remove(dropped);
+bytes -= OVERHEAD_BYTES + dropped.length();
     }
     if (bytes > maxBytes) {
       throw new ObjectStoreException(
@@ -59,11 +66,12 @@ public final class BoundedListing {
     }
   }
 
+  /** Returns whether the listing has as many names as were requested. */
   public boolean isFull() {
     return names.size() == limit;
   }
 
-  /** The lowest names, in ascending order. */
+  /** Returns the collected names in ascending order. */
   public List<String> names() {
     return List.copyOf(names);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.archive.store;
 
+import static java.util.concurrent.TimeUnit.DAYS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,11 +26,11 @@ final class DirectoryObjectStore implements ObjectStore {
   /** The name prefix of files that are still being written. */
   private static final String UNFINISHED = ".unfinished-";
 
-  /** An unfinished file of this age was left by a crash. */
-  private static final long ABANDONED_MS = 86_400_000;
+  /** The age from which a temporary file is assumed to be left over from a crash. */
+  private static final long ABANDONED_MS = DAYS.toMillis(1);
 
   /**
-   * The most bytes to read or write in one call, because the JDK keeps a native buffer for each
+   * The maximum number of bytes to read or write in one call, because the JDK keeps a native buffer for each
    * thread that is as large as that thread's largest transfer.
    */
   private static final int STEP_BYTES = 256 << 10;
@@ -44,7 +46,7 @@ final class DirectoryObjectStore implements ObjectStore {
   @Override
   public void put(String name, List<ByteBuffer> content) {
     for (int attempt = 1; ; attempt++) {
-      try (StoreDirectory directory = openFolderOf(name, true)) {
+      try (StoreDirectory directory = openFolderOf(name, /* forWriting= */ true)) {
         write(directory, fileNameOf(name), content);
         return;
       } catch (IOException e) {
@@ -57,6 +59,7 @@ final class DirectoryObjectStore implements ObjectStore {
     }
   }
 
+  /** Writes a file under a temporary name, flushes it, and renames it to its final name. */
   private static void write(StoreDirectory directory, String file, List<ByteBuffer> content)
       throws IOException {
     // Use a unique temporary name, because two nodes may write the same object at once.
@@ -88,7 +91,7 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public ByteBuffer get(String name, long position, int maxBytes) {
-    try (StoreDirectory directory = openFolderOf(name, false)) {
+    try (StoreDirectory directory = openFolderOf(name, /* forWriting= */ false)) {
       if (!directory.attributesOf(fileNameOf(name)).isRegularFile()) {
         throw ObjectStoreException.damaged(
             urlOf(name), "it is a symbolic link, a directory or a special file");
@@ -112,11 +115,12 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public List<String> list(String folder, String after, int limit) {
-    return list(folder, false, new BoundedListing(this, folder, after, limit));
+    return list(folder, /* wantsFolders= */ false, new BoundedListing(this, folder, after, limit));
   }
 
+  /** Lists either the folder's direct subfolders, or all objects in and below it. A missing folder counts as empty. */
   private List<String> list(String folder, boolean wantsFolders, BoundedListing listing) {
-    try (StoreDirectory directory = openFolderOf(folder, false)) {
+    try (StoreDirectory directory = openFolderOf(folder, /* forWriting= */ false)) {
       collect(directory, folder, wantsFolders, listing);
       return listing.names();
     } catch (NoSuchFileException e) {
@@ -130,7 +134,7 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public List<String> folders(String folder) {
-    return list(folder, true, new BoundedListing(this, folder, "", Integer.MAX_VALUE));
+    return list(folder, /* wantsFolders= */ true, new BoundedListing(this, folder, "", Integer.MAX_VALUE));
   }
 
   /**
@@ -177,7 +181,7 @@ final class DirectoryObjectStore implements ObjectStore {
 
   @Override
   public void delete(String name) {
-    try (StoreDirectory directory = openFolderOf(name, false)) {
+    try (StoreDirectory directory = openFolderOf(name, /* forWriting= */ false)) {
       if (!directory.attributesOf(fileNameOf(name)).isDirectory()) {
         directory.deleteFile(fileNameOf(name));
       }
@@ -220,6 +224,7 @@ final class DirectoryObjectStore implements ObjectStore {
     return directory;
   }
 
+  /** Creates a folder if it is missing, and makes sure that it survives a power loss. */
   private void ensureDurableFolder(StoreDirectory parent, String name) throws IOException {
     if (!parent.has(name)) {
       createFolder(parent, name);
@@ -256,7 +261,7 @@ final class DirectoryObjectStore implements ObjectStore {
     }
   }
 
-  private ObjectStoreException failed(String action, String name, IOException cause) {
+  private ObjectStoreException failed(String action, String name, @Nullable IOException cause) {
     return new ObjectStoreException(
         "cannot %s %s: %s".formatted(action, urlOf(name), cause), cause);
   }

@@ -20,14 +20,14 @@ public interface ObjectStore extends AutoCloseable {
   void put(String name, List<ByteBuffer> content);
 
   /**
-   * Reads {@code maxBytes}, or fewer if the object ends earlier.
+   * Reads {@code maxBytes} of an object from a byte position on, or fewer if the object ends earlier.
    *
    * @param maxBytes at least 1; {@link Integer#MAX_VALUE} reads to the end
    */
   ByteBuffer get(String name, long position, int maxBytes);
 
   /**
-   * The full names of the objects in a folder and below it, in ascending order.
+   * Returns the full names of the objects in a folder and below it, in ascending order.
    *
    * @param folder empty, or ends with {@code /}
    * @param after only names that sort after this one are returned; empty for all
@@ -37,11 +37,12 @@ public interface ObjectStore extends AutoCloseable {
   List<String> list(String folder, String after, int limit);
 
   /**
-   * The full names of the folders directly in a folder, in ascending order. Each ends with {@code
+   * Returns the full names of the folders directly in a folder, in ascending order. Each ends with {@code
    * /}. A folder whose objects were deleted may be among them.
    */
   List<String> folders(String folder);
 
+  /** Copies an object to another name within this store. */
   void copy(String from, String to);
 
   /** Deletes the object. It is not an error if the object does not exist. */

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive.store;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -10,20 +11,22 @@ public final class ObjectStoreException extends RuntimeException {
   private final boolean lost;
   private String damagedUrl = "";
 
-  /** For a failure that may be temporary, such as a timeout or wrong credentials. */
-  public ObjectStoreException(String message, Throwable cause) {
+  /** Creates the exception for a failure that may be temporary, such as a timeout or wrong credentials. */
+  public ObjectStoreException(String message, @Nullable Throwable cause) {
     this(message, cause, false);
   }
 
-  private ObjectStoreException(String message, Throwable cause, boolean lost) {
+  private ObjectStoreException(String message, @Nullable Throwable cause, boolean lost) {
     super(message, cause);
     this.lost = lost;
   }
 
+  /** Creates the exception for an object that does not exist. */
   public static ObjectStoreException missing(String url) {
     return new ObjectStoreException("the object " + url + " is missing", null, true);
   }
 
+  /** Creates the exception for an object whose content is corrupt. */
   public static ObjectStoreException damaged(String url, String why) {
     var failure = new ObjectStoreException("the object " + url + " is damaged: " + why, null, true);
     failure.damagedUrl = url;
@@ -35,7 +38,7 @@ public final class ObjectStoreException extends RuntimeException {
     return lost;
   }
 
-  /** The full name of the damaged object, if it is in this cluster's folder. */
+  /** Returns the full name of the damaged object, or empty unless this exception reports a damaged object in the given cluster's folder. */
   public Optional<String> damagedIn(UUID cluster) {
     int from = damagedUrl.lastIndexOf(cluster + "/");
     return from < 0 ? Optional.empty() : Optional.of(damagedUrl.substring(from));

@@ -10,7 +10,7 @@ import java.net.URI;
  */
 public interface ObjectStoreProvider {
 
-  /** The scheme of its URLs, such as {@code s3}. */
+  /** Returns the URL scheme that this provider handles, such as {@code s3}. */
   String scheme();
 
   /**

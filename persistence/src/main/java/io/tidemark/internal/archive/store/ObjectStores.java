@@ -33,10 +33,10 @@ public final class ObjectStores {
         return provider.open(uri, config);
       }
     }
-    throw new IllegalArgumentException(
-        uri.getScheme().equals("s3")
-            ? "a store in S3 needs the dependency io.tidemark:tidemark-s3; add it to the application"
-            : "no store has the scheme %s; use a directory or s3://BUCKET/PREFIX"
+    if (uri.getScheme().equals("s3")) {
+throw new IllegalArgumentException("a store in S3 needs the dependency io.tidemark:tidemark-s3; add it to the application");
+}
+throw new IllegalArgumentException( "no store has the scheme %s; use a directory or s3://BUCKET/PREFIX"
                 .formatted(uri.getScheme()));
   }
 }

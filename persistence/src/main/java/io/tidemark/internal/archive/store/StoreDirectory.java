@@ -41,6 +41,7 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
     return new StoreDirectory(root, Files.newDirectoryStream(root.resolve(".")));
   }
 
+  /** Opens a subdirectory. Fails if the entry is anything else, such as a symbolic link. */
   StoreDirectory openDirectory(String name) throws IOException {
     if (!attributesOf(name).isDirectory()) {
       throw new FileSystemException(
@@ -67,12 +68,12 @@ record StoreDirectory(Path path, DirectoryStream<Path> entries) implements Close
     }
   }
 
+  /** Reads the attributes of an entry, without following a symbolic link. */
   BasicFileAttributes attributesOf(String name) throws IOException {
-    return entries instanceof SecureDirectoryStream<Path> secure
-        ? secure
-            .getFileAttributeView(relative(name), BasicFileAttributeView.class, NOFOLLOW_LINKS)
-            .readAttributes()
-        : Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOLLOW_LINKS);
+    if (entries instanceof SecureDirectoryStream<Path> secure) {
+return secure.getFileAttributeView(relative(name), BasicFileAttributeView.class, NOFOLLOW_LINKS).readAttributes();
+}
+return Files.readAttributes(path.resolve(name), BasicFileAttributes.class, NOFOLLOW_LINKS);
   }
 
   boolean has(String name) throws IOException {

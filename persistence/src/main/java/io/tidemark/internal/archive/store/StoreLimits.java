@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * as {@code ../x}, and the size of an object must not decide how much memory a node allocates.
  */
 public final class StoreLimits {
-  /** The most heap that one listing, or the bytes of one backup manifest, may take. */
+  /** The maximum amount of heap that one listing, or the bytes of one backup manifest, may take. */
   public static final int MAX_METADATA_BYTES =
       (int) Math.max(16 << 20, Math.min(512 << 20, Runtime.getRuntime().maxMemory() / 16));
 
@@ -36,11 +36,7 @@ public final class StoreLimits {
     return name;
   }
 
-  /**
-   * Returns the size of a read, or throws if the heap is too small for it. The object does not
-   * count as lost, because lost objects are deleted, and a node with a larger heap may be able to
-   * read this one.
-   */
+  /** Returns the size of a read, or throws if the heap is too small for it. The exception does not mark the object as missing or damaged, because such objects are deleted, and a node with a larger heap may be able to read this one. */
   public static int requireReadable(long bytes, String url) {
     if (bytes > MAX_READ_BYTES) {
       throw new ObjectStoreException(
@@ -51,7 +47,7 @@ public final class StoreLimits {
     return (int) bytes;
   }
 
-  /** How much to read from a response of unknown length to see whether it exceeds the limit. */
+  /** Returns how many bytes to read from a response of unknown length: as many as were requested, but at most one more than {@link #requireReadable} accepts, so that an oversized object is detected. */
   public static int bytesToRead(int maxBytes) {
     return Math.min(maxBytes, MAX_READ_BYTES + 1);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.archive.store;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -29,7 +30,7 @@ public final class VerifiedSharedStore implements ObjectStore {
 
   private final ObjectStore store;
   private final int self;
-  private final Supplier<UUID> clusterId;
+  private final Supplier<@Nullable UUID> clusterId;
   private final BooleanSupplier hasOtherNodes;
   private final BooleanSupplier hasBackups;
 
@@ -45,13 +46,16 @@ public final class VerifiedSharedStore implements ObjectStore {
   private volatile boolean isClosed;
 
   /**
-   * @param clusterId returns null until this node has metadata
-   * @param hasOtherNodes whether the metadata has another node with storage
+   * Wraps a store without contacting it.
+   *
+   * @param clusterId supplies the cluster's ID, or null until this node has metadata
+   * @param hasOtherNodes tells whether the metadata has another node with storage
+   * @param hasBackups tells whether the cluster has completed a backup
    */
   public VerifiedSharedStore(
       ObjectStore store,
       int self,
-      Supplier<UUID> clusterId,
+      Supplier<@Nullable UUID> clusterId,
       BooleanSupplier hasOtherNodes,
       BooleanSupplier hasBackups) {
     this.hasBackups = hasBackups;
@@ -62,7 +66,7 @@ public final class VerifiedSharedStore implements ObjectStore {
   }
 
   /**
-   * Writes this node's object if it is missing, unless the node is alone. Blocks.
+   * Writes the empty object that shows other nodes that this node uses the store, unless that object exists or the cluster has no other node. Blocks on the store.
    *
    * @return whether the store has the object of another node
    */
@@ -82,6 +86,7 @@ public final class VerifiedSharedStore implements ObjectStore {
     return hasOther;
   }
 
+  /** Throws if this store has been closed, or if it is a directory that lacks the folder with the cluster's existing backups. */
   private void requireUsable() {
     // Fail after a shutdown, because nothing interrupts a thread that is waiting for other nodes,
     // and it would keep using the store.
@@ -99,6 +104,7 @@ public final class VerifiedSharedStore implements ObjectStore {
     }
   }
 
+  /** Throws unless another node also uses the store, or the cluster has no other node. At startup, it waits for the other nodes. Names outside of the cluster's folder are not checked. */
   private void requireShared(String name) {
     if (!name.startsWith(clusterId.get() + "/")) {
       return;
@@ -127,7 +133,7 @@ public final class VerifiedSharedStore implements ObjectStore {
   @Override
   public void put(String name, List<ByteBuffer> content) {
     requireShared(name);
-    // Checked again afterwards, because a directory may be unmounted during the write.
+    // The check is repeated after the write, because a directory may be unmounted meanwhile.
     store.put(name, content);
     requireShared(name);
   }
