@@ -1,6 +1,6 @@
 package io.tidemark.internal.coordinator;
 
-import static io.tidemark.internal.retry.RetryState.NEVER;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;

@@ -106,7 +106,7 @@ public enum Decoder {
   private static void dataMessage(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      DataMessageCodec.read(in.get(), in, ClientMessageCodec.NO_REFS);
+      DataMessageCodec.readWithoutReplyTo(in.get(), in);
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("the message ends too early", e);
     }

@@ -17,15 +17,15 @@ public final class ArterySettings {
   private static final String LARGE_DESTINATIONS = "akka.remote.artery.large-message-destinations";
   private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
 
-  /** Lets a client without settings of its own send large batches to a client port. */
+  /** The frame size that Tidemark's own connections accept even if Artery's is smaller, so that a client without settings of its own can send large batches. */
   private static final int DEFAULT_FRAME_BYTES = 2 << 20;
 
   private ArterySettings() {}
 
   /**
-   * The port of the proxy for Artery; 0 for none.
+   * Returns the port of the proxy that limits connections to Artery, or 0 if the proxy is disabled.
    *
-   * @throws IllegalArgumentException with the path, the value and the allowed values
+   * @throws IllegalArgumentException if the port is invalid, or Artery's settings do not allow a proxy
    */
   static int proxyPort(Config config) {
     SettingsReader read = new SettingsReader(config);
@@ -56,7 +56,7 @@ public final class ArterySettings {
    * stops while a peer is down, Artery keeps using the compression table of the peer's dead
    * process, and the restarted peer loses all ordinary messages from this actor system (ADR 98).
    *
-   * @throws IllegalArgumentException with the line to add
+   * @throws IllegalArgumentException if both are enabled. The message says what to configure
    */
   public static void checkHeaderCompression(Config config) {
     boolean compresses =
@@ -78,7 +78,7 @@ public final class ArterySettings {
     return (int) Math.min(Integer.MAX_VALUE, config.getBytes(FRAME));
   }
 
-  /** The largest frame that Tidemark's own connections accept. */
+  /** Returns the size of the largest frame that Tidemark's own connections accept. */
   public static int acceptedFrameBytes(Config config) {
     return Math.max(frameBytes(config), DEFAULT_FRAME_BYTES);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
 import io.tidemark.internal.channel.handshake.PortKind;
@@ -34,17 +36,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * must create a new instance to reconnect.
  */
 public final class BrokerConnection {
-  /**
-   * After this time, an unanswered request is failed and forgotten. A broker takes less time for
-   * any response.
-   */
-  private static final long RESPONSE_TIMEOUT_NANOS = 60_000_000_000L;
+  /** The time after which a request without a response fails. A broker responds sooner than this to every request. */
+  private static final long RESPONSE_TIMEOUT_NANOS = MINUTES.toNanos(1);
 
   private static final int MAX_FRAME_BYTES = 1 << 30;
 
-  /**
-   * @param type the class of the expected response
-   */
+  /** A request that is waiting for its response. */
   private record PendingRequest(Class<?> type, long sentAt, CompletableFuture<Object> answer) {}
 
   private record Outgoing(int number, Object request, FrameFormat.Frame frame) {}
@@ -56,11 +53,17 @@ public final class BrokerConnection {
   private final List<Outgoing> waiting = new ArrayList<>();
 
   private final CompletableFuture<String> closeRequested = new CompletableFuture<>();
-  private volatile FramedConnection open;
-  private volatile IOException failure;
+  /** The underlying connection, or null until its handshake has succeeded. */
+  private volatile @Nullable FramedConnection open;
+  /** Why the connection has closed or could not be opened, or null if neither has happened. */
+  private volatile @Nullable IOException failure;
   private volatile long failedAt;
 
-  /** Blocks while the host's name is resolved. */
+  /**
+   * Starts to connect to the broker, and blocks while its host name is resolved. If connecting fails, the pending requests fail.
+   *
+   * @param cluster checks that the broker belongs to the client's cluster
+   */
   public void connect(
       ConnectionsExtension connections, String host, int port, IdentityCheck cluster) {
     try {
@@ -72,22 +75,28 @@ public final class BrokerConnection {
           .closed()
           .thenAccept(
               reason ->
-                  failed(
-                      open == null && connection.wasConnected() && !connection.wasRejected()
-                          ? "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login"
-                              .formatted(reason)
-                          : reason));
+                  failed(describeClose(connection, reason)));
       closeRequested.thenAccept(connection::close);
     } catch (IOException | RuntimeException e) {
       failed(e.toString());
     }
   }
 
+/** Returns the reason why the connection has closed, with advice if the handshake failed. */
+private String describeClose(FramedConnection connection, String reason) {
+boolean hasHandshakeFailed = open == null && connection.wasConnected() && !connection.wasRejected();
+if (hasHandshakeFailed) {
+return "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login".formatted(reason);
+}
+return reason;
+}
+
   /** Closes the connection, even if it is still being opened, and so fails its pending requests. */
   public void close() {
     closeRequested.complete("the client was stopped");
   }
 
+  /** Starts to receive responses, and sends the requests that were queued during the handshake. */
   private synchronized void opened(
       FramedConnection connection, SelectorLoop loop, IdentityCheck cluster) {
     connection.open(loop, new ResponseHandler(connection, cluster), MAX_FRAME_BYTES);
@@ -98,8 +107,9 @@ public final class BrokerConnection {
 
   private void failed(String reason) {
     failedAt = System.nanoTime();
-    failure = new IOException(reason);
-    pendingRequests.keySet().forEach(number -> fail(number, failure));
+    IOException cause = new IOException(reason);
+failure = cause;
+pendingRequests.keySet().forEach(number -> fail(number, cause));
   }
 
   private void fail(int number, IOException reason) {
@@ -129,14 +139,14 @@ public final class BrokerConnection {
     return failure != null && System.nanoTime() - failedAt >= nanos;
   }
 
-  /** Completes with a {@link ReplicaMessage.Reply}, or with an {@link IOException}. */
+  /** Sends a request to one of the broker's replicas. The future completes with a {@link ReplicaMessage.Reply}, or fails with an {@link IOException}. */
   public CompletableFuture<Object> ask(ReplicaMessage.Ask ask) {
     int number = correlationIds.incrementAndGet();
     return send(
         ReplicaMessage.Reply.class, new Outgoing(number, ask, FrameFormat.call(number, ask)));
   }
 
-  /** Completes with the answer, or with an {@link IOException}. */
+  /** Sends a request to the broker itself, for example for a topic's metadata. The future completes with the response, or fails with an {@link IOException}. */
   public CompletableFuture<Object> ask(BrokerMessage request) {
     int number = correlationIds.incrementAndGet();
     ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(request);
@@ -148,16 +158,21 @@ public final class BrokerConnection {
     int number = outgoing.number();
     PendingRequest call = new PendingRequest(type, System.nanoTime(), new CompletableFuture<>());
     pendingRequests.put(number, call);
-    if (failure != null) {
-      fail(number, failure);
-    } else if (open != null || !queueUntilOpen(outgoing)) {
-      transmit(open, outgoing);
-    }
-    return call.answer();
+    // Check only after registering the request, so that a concurrent failure cannot miss it.
+if (failure != null) {
+fail(number, failure);
+return call.answer();
+}
+FramedConnection connection = open;
+if (connection == null) { connection = queueUntilOpen(outgoing); }
+if (connection != null) { transmit(connection, outgoing); }
+return call.answer();
   }
 
-  private synchronized boolean queueUntilOpen(Outgoing outgoing) {
-    return open == null && waiting.add(outgoing);
+  /** Queues the request and returns null if the handshake is still running. If the connection has opened in the meantime, returns that connection instead. */
+private synchronized @Nullable FramedConnection queueUntilOpen(Outgoing outgoing) {
+if (open == null) { waiting.add(outgoing); }
+return open;
   }
 
   /**

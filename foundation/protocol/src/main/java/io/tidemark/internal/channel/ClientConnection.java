@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.protocol.IdentityCheck;
@@ -23,7 +25,8 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
   /** The memory that is charged for each unanswered request in addition to its bytes. */
   private static final int REQUEST_BYTES = 1 << 10;
 
-  private static final long MEMORY_WAIT_NANOS = 1_000_000;
+  /** How long reading pauses when the principal's requests use too much memory. */
+  private static final long MEMORY_WAIT_NANOS = MILLISECONDS.toNanos(1);
 
   private final FramedConnection connection;
   private final Caller caller;
@@ -34,7 +37,7 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
 
   /**
    * Whether the client knew no cluster ID when it connected. It is sent this node's identity once
-   * the node has a cluster ID, so that it can refuse nodes of other clusters from then on.
+   * the node has a cluster ID, so that it can reject nodes of other clusters from then on.
    */
   private boolean owesIdentity;
 
@@ -75,22 +78,20 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
           ClientMessageCodec.read(kind.request(), body),
           bytes,
           answer -> answer(bytes, FrameFormat.call(number, kind, answer)));
-    } else if (DataMessageCodec.read(code, body, ClientMessageCodec.NO_REFS)
-        instanceof ReplicaMessage.Ask ask) {
-      long id = ask.requestId();
-      service.ask(
-          caller,
-          ask.request(),
-          response ->
-              answer(bytes, FrameFormat.call(number, new ReplicaMessage.Reply(id, response))));
     } else {
-      throw new IllegalArgumentException("a client sent a reply, but was not asked");
-    }
+DataMessageCodec.Envelope envelope = DataMessageCodec.readWithoutReplyTo(code, body);
+if (!(envelope.body() instanceof ReplicaRequest<?> request)) {
+throw new IllegalArgumentException("a client sent a reply, but was not asked");
+}
+long requestId = envelope.requestId();
+service.ask(caller, request, response -> answer(bytes, FrameFormat.call(number, new ReplicaMessage.Reply(requestId, response))));
+}
     // Count the memory only after decoding, because an invalid request gets no response that would
     // release it.
     memory.addRequests(principal(), bytes + REQUEST_BYTES);
   }
 
+  /** Sends a response, counts it against the quota, and releases the memory of its request. */
   private void answer(int requestBytes, FrameFormat.Frame frame) {
     memory.addRequests(principal(), -requestBytes - REQUEST_BYTES);
     quota.sent(frame.bytes(), System.nanoTime());

@@ -12,16 +12,21 @@ import java.util.function.Consumer;
  * Akka cluster connect. If a method throws, the request's connection is closed.
  */
 public interface ClientRequestHandler {
+  /** Returns the rate limits that all connections of the caller's principal share. */
   PrincipalQuota quotaOf(Caller caller);
 
   /**
-   * @param answer receives exactly one answer, on any thread
+   * Handles a request to one of this broker's replicas, such as a produce or fetch request.
+   *
+   * @param answer receives exactly one response, on any thread
    */
   void ask(Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer);
 
   /**
-   * @param bytes the size of the request
-   * @param answer receives exactly one answer, on any thread
+   * Handles a request to the broker itself, to a group coordinator or to the controller.
+   *
+   * @param bytes the encoded size of the request
+   * @param answer receives exactly one response, on any thread
    */
   void ask(Caller caller, BrokerMessage request, int bytes, Consumer<Object> answer);
 }

@@ -64,7 +64,7 @@ public final class ConnectionsExtension implements Extension {
   private final SelectorLoop handshakeLoop;
   private final SelectorLoop data;
 
-  /** Returns the instance of the actor system, and creates it at the first call. */
+  /** Returns the actor system's instance of this extension, which the first call creates. */
   public static ConnectionsExtension get(ActorSystem<?> system) {
     return Id.INSTANCE.apply(system);
   }
@@ -82,11 +82,12 @@ public final class ConnectionsExtension implements Extension {
             ProtocolVersions.CURRENT,
             ActorSystemIdentity.get(system));
     this.handshakeLoop = newLoop("tidemark-greetings");
-    this.data = newLoop("tidemark-data", true);
+    this.data = newLoop("tidemark-data", /* runsActors= */ true);
   }
 
+  /** Starts a selector thread, which stops when the actor system terminates. */
   SelectorLoop newLoop(String name) {
-    return newLoop(name, false);
+    return newLoop(name, /* runsActors= */ false);
   }
 
   private SelectorLoop newLoop(String name, boolean runsActors) {
@@ -102,7 +103,9 @@ public final class ConnectionsExtension implements Extension {
   }
 
   /**
-   * @throws IllegalArgumentException with the path, the value and the allowed values
+   * Validates the settings for ports and connection limits without opening a port.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
    */
   public static void checkSettings(Config config) {
     for (PortKind port : PortKind.values()) {
@@ -118,9 +121,9 @@ public final class ConnectionsExtension implements Extension {
   }
 
   /**
-   * Binds a port.
+   * Binds one of Tidemark's own ports. The listener accepts no connections until {@link PortListener#accept} is called.
    *
-   * @throws IllegalStateException when the port is in use, or the host is not this machine
+   * @throws IllegalStateException if the port is in use, or the address is not one of this host's
    */
   public PortListener listen(PortKind port) {
     return listen(
@@ -130,6 +133,11 @@ public final class ConnectionsExtension implements Extension {
         ServerHandshake.protocol(credentials, port));
   }
 
+  /**
+   * Binds a port whose connections are accepted on the handshake thread.
+   *
+   * @param setting the path of the port's setting, for error messages
+   */
   PortListener listen(
       String name, InetSocketAddress address, String setting, PortListener.Protocol protocol) {
     return listen(name, address, setting, protocol, handshakeLoop);
@@ -173,17 +181,16 @@ public final class ConnectionsExtension implements Extension {
         : "tidemark.ports.bind-hostname";
   }
 
-  /** Null without TLS. */
+  /** Returns the source of TLS sessions. Call this method only if TLS is enabled. */
   MutualTls certificates() {
-    return credentials.certificates();
+    return credentials.requireCertificates();
   }
 
   /**
-   * Starts to connect. If that fails, the returned connection closes.
+   * Starts to connect to another node. If that fails, the returned connection closes.
    *
-   * @param opened gets the connection when both sides have authenticated. It must end the handshake
-   *     before it returns
-   * @throws IOException when the process has no socket left
+   * @param opened receives the connection when both sides have authenticated. It must call {@link FramedConnection#open} or {@link FramedConnection#keepIdle} before it returns
+   * @throws IOException if no socket can be created
    */
   public FramedConnection connect(ConnectionTarget target, Consumer<FramedConnection> opened)
       throws IOException {
@@ -214,7 +221,7 @@ public final class ConnectionsExtension implements Extension {
   }
 
   /**
-   * Starts to answer the clients that connect to the listener. They get a thread of their own, so
+   * Starts to serve the clients that connect to the listener. They get a thread of their own, so
    * that their requests never delay the connections between nodes.
    *
    * @param services creates the request handler, given an executor for that thread
@@ -242,6 +249,7 @@ public final class ConnectionsExtension implements Extension {
     handshakeLoop.schedule(delayNanos, task);
   }
 
+  /** Returns the selector thread that serves connections for records after their handshake. */
   SelectorLoop dataLoop() {
     return data;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.channel.socket.SelectorLoop;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.typed.ActorRef;
@@ -78,8 +80,8 @@ public final class DataChannels implements Extension {
   private final int maxFrameBytes;
   private final FrameBufferPool frames;
 
-  /** Null when data connections are disabled. */
-  private final ConnectionsExtension connections;
+  /** The extension that opens the data connections, or null if they are disabled. */
+  private final @Nullable ConnectionsExtension connections;
 
   private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
 
@@ -89,14 +91,17 @@ public final class DataChannels implements Extension {
    */
   private final Map<Address, NodeRoute> routes = new ConcurrentHashMap<>();
 
+  /** Caches the parsed address of each node's actor system by its {@code host:port}. */
   private final Map<String, Address> nodes = new ConcurrentHashMap<>();
+  /** The local actors that may receive a reply, because they have recently sent a request. */
   private final ReplyFilter askers = new ReplyFilter(Duration.ofMinutes(1));
+  /** The idle followers that may receive a reply, whose fetches wait at the leader for minutes. */
   private final ReplyFilter parkedFollowers =
       new ReplyFilter(Duration.ofMillis(FetchRequest.PARKED_WAIT_MS).plusMinutes(1));
   private volatile Consumer<Ask> replicas = request -> {};
   private int port;
 
-  /** Returns the instance of the actor system, and creates it at the first call. */
+  /** Returns the actor system's instance of this extension, which the first call creates. */
   public static DataChannels get(ActorSystem<?> system) {
     return Id.INSTANCE.apply(system);
   }
@@ -122,11 +127,12 @@ public final class DataChannels implements Extension {
     }
   }
 
-  /** Takes back the array of a received message. Nobody may use any part of it afterwards. */
+  /** Returns the array of a received message to the buffer pool. Nobody may use any part of the array afterwards. */
   public void release(byte[] frame) {
     frames.give(frame);
   }
 
+  /** Returns whether data connections are configured, and Artery's settings permit them. */
   static boolean isEnabled(Config config) {
     String artery = "akka.remote.artery.";
     return isOn(config)
@@ -139,8 +145,9 @@ public final class DataChannels implements Extension {
   }
 
   /**
-   * @throws IllegalArgumentException when the setting is wrong; the message has its path, its value
-   *     and the allowed values
+   * Validates {@code tidemark.data-connections}.
+   *
+   * @throws IllegalArgumentException if the setting is invalid
    */
   public static void checkSettings(Config config) {
     isOn(config);
@@ -156,7 +163,8 @@ public final class DataChannels implements Extension {
     replicas = requests;
     if (connections != null) {
       PortListener listener = connections.listen(PortKind.DATA);
-      listener.accept((connection, caller) -> opened(connection, ActorRefTable.addressOf(caller)));
+SelectorLoop loop = connections.dataLoop();
+      listener.accept((connection, caller) -> opened(connection, ActorRefTable.addressOf(caller), loop));
       port = listener.number();
     }
     system.systemActorOf(
@@ -165,7 +173,7 @@ public final class DataChannels implements Extension {
         DISPATCHER);
   }
 
-  /** The port on which this node listens, for other nodes; 0 when it does not listen. */
+  /** Returns the port on which this node accepts data connections, or 0 if it accepts none. */
   synchronized int port() {
     return port;
   }
@@ -183,7 +191,8 @@ public final class DataChannels implements Extension {
     }
     if (connections != null) {
       boolean isParked = request.request() instanceof FetchRequest fetch && fetch.isParked();
-      (isParked ? parkedFollowers : askers).add(request.replyTo(), node);
+      ReplyFilter filter = isParked ? parkedFollowers : askers;
+filter.add(request.replyTo(), node);
     }
     routeTo(node).ask(request);
   }
@@ -195,16 +204,15 @@ public final class DataChannels implements Extension {
     }
   }
 
-  /** Whether a data connection to the node is open now, whichever side has opened it. */
+  /** Returns whether a data connection to the node is open, whichever side has opened it. */
   public boolean isConnectedTo(Address node) {
     return open.containsKey(node);
   }
 
   private Address nodeAt(String address) {
     Address known = nodes.get(address);
-    return known != null
-        ? known
-        : nodes.computeIfAbsent(
+    if (known != null) { return known; }
+return nodes.computeIfAbsent(
             address,
             it -> AddressFromURIString.parse(self.protocol() + "://" + self.system() + "@" + it));
   }
@@ -278,13 +286,18 @@ public final class DataChannels implements Extension {
       blocking.execute(() -> open(dataPort));
     }
 
-    /** Blocks while the host name is resolved. */
+    /** Starts to connect to the node's data port, and blocks while the host name is resolved. */
     private void open(int dataPort) {
+if (connections == null) {
+// The peer offers data connections, but this node has disabled them and keeps using Artery.
+return;
+}
+SelectorLoop loop = connections.dataLoop();
       try {
         InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), dataPort);
         connections.connect(
             new ConnectionTarget(PortKind.DATA, address, node.toString()),
-            connection -> opened(connection, node));
+            connection -> opened(connection, node, loop));
       } catch (IOException | RuntimeException e) {
         LOG.debug(
             "no data connection to {}, port {}; Akka's transport is used instead: {}",
@@ -302,7 +315,8 @@ public final class DataChannels implements Extension {
     }
   }
 
-  private void opened(FramedConnection connection, Address peer) {
+  /** Starts to use a connection, incoming or outgoing, for requests and replies to the peer. */
+  private void opened(FramedConnection connection, Address peer, SelectorLoop loop) {
     ActorRefTable refs = new ActorRefTable(resolver, List.of(self, peer), connection::sendWithNext);
     NodeConnection toPeer =
         new NodeConnection(
@@ -313,7 +327,7 @@ public final class DataChannels implements Extension {
             request -> deliver(peer, request),
             (to, reply) -> deliver(peer, to, reply));
     connection.readInto(frames);
-    connection.open(connections.dataLoop(), toPeer, maxFrameBytes);
+    connection.open(loop, toPeer, maxFrameBytes);
     synchronized (routes) {
       open.put(peer, toPeer);
       NodeRoute route = routes.get(peer);
@@ -326,6 +340,7 @@ public final class DataChannels implements Extension {
     connection.closed().thenRunAsync(() -> closed(peer, toPeer), background);
   }
 
+  /** Forgets a closed connection, unless a newer connection to the peer has already replaced it. */
   private void closed(Address peer, NodeConnection connection) {
     synchronized (routes) {
       NodeRoute route = routes.get(peer);
@@ -335,6 +350,7 @@ public final class DataChannels implements Extension {
     }
   }
 
+  /** Passes a request to the local replicas, provided that its reply goes back to the sender. */
   private void deliver(Address peer, Ask request) {
     // Otherwise a peer could make a replica send its reply to any actor of this node.
     if (request.replyTo().path().address().equals(peer)) {

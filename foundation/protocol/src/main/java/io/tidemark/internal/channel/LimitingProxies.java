@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel;
 
+import static java.util.Objects.requireNonNull;
+import io.tidemark.internal.channel.socket.TlsSession;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import akka.actor.Address;
@@ -23,12 +25,12 @@ import java.nio.ByteBuffer;
  * Artery requires TLS, and runs only if {@code tidemark.ports.artery} enables it.
  */
 public final class LimitingProxies {
-  /** Larger than the limit for Tidemark's handshake, because browsers send cookies. */
+  /** The maximum size of a connection's first HTTP headers. It exceeds the limit for Tidemark's handshake, because browsers send cookies. */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /** An open HTTP port. It has its own selector threads, so ending them closes all its sockets. */
   public record HttpProxy(int port, SelectorLoop accepting, SelectorLoop forwarding) {
-    /** Blocks until the port and its connections are closed. */
+    /** Closes the port and its connections, and blocks until that is done. */
     public void close() {
       accepting.close();
       forwarding.close();
@@ -37,10 +39,7 @@ public final class LimitingProxies {
 
   private LimitingProxies() {}
 
-  /**
-   * If the settings ask for it, opens a port that lets only callers with a node's certificate reach
-   * Artery.
-   */
+  /** Starts the proxy for Artery if {@code tidemark.ports.artery} enables it. The proxy admits only peers with a node's certificate. */
   public static void forArtery(ActorSystem<?> system) {
     int port = ArterySettings.proxyPort(system.settings().config());
     if (port == 0) {
@@ -62,10 +61,11 @@ public final class LimitingProxies {
                     caller,
                     artery,
                     bytes -> {
-                      if (!caller.tls().isEstablished()) {
+                      TlsSession tls = requireNonNull(caller.tls(), "this port gives each connection a TLS session");
+if (!tls.isEstablished()) {
                         return false;
                       }
-                      certificates.checkIsNode(caller.tls().session(), host, false);
+                      certificates.checkIsNode(tls.session(), host, false);
                       authenticated.accept(caller.host());
                       return true;
                     }));
@@ -78,6 +78,7 @@ public final class LimitingProxies {
         .accept((caller, name) -> {});
   }
 
+  /** Returns the local address on which Artery itself listens. */
   private static InetSocketAddress boundAddress(ActorSystem<?> system) {
     var provider =
         (RemoteActorRefProvider) ((ExtendedActorSystem) system.classicSystem()).provider();
@@ -111,6 +112,11 @@ public final class LimitingProxies {
     return new HttpProxy(listener.number(), accepting, forwarding);
   }
 
+  /**
+   * Returns whether the bytes contain all headers of an HTTP request.
+   *
+   * @throws IllegalArgumentException if the headers exceed the size limit
+   */
   @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with its own array.
   private static boolean hasHeaders(ByteBuffer bytes) {
     int length = Math.min(bytes.remaining(), MAX_HEADER_BYTES);

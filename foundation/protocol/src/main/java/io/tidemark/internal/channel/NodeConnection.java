@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameFormat;
@@ -30,7 +31,9 @@ final class NodeConnection implements FramedConnection.Handler {
   private final BiConsumer<ActorRef<Object>, Data> replies;
 
   /**
-   * @param replies gets each reply with the actor that it is addressed to
+   * Creates the handler for a connection whose handshake has succeeded.
+   *
+   * @param replies receives each reply together with the actor to which it is addressed
    */
   NodeConnection(
       FramedConnection connection,
@@ -60,7 +63,7 @@ final class NodeConnection implements FramedConnection.Handler {
    *
    * @param to the recipient of a reply, or null for a request
    */
-  boolean send(ActorRef<?> to, Data message) {
+  boolean send(@Nullable ActorRef<?> to, Data message) {
     FrameFormat.Frame frame;
     try {
       frame =

@@ -1,5 +1,8 @@
 package io.tidemark.internal.channel;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.channel.socket.SocketWriteQueue;
 import io.tidemark.internal.wire.DataMessageCodec;
@@ -23,21 +26,23 @@ import java.util.function.Predicate;
  */
 final class NodeRoute {
   /** The minimum time between two lookups. */
-  static final long LOOKUP_NANOS = 200_000_000;
+  static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
 
   /**
    * How long the result of a lookup is used. It expires because a restart changes the actor ref.
    */
-  static final long REF_NANOS = 1_000_000_000;
+  static final long REF_NANOS = SECONDS.toNanos(1);
 
   /**
    * How long a request stays queued before it is dropped. By then, its sender has retried or given
    * up.
    */
-  static final long HOLD_NANOS = 10_000_000_000L;
+  static final long HOLD_NANOS = SECONDS.toNanos(10);
 
-  private static final long CONNECT_NANOS = 1_000_000_000;
-  private static final long AWAIT_CONNECTION_NANOS = 400_000_000;
+  /** The minimum time between two connection attempts. */
+  private static final long CONNECT_NANOS = SECONDS.toNanos(1);
+  /** How long queued requests wait for a new connection before they use Akka's remoting instead. */
+  private static final long AWAIT_CONNECTION_NANOS = MILLISECONDS.toNanos(400);
 
   /** The memory that is charged for each queued request in addition to its payload. */
   private static final int REQUEST_BYTES = 512;
@@ -47,7 +52,7 @@ final class NodeRoute {
    * returns.
    */
   interface Network {
-    /** Monotonic time in nanoseconds. */
+    /** Returns the monotonic time in nanoseconds. */
     long now();
 
     /**
@@ -72,11 +77,11 @@ final class NodeRoute {
   private final Deque<QueuedRequest> queued = new ArrayDeque<>();
   private long queuedBytes;
 
-  /** Sends a request, unless it does not fit into a frame. Null without a connection. */
-  private volatile Predicate<Ask> connection;
+  /** The open TCP connection, or null if there is none. Calling it sends a request, and returns false if the request does not fit into a frame. */
+  private volatile @Nullable Predicate<Ask> connection;
 
   /** The other node's receiver. Null before the first lookup, and after a connection is lost. */
-  private ActorRef<ReplicaMessage> replicas;
+  private @Nullable ActorRef<ReplicaMessage> replicas;
 
   private long locatedAt;
   private long lookupAt;
@@ -90,7 +95,7 @@ final class NodeRoute {
     this.connectAt = lookupAt;
   }
 
-  /** Like any message, the request can be lost. */
+  /** Sends a request to the node, or queues it until the node is found. Like any actor message, the request can be lost. */
   void ask(Ask ask) {
     Predicate<Ask> open = connection;
     if (open == null || !open.test(ask)) {
@@ -98,6 +103,7 @@ final class NodeRoute {
     }
   }
 
+  /** Sends a request if possible, and otherwise queues it, or drops it if the queue is full. Also starts a lookup if one is due. */
   private synchronized void sendOrQueue(Ask ask) {
     long now = network.now();
     QueuedRequest request = new QueuedRequest(ask, now);
@@ -110,15 +116,14 @@ final class NodeRoute {
     lookUp(now);
   }
 
-  private boolean send(Ask ask, Predicate<Ask> open, long now) {
+  /** Sends a request over the TCP connection, or else through Akka's remoting. Returns false if neither is possible now. */
+  private boolean send(Ask ask, @Nullable Predicate<Ask> open, long now) {
     if (open != null && open.test(ask)) {
       return true;
     }
-    boolean hasRef = replicas != null && !awaitsConnection && now - locatedAt < REF_NANOS;
-    if (hasRef) {
-      replicas.tell(ask);
-    }
-    return hasRef;
+    if (replicas == null || awaitsConnection || now - locatedAt >= REF_NANOS) { return false; }
+replicas.tell(ask);
+return true;
   }
 
   /** Opens the connection before the first request needs it. */
@@ -135,6 +140,7 @@ final class NodeRoute {
     }
   }
 
+  /** Handles the result of a lookup: connects to the node's data port if necessary, and sends the queued requests that need not wait for that connection. */
   synchronized void located(ReplicaMessage.Located found) {
     long now = network.now();
     if (found.dataPort() > 0 && connection == null && now - connectAt >= 0) {
@@ -151,6 +157,7 @@ final class NodeRoute {
     sendQueued(connection, now);
   }
 
+  /** Switches to a newly opened TCP connection, which first carries the queued requests. */
   synchronized void connected(Predicate<Ask> open) {
     awaitsConnection = false;
     // Send the queued requests before publishing the connection, so that new ones cannot overtake.
@@ -164,6 +171,7 @@ final class NodeRoute {
     replicas = null;
   }
 
+  /** Drops expired requests, stops waiting for an overdue connection, and repeats the lookup while requests are queued. */
   synchronized void timePassed() {
     long now = network.now();
     timerScheduled = false;
@@ -182,7 +190,7 @@ final class NodeRoute {
     }
   }
 
-  private void sendQueued(Predicate<Ask> open, long now) {
+  private void sendQueued(@Nullable Predicate<Ask> open, long now) {
     for (int left = queued.size(); left > 0; left--) {
       QueuedRequest request = queued.remove();
       if (send(request.ask(), open, now)) {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.channel;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.SelectorLoop;
@@ -21,29 +24,32 @@ import java.util.function.Supplier;
  * bounds the memory, and leaves nothing unsent when a side closes.
  */
 final class ProxyConnection implements FramedConnection.Unframed {
-  private static final long MIN_WAIT_NANOS = 1_000_000;
-  private static final long MAX_WAIT_NANOS = 50_000_000;
-  private static final long MAX_BLOCKED_NANOS = 20_000_000_000L;
+  private static final long MIN_WAIT_NANOS = MILLISECONDS.toNanos(1);
+  private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(50);
+  private static final long MAX_BLOCKED_NANOS = SECONDS.toNanos(20);
 
   /**
    * The local server behind the proxy.
    *
    * @param tls supplies the TLS session for a connection to the server, or null for plain TCP
    */
-  record Server(InetSocketAddress address, Supplier<TlsSession> tls, SelectorLoop loop) {}
+  record Server(InetSocketAddress address, Supplier<@Nullable TlsSession> tls, SelectorLoop loop) {}
 
   private final FramedConnection caller;
   private final Server server;
   private final Predicate<ByteBuffer> greeting;
   private final Backoff toServer = new Backoff();
   private final Backoff toCaller = new Backoff();
+  /** The bytes that the peer has sent before the connection to the server was established. */
   private ByteBuffer held = FrameFormat.NOTHING;
   private boolean admitted;
-  private volatile FramedConnection open;
+  /** The connection to the server, or null until it is established. */
+  private volatile @Nullable FramedConnection open;
 
   /**
-   * @param greeting gets all bytes so far, and says whether the handshake is complete. It throws to
-   *     refuse the caller
+   * Creates the handler for a connection that the proxy has just accepted.
+   *
+   * @param greeting receives all bytes so far, and returns whether the peer may now reach the server. It throws to reject the peer
    */
   ProxyConnection(FramedConnection caller, Server server, Predicate<ByteBuffer> greeting) {
     this.caller = caller;
@@ -59,13 +65,14 @@ final class ProxyConnection implements FramedConnection.Unframed {
   @Override
   public void received(ByteBuffer bytes) {
     if (admitted) {
-      pass(bytes, open);
+      if (open == null) { throw new IllegalStateException("reading must pause until the server is connected"); }
+pass(bytes, open);
       return;
     }
     held = ByteBuffer.allocate(held.remaining() + bytes.remaining()).put(held).put(bytes).flip();
     admitted = greeting.test(held.duplicate());
     if (admitted) {
-      caller.open(server.loop(), this, 0);
+      caller.open(server.loop(), this, /* maxFrameBytes= */ 0);
       server.loop().schedule(0, this::connect);
     }
   }
@@ -89,12 +96,19 @@ final class ProxyConnection implements FramedConnection.Unframed {
     }
   }
 
+  /** Pauses reading, for increasing times, while the other side still has unsent bytes. */
   private static final class Backoff {
     private long blockedNanos;
 
+    /**
+     * Returns how long to pause reading, or 0 if the receiving side is not blocked.
+     *
+     * @throws IllegalArgumentException if it has been blocked for too long, which closes the connection
+     */
     long waitNanos(boolean isBlocked) {
-      long nanos = isBlocked ? Math.min(MIN_WAIT_NANOS + blockedNanos, MAX_WAIT_NANOS) : 0;
-      blockedNanos = isBlocked ? blockedNanos + nanos : 0;
+      if (!isBlocked) { blockedNanos = 0; return 0; }
+long nanos = Math.min(MIN_WAIT_NANOS + blockedNanos, MAX_WAIT_NANOS);
+blockedNanos += nanos;
       if (blockedNanos > MAX_BLOCKED_NANOS) {
         throw new IllegalArgumentException("one side does not read its data");
       }
@@ -112,7 +126,7 @@ final class ProxyConnection implements FramedConnection.Unframed {
     @Override
     public void progressed() {
       if (open == null && (called.tls() == null || called.tls().isEstablished())) {
-        called.open(server.loop(), this, 0);
+        called.open(server.loop(), this, /* maxFrameBytes= */ 0);
         pass(held, called);
         held = FrameFormat.NOTHING;
         open = called;

@@ -22,8 +22,9 @@ final class ReplyFilter {
   private volatile Set<Asked> previous = Set.of();
 
   /**
-   * @param period must exceed the time that a replica takes to answer. A requester is remembered
-   *     for one to two periods
+   * Creates a filter that remembers each requester for one to two periods.
+   *
+   * @param period must exceed the time that a replica takes to respond
    */
   ReplyFilter(Duration period) {
     this.periodNanos = period.toNanos();

@@ -14,6 +14,8 @@ public final class CollisionSafeMaps {
   private CollisionSafeMaps() {}
 
   /**
+   * Returns an immutable copy of the map, sorted by key.
+   *
    * @throws NullPointerException for a null key or value
    */
   public static <V> Map<String, V> of(Map<String, V> map) {

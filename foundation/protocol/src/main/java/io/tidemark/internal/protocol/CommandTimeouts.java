@@ -1,5 +1,7 @@
 package io.tidemark.internal.protocol;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.nio.ByteBuffer;
 import java.util.function.IntToLongFunction;
 
@@ -17,7 +19,8 @@ import java.util.function.IntToLongFunction;
 public record CommandTimeouts(int ageMs, ByteBuffer codes) {
   public static final CommandTimeouts UNLIMITED = new CommandTimeouts(0, LengthPrefixedList.NONE);
 
-  private static final long MS = 1_000_000;
+  
+  /** The number of values that the 4-bit mantissa can have. */
   private static final int STEPS = 16;
   private static final int NO_LIMIT = 0xff;
 
@@ -27,18 +30,25 @@ public record CommandTimeouts(int ageMs, ByteBuffer codes) {
     }
   }
 
+  /**
+   * Encodes the timeouts of a batch of commands.
+   *
+   * @param nanosOf returns the remaining time of the command at an index
+   */
   public static CommandTimeouts of(int count, IntToLongFunction nanosOf) {
     byte[] codes = new byte[count];
     for (int i = 0; i < count; i++) {
-      long ms = Math.max(0, nanosOf.applyAsLong(i) + MS - 1) / MS;
+      long roundedUpNanos = nanosOf.applyAsLong(i) + MILLISECONDS.toNanos(1) - 1;
+long ms = NANOSECONDS.toMillis(Math.max(0, roundedUpNanos));
       int shift = Long.SIZE - Long.numberOfLeadingZeros(ms / (2 * STEPS));
       codes[i] = (byte) Math.min(NO_LIMIT, (long) shift * STEPS + (ms >> shift));
     }
     return new CommandTimeouts(0, ByteBuffer.wrap(codes));
   }
 
+  /** Returns a copy in which each timeout is shorter by the elapsed time. */
   public CommandTimeouts after(long nanos) {
-    return new CommandTimeouts((int) Math.min(Integer.MAX_VALUE, ageMs + nanos / MS), codes);
+    return new CommandTimeouts((int) Math.min(Integer.MAX_VALUE, ageMs + NANOSECONDS.toMillis(nanos)), codes);
   }
 
   /**
@@ -51,6 +61,6 @@ public record CommandTimeouts(int ageMs, ByteBuffer codes) {
             ? Byte.toUnsignedInt(codes.get(codes.position() + index))
             : NO_LIMIT;
     int shift = Math.max(0, code / STEPS - 1);
-    return code != NO_LIMIT && ageMs + nanos / MS >= ((code - shift * STEPS) << shift);
+    return code != NO_LIMIT && ageMs + NANOSECONDS.toMillis(nanos) >= ((code - shift * STEPS) << shift);
   }
 }

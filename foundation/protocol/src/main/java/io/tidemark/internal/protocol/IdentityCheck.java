@@ -9,13 +9,16 @@ import java.util.Optional;
  */
 public interface IdentityCheck {
   /**
-   * @param reason a clause that names the other side, and says what to do
-   * @param lasts false if the other side may be accepted soon, without an operator
+   * The reason why a peer is not accepted.
+   *
+   * @param reason a clause for an error message, which names the peer and says what to do
+   * @param lasts false if the peer may be accepted soon without an operator's help
    */
   record Rejection(String reason, boolean lasts) {}
 
+  /** Returns the identity that this node or client presents to its peers. */
   NodeIdentity self();
 
-  /** Empty if the other side belongs to the same cluster. */
+  /** Checks a peer's identity. Returns why it is rejected, or empty if it belongs to this cluster. */
   Optional<Rejection> check(NodeIdentity peer);
 }

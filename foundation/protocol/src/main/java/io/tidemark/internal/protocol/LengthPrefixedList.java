@@ -23,7 +23,7 @@ public final class LengthPrefixedList {
     return joinAfter(0, parts);
   }
 
-  /** Leaves room for a header at the start of the buffer. */
+  /** Packs the parts into a new buffer, and leaves room for a header before the first part. */
   public static ByteBuffer joinAfter(int headerBytes, List<ByteBuffer> parts) {
     int bytes = headerBytes;
     for (ByteBuffer part : parts) {
@@ -40,7 +40,7 @@ public final class LengthPrefixedList {
   }
 
   /**
-   * Returns views of the parts.
+   * Splits a packed buffer into its parts, which share their bytes with that buffer.
    *
    * @throws IllegalArgumentException when a length is wrong, or there are too many parts
    */
@@ -60,7 +60,7 @@ public final class LengthPrefixedList {
     return parts;
   }
 
-  /** The number of parts in a buffer that {@link #split} accepts. */
+  /** Returns the number of parts in a packed buffer. Unlike {@link #split}, it does not validate them. */
   public static int count(ByteBuffer joined) {
     int count = 0;
     for (int at = joined.position(); at < joined.limit(); at += Integer.BYTES + joined.getInt(at)) {

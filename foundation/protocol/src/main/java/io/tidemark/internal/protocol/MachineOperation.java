@@ -16,7 +16,7 @@ import java.util.List;
  * ordinal, so add new constants at the end.
  */
 public enum MachineOperation {
-  /** Runs the application's handler. The runtime answers all other operations itself. */
+  /** Runs the application's handler. The runtime handles all other operations itself. */
   HANDLE,
   LIST_PARKED,
   RETRY_TIMER,
@@ -36,10 +36,16 @@ public enum MachineOperation {
   private static final int VERSION = 1;
   private static final List<MachineOperation> ALL = List.of(values());
 
+  /** Writes the start of a request, which consists of the format version and this operation. */
   public FieldWriter writeTo(FieldWriter out) {
     return out.number(VERSION).number(ALL.indexOf(this));
   }
 
+  /**
+   * Reads the operation at the start of a request.
+   *
+   * @throws NewerFormatException if only a later release knows the version or the operation
+   */
   public static MachineOperation readFrom(FieldReader in) {
     NewerFormatException.check("request to a state machine", (int) in.number(), VERSION);
     long position = in.number();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
@@ -33,15 +34,15 @@ import java.util.stream.Stream;
  *     or null if there is none for this directory
  */
 public record NodeIdentity(
-    UUID cluster,
+    @Nullable UUID cluster,
     long generation,
-    Restored restoredFrom,
+    @Nullable Restored restoredFrom,
     int id,
-    UUID directory,
+    @Nullable UUID directory,
     String address,
     List<Integer> voters,
     long endOffset,
-    Registered registered) {
+    @Nullable Registered registered) {
 
   /**
    * A node's last registration in its own committed metadata. A clone that has run separately from
@@ -59,6 +60,7 @@ public record NodeIdentity(
    * {@code RestoreOrigin}.
    */
   public record Restored(UUID root, long sinceMs) {
+    /** Returns whether this restore replaces the known cluster, which is either the original or the result of an earlier restore of that original. */
     boolean succeeds(NodeIdentity known) {
       Restored earlier = known.restoredFrom;
       return root.equals(known.cluster)
@@ -68,12 +70,16 @@ public record NodeIdentity(
 
   /** The identity of a client that has not connected to any cluster yet. */
   public static final NodeIdentity UNKNOWN =
-      new NodeIdentity(null, 0, null, -1, null, "", List.of(), 0);
+      ofClient(/* cluster= */ null, /* generation= */ 0, /* restoredFrom= */ null);
 
-  /** The generation of a node that could learn of a recovery only after it has joined. */
+  /** The generation that a node presents if it can learn of a forced quorum recovery only after it has joined the cluster. */
   public static final long ANY_GENERATION = -1;
 
-  private static final UUID NONE = new UUID(0, 0);
+  /** Stands for a null UUID in the encoded form. */
+private static final UUID NONE = new UUID(0, 0);
+
+/** Stands for a missing registration in the encoded form. */
+private static final Registered NOT_REGISTERED = new Registered(/* epoch= */ 0, /* process= */ 0, /* address= */ 0, /* until= */ 0);
   private static final int FIXED_BYTES =
       3 * 16 + 6 * Long.BYTES + 2 * Integer.BYTES + 2 * Short.BYTES;
 
@@ -84,26 +90,28 @@ public record NodeIdentity(
 
   /** Creates the identity of a sender that has no registration with the controller. */
   public NodeIdentity(
-      UUID cluster,
+      @Nullable UUID cluster,
       long generation,
-      Restored restoredFrom,
+      @Nullable Restored restoredFrom,
       int id,
-      UUID directory,
+      @Nullable UUID directory,
       String address,
       List<Integer> voters,
       long endOffset) {
     this(cluster, generation, restoredFrom, id, directory, address, voters, endOffset, null);
   }
 
+  /** Converts the configured voter addresses to the hash codes that an identity carries. */
   public static List<Integer> hashesOf(List<String> voterAddresses) {
     return voterAddresses.stream().map(String::hashCode).toList();
   }
 
-  /** Whether the sender's settings have a voter at that address. */
+  /** Returns whether the sender's configuration lists a controller voter at this address. */
   public boolean names(String voterAddress) {
     return voters.contains(voterAddress.hashCode());
   }
 
+  /** Returns whether this is the identity of a node rather than a client. */
   public boolean belongsToNode() {
     return !address.isEmpty();
   }
@@ -112,9 +120,13 @@ public record NodeIdentity(
    * Returns only the fields that identify the cluster. A client adopts them as its own identity.
    */
   public NodeIdentity forClient() {
-    return new NodeIdentity(cluster, generation, restoredFrom, -1, null, "", List.of(), 0);
-  }
+    return ofClient(cluster, generation, restoredFrom); }
 
+private static NodeIdentity ofClient(@Nullable UUID cluster, long generation, @Nullable Restored restoredFrom) {
+return new NodeIdentity(cluster, generation, restoredFrom, /* id= */ -1, /* directory= */ null, /* address= */ "", /* voters= */ List.of(), /* endOffset= */ 0);
+}
+
+  /** Returns whether both identities have the same cluster ID and the same generation. */
   public boolean hasHistoryOf(NodeIdentity other) {
     return Objects.equals(cluster, other.cluster) && generation == other.generation;
   }
@@ -142,7 +154,7 @@ public record NodeIdentity(
     put(out, restored.root).putLong(restored.sinceMs).putInt(id);
     put(out, directory).putShort((short) text.length).put(text).putShort((short) voters.size());
     voters.forEach(out::putInt);
-    Registered last = Objects.requireNonNullElse(registered, new Registered(0, 0, 0, 0));
+    Registered last = Objects.requireNonNullElse(registered, NOT_REGISTERED);
     out.putLong(endOffset).putLong(last.epoch).putLong(last.process);
     return out.putInt(last.address).putLong(last.until).array();
   }
@@ -160,24 +172,25 @@ public record NodeIdentity(
         registered(in));
   }
 
-  private static Registered registered(ByteBuffer in) {
+  private static @Nullable Registered registered(ByteBuffer in) {
     var last = new Registered(in.getLong(), in.getLong(), in.getInt(), in.getLong());
     return last.until == 0 ? null : last;
   }
 
-  private static ByteBuffer put(ByteBuffer out, UUID id) {
+  private static ByteBuffer put(ByteBuffer out, @Nullable UUID id) {
     UUID value = id == null ? NONE : id;
     return out.putLong(value.getMostSignificantBits()).putLong(value.getLeastSignificantBits());
   }
 
-  private static UUID uuid(ByteBuffer in) {
+  private static @Nullable UUID uuid(ByteBuffer in) {
     UUID id = new UUID(in.getLong(), in.getLong());
     return id.equals(NONE) ? null : id;
   }
 
-  private static Restored restored(ByteBuffer in) {
-    Restored restored = new Restored(uuid(in), in.getLong());
-    return restored.root == null ? null : restored;
+  private static @Nullable Restored restored(ByteBuffer in) {
+UUID root = uuid(in);
+long sinceMs = in.getLong();
+return root == null ? null : new Restored(root, sinceMs);
   }
 
   private static String text(ByteBuffer in) {

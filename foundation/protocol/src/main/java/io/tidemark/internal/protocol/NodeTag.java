@@ -18,16 +18,20 @@ public record NodeTag(long bits) {
   private static final int TEXT_LENGTH = 18;
 
   /**
+   * Returns the tag of the node at this address.
+   *
    * @param address {@code host:port} of an actor system
    */
   public static NodeTag of(String address) {
     return in(UUID.nameUUIDFromBytes(address.getBytes(StandardCharsets.UTF_8)));
   }
 
+  /** Extracts the tag from a client's ID that was created by {@link #mark}. */
   public static NodeTag in(UUID instance) {
     return new NodeTag(instance.getMostSignificantBits());
   }
 
+  /** Creates an ID for a client by replacing the first half of a random UUID with this tag. */
   public UUID mark(UUID random) {
     return new UUID(bits, random.getLeastSignificantBits());
   }

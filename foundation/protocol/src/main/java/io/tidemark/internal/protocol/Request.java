@@ -12,8 +12,9 @@ import io.tidemark.common.ErrorCode;
 public interface Request<A extends Response> {
 
   /**
-   * The response when the request was rejected without any effect; {@code reason} is a text for
-   * people.
+   * Creates the response that rejects this request, which has then had no effect.
+   *
+   * @param reason a human-readable error message
    */
   A refused(ErrorCode error, String reason);
 }

@@ -18,7 +18,7 @@ public record RequiredPermission(Operation operation, Resource resource, String 
   /** The permission for requests between nodes. */
   public static final RequiredPermission CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
 
-  /** The error code when the caller is not authorized. */
+  /** Returns the error code for a caller that lacks this permission. */
   public ErrorCode denied() {
     return switch (resource) {
       case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -24,11 +25,13 @@ public final class TopicName {
   /** The prefix of the topic of each state machine type. The type's name follows it. */
   public static final String MACHINES = "__machines.";
 
+  /** The topic of the built-in state machine type for locks. */
   public static final String LOCKS = MACHINES + "locks";
 
   /** The name of the state machine type of scheduled jobs. */
   public static final String JOBS_TYPE = "tidemark.jobs";
 
+  /** The topic of the built-in state machine type for scheduled jobs. */
   public static final String JOBS = MACHINES + JOBS_TYPE;
 
   /** The topic of the default replicated journal. Others add a dot and their name. */
@@ -36,38 +39,35 @@ public final class TopicName {
 
   private TopicName() {}
 
-  public static boolean isOfMachines(String name) {
+  /** Returns whether the topic stores the state machines of one type. */
+  public static boolean isOfMachines(@Nullable String name) {
     return name != null && name.startsWith(MACHINES);
   }
 
-  public static boolean isOfJournal(String name) {
+  /** Returns whether the topic stores a replicated journal. */
+  public static boolean isOfJournal(@Nullable String name) {
     return name != null && (name.equals(JOURNAL) || name.startsWith(JOURNAL + "."));
   }
 
   /** Returns whether only Tidemark itself writes to the topic, so that producers must not. */
-  public static boolean isInternal(String name) {
-    return name != null && INTERNAL.contains(name) || hasStandbys(name);
+  public static boolean isInternal(@Nullable String name) {
+    return (name != null && INTERNAL.contains(name)) || hasStandbys(name);
   }
 
   /**
    * Returns whether each replica of the topic has a hot standby. Such a topic is internal, but the
    * nodes that host it create it.
    */
-  public static boolean hasStandbys(String name) {
+  public static boolean hasStandbys(@Nullable String name) {
     return isOfMachines(name) || isOfJournal(name);
   }
 
-  /**
-   * Describes why a name is invalid and what is allowed; null for a valid name.
-   *
-   * @param name may be null
-   */
-  public static String problemOf(String name) {
+  /** Returns an error message that says why the name is invalid, or null if it is valid. */
+  public static @Nullable String problemOf(@Nullable String name) {
     boolean isAllowed =
         name != null && ALLOWED.matcher(name).matches() && !name.equals(".") && !name.equals("..");
-    return isAllowed
-        ? null
-        : "invalid topic name '%s'; allowed: 1 to 249 of a-z, A-Z, 0-9, '.', '_', '-', but not '.' or '..'"
+    if (isAllowed) { return null; }
+return "invalid topic name '%s'; allowed: 1 to 249 of a-z, A-Z, 0-9, '.', '_', '-', but not '.' or '..'"
             .formatted(name);
   }
 }

@@ -16,11 +16,12 @@ public enum TransactionState {
     return this == PREPARE_COMMIT || this == PREPARE_ABORT;
   }
 
+  /** Returns whether no transaction is open or waiting for its markers to be written. */
   public boolean isIdle() {
     return this != ONGOING && !isPrepared();
   }
 
-  /** Returns whether the last transaction was decided with this result. */
+  /** Returns whether the coordinator has decided to commit the last transaction or, if {@code commit} is false, to abort it. */
   public boolean isDecided(boolean commit) {
     return commit
         ? this == PREPARE_COMMIT || this == COMPLETE_COMMIT
@@ -28,7 +29,7 @@ public enum TransactionState {
   }
 
   /**
-   * The legal transitions. A client may abort without an open transaction, because it cannot know
+   * Returns whether the transition to the next state is legal. A client may abort without an open transaction, because it cannot know
    * which of its writes arrived.
    */
   public boolean mayBecome(TransactionState next) {

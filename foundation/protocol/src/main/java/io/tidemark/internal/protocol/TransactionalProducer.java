@@ -15,6 +15,8 @@ public record TransactionalProducer(
   public static final int MAX_ID_LENGTH = 249;
 
   /**
+   * Validates the transactional ID.
+   *
    * @throws IllegalArgumentException when the id is empty or too long
    */
   public TransactionalProducer {

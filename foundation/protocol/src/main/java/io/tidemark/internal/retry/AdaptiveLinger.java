@@ -1,5 +1,8 @@
 package io.tidemark.internal.retry;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+
 /**
  * Decides how long {@link RoundPacer} delays the next batch of requests (a round) to let it fill,
  * like a self-tuning {@code linger.ms}.
@@ -15,12 +18,13 @@ final class AdaptiveLinger {
   private static final int ENOUGH_CALLS = 300;
 
   /** The longest wait. Callers that are silent for this long are not expected any more. */
-  static final long MAX_NANOS = 5_000_000;
+  static final long MAX_NANOS = MILLISECONDS.toNanos(5);
 
   /** Limits the penalty for useless waits. At this value, about one round in 256 still waits. */
   private static final int MAX_MISS_PENALTY = 16;
 
   private final int fewestCalls;
+  /** The number of replies that have arrived since the last round started. */
   private int answered;
   private long answeredAt;
 
@@ -30,7 +34,7 @@ final class AdaptiveLinger {
    */
   private int independentCalls;
 
-  private long lingerUntil = RetryState.NEVER;
+  private long lingerUntil = NEVER;
   private int missPenalty;
   private int roundsToSkip;
 
@@ -38,8 +42,13 @@ final class AdaptiveLinger {
     this.fewestCalls = fewestCalls;
   }
 
+  /**
+   * Records that callers have received replies, and may therefore send again soon.
+   *
+   * @param waiting the number of other requests that are already waiting for the next round
+   */
   void answered(int calls, int waiting, long now) {
-    independentCalls = answered == 0 ? waiting : independentCalls;
+    if (answered == 0) { independentCalls = waiting; }
     answered += calls;
     answeredAt = now;
   }
@@ -52,7 +61,7 @@ final class AdaptiveLinger {
     if (!expectsCalls() || waiting >= Math.min(ENOUGH_CALLS, answered + independentCalls)) {
       return now;
     }
-    if (lingerUntil == RetryState.NEVER) {
+    if (lingerUntil == NEVER) {
       if (now - answeredAt > MAX_NANOS) {
         return now;
       }
@@ -61,15 +70,17 @@ final class AdaptiveLinger {
     return lingerUntil;
   }
 
+  /** Returns whether enough requests are expected to make waiting worthwhile, unless waiting is suspended by the backoff. */
   private boolean expectsCalls() {
     return roundsToSkip == 0 && answered > 0 && answered + independentCalls >= fewestCalls;
   }
 
+  /** Records that a round has started with this many requests, and backs off if the wait has timed out before the expected requests arrived. */
   void started(int calls, long now) {
     boolean haveReturned = calls >= answered + independentCalls;
     if (now >= lingerUntil && !haveReturned) {
       missPenalty = Math.min(MAX_MISS_PENALTY, missPenalty + 2);
-      roundsToSkip = (1 << missPenalty / 2) - 2;
+      roundsToSkip = (1 << (missPenalty / 2)) - 2;
     } else if (expectsCalls() && haveReturned && independentCalls == 0) {
       // Count a success only if no request arrived during the previous round. Otherwise random
       // arrivals, rather than returning callers, may have filled this one.
@@ -78,6 +89,6 @@ final class AdaptiveLinger {
       roundsToSkip = Math.max(0, roundsToSkip - 1);
     }
     answered = 0;
-    lingerUntil = RetryState.NEVER;
+    lingerUntil = NEVER;
   }
 }

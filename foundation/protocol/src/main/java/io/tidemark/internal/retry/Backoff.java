@@ -14,13 +14,14 @@ public final class Backoff {
     this.limit = limit;
   }
 
-  /** Counts a failure, and returns the wait after it. */
+  /** Counts a failure, and returns the delay before the next retry. */
   public long next() {
-    last = last > limit / 2 ? limit : Math.min(limit, Math.max(first, 2 * last));
+    // Compare before doubling, which could overflow.
+if (last > limit / 2) { last = limit; } else { last = Math.min(limit, Math.max(first, 2 * last)); }
     return last;
   }
 
-  /** The wait after the last failure; 0 without one. */
+  /** Returns the delay after the last failure, or 0 if there has been none since the last reset. */
   public long last() {
     return last;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.retry;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import org.jspecify.annotations.Nullable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +17,8 @@ import java.util.function.Consumer;
  */
 public final class InFlightRequests<T> {
   /**
+   * A request that is waiting for its response.
+   *
    * @param value what the owner needs in order to retry the request and to report its result
    */
   public record Entry<T>(long id, T value, RetryState state, long deadline) {}
@@ -37,18 +41,18 @@ public final class InFlightRequests<T> {
       throw new IllegalStateException(capacity + " requests are already in flight");
     }
     RetryState state = new RetryState(ids);
-    Entry<T> call = new Entry<>(state.send(RetryState.NEVER), value, state, deadline);
+    Entry<T> call = new Entry<>(state.send(NEVER), value, state, deadline);
     calls.put(call.id(), call);
     return call;
   }
 
   /** Returns the request with this ID, or null if it has already completed. */
-  public Entry<T> get(long id) {
+  public @Nullable Entry<T> get(long id) {
     return calls.get(id);
   }
 
   /** Removes and returns the request with this ID, or returns null if it has already completed. */
-  public Entry<T> remove(long id) {
+  public @Nullable Entry<T> remove(long id) {
     return calls.remove(id);
   }
 
@@ -60,7 +64,8 @@ public final class InFlightRequests<T> {
     forEach(
         call -> {
           if (now >= call.deadline()) {
-            expired.accept(remove(call.id()).value());
+            calls.remove(call.id());
+expired.accept(call.value());
           } else if (call.state().isDue(now)) {
             repeat.accept(call);
           }

@@ -10,7 +10,7 @@ package io.tidemark.internal.retry;
  * matters, as for a lease.
  */
 public final class RetryState {
-  public static final long NEVER = Long.MAX_VALUE;
+  
 
   private final RequestIdGenerator ids;
   private long id;
@@ -21,9 +21,13 @@ public final class RetryState {
     this.ids = ids;
   }
 
-  /** Returns the ID for an attempt that is sent now. */
+  /**
+   * Records that an attempt is being sent, and returns its request ID. The first attempt gets a new ID, which retries reuse.
+   *
+   * @param repeatAt when to retry if no response has arrived
+   */
   public long send(long repeatAt) {
-    id = open ? id : ids.next();
+    if (!open) { id = ids.next(); }
     open = true;
     dueAt = repeatAt;
     return id;
@@ -34,12 +38,17 @@ public final class RetryState {
     dueAt = time;
   }
 
-  /** Closes the request, because it is answered or obsolete. Later responses are ignored. */
+  /**
+   * Closes the request, because its response has arrived or it is obsolete. Later responses are ignored.
+   *
+   * @param nextAt when the next request is due
+   */
   public void end(long nextAt) {
     open = false;
     dueAt = nextAt;
   }
 
+  /** Returns whether a response with this request ID belongs to the open request. */
   public boolean awaits(long answeredId) {
     return open && answeredId == id;
   }
@@ -48,6 +57,7 @@ public final class RetryState {
     return open;
   }
 
+  /** Returns whether it is time to send, either a retry or the next request. */
   public boolean isDue(long now) {
     return now >= dueAt;
   }
@@ -57,6 +67,7 @@ public final class RetryState {
     return open && isDue(now);
   }
 
+  /** Returns when the next retry or the next request is to be sent. */
   public long dueAt() {
     return dueAt;
   }

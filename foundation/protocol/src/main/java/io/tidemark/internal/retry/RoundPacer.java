@@ -1,6 +1,8 @@
 package io.tidemark.internal.retry;
 
-import static io.tidemark.internal.retry.RetryState.NEVER;
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,8 +20,8 @@ import java.util.Deque;
  * <p>This class affects only timing, so no correctness guarantee depends on it.
  */
 public final class RoundPacer {
-  private static final long MIN_GAP_NANOS = 500_000;
-  private static final long BUSY_NANOS = 1_000_000_000;
+  private static final long MIN_GAP_NANOS = MICROSECONDS.toNanos(500);
+  private static final long BUSY_NANOS = SECONDS.toNanos(1);
 
   private final RoundPacerSettings settings;
   private final RoundTripEstimator roundTrips = new RoundTripEstimator();
@@ -54,11 +56,12 @@ public final class RoundPacer {
     return true;
   }
 
+  /** Returns when the next round may start, or {@code NEVER} if a round in flight must finish first. */
   private long dueAt(int calls, boolean isFull, long now) {
     if (starts.isEmpty()) {
       return isFull ? now : linger.dueAt(calls, 2 * roundTrips.usual(), now);
     }
-    // More than two rounds do not help a receiver that is busy, or has stopped answering.
+    // More than two rounds do not help a receiver that is busy, or has stopped responding.
     boolean isBusy = now < busyUntil || now - starts.peek() > 2 * roundTrips.usual();
     if (starts.size() >= Math.min(settings.maxRounds(), isBusy ? 2 : Integer.MAX_VALUE)) {
       return NEVER;
@@ -107,7 +110,7 @@ public final class RoundPacer {
   }
 
   /**
-   * Records that the receiver has answered only part of a round, and is thus the bottleneck. For
+   * Records that the receiver has responded to only part of a round, and is thus the bottleneck. For
    * the next second, at most two rounds overlap.
    */
   public void receiverIsBusy(long now) {
@@ -122,6 +125,7 @@ public final class RoundPacer {
     starts.remove(startedAt);
   }
 
+  /** Forgets all rounds in flight, without counting their durations as round trips. */
   public void droppedAll() {
     starts.clear();
   }
@@ -135,7 +139,7 @@ public final class RoundPacer {
   }
 
   /**
-   * Returns when a postponed round is due, or {@link RetryState#NEVER} if no round is waiting for a
+   * Returns when a postponed round is due, or {@code NEVER} if no round is waiting for a
    * time to pass.
    */
   public long nextDeadline(long now) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.retry;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 /**
  * The limits with which a {@link RoundPacer} batches waiting commands or queries into rounds. A
  * round is one network request, one log append, or one check that the leader has not been replaced,
@@ -14,7 +16,7 @@ package io.tidemark.internal.retry;
  *     that
  */
 public record RoundPacerSettings(int maxRounds, int fullCalls, int fewestGathered, long farNanos) {
-  public static final RoundPacerSettings DEFAULT = new RoundPacerSettings(32, 1_000, 8, 1_000_000);
+  public static final RoundPacerSettings DEFAULT = new RoundPacerSettings(/* maxRounds= */ 32, /* fullRoundRequests= */ 1_000, /* minLingerRequests= */ 8, /* slowNetworkNanos= */ MILLISECONDS.toNanos(1));
 
   /**
    * Returns the settings for a client, whose rounds may overlap even on a fast network. The leader

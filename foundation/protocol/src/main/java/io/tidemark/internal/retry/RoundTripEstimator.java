@@ -1,5 +1,7 @@
 package io.tidemark.internal.retry;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 /**
  * Estimates the typical and the minimum round-trip time of batched requests for {@link RoundPacer},
  * which decides from them when to send the next batch. The recent minimum approximates the network
@@ -10,7 +12,7 @@ final class RoundTripEstimator {
    * The minimum is taken over the current and the previous period. A period ends once it has lasted
    * this long and has enough samples.
    */
-  private static final long PERIOD_NANOS = 5_000_000_000L;
+  private static final long PERIOD_NANOS = SECONDS.toNanos(5);
 
   private static final int PERIOD_SAMPLES = 64;
 
@@ -35,6 +37,7 @@ final class RoundTripEstimator {
     }
   }
 
+  /** Includes a round trip in the recent minimum, without changing the typical time. */
   void roundTrip(long nanos, long now) {
     if (++samples >= PERIOD_SAMPLES && now >= periodEndsAt) {
       leastBefore = least;

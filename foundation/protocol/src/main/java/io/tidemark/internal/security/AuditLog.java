@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import static java.util.concurrent.TimeUnit.HOURS;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.logging.NodeLoggerNames;
@@ -33,7 +34,7 @@ final class AuditLog {
   private static final int MAX_TASKS = 32;
   private static final int MAX_AMBIGUOUS_LINES = 10;
   private static final int MAX_COUNTERS = 10_000;
-  private static final long HOUR_NANOS = 3_600_000_000_000L;
+  private static final long HOUR_NANOS = HOURS.toNanos(1);
 
   /**
    * The results that are logged. They include timeouts and lost leaderships, after which the
@@ -62,6 +63,7 @@ final class AuditLog {
 
   private long countingSince = System.nanoTime();
 
+  /** Returns whether the request may be an administrative change, whose result must be logged. */
   static boolean covers(Caller caller, RequiredPermission access, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
     boolean isForcedAbort =
@@ -73,7 +75,7 @@ final class AuditLog {
   }
 
   /**
-   * Operators reset offsets, remove members and fence producers with the same requests that
+   * Returns whether the request could come from either an operator or an ordinary client. Operators reset offsets, remove members and fence producers with the same requests that
    * ordinary clients send in their daily work. These requests are logged, but only a few times an
    * hour.
    */
@@ -93,7 +95,7 @@ final class AuditLog {
             && it.body() instanceof TransactionRequest.InitProducer);
   }
 
-  /** Logs commands before they run, because only their sender decodes their individual results. */
+  /** Logs administrative commands to state machines. They are logged before they run, because only their sender decodes their individual results. */
   static void requested(
       Caller caller, RequiredPermission access, List<MachineAdminCommand> commands) {
     commands.stream()
@@ -101,16 +103,17 @@ final class AuditLog {
         .forEach(it -> LOG.info("{}: {}: requested: {}", nameOf(caller), access, it));
   }
 
+  /** Logs an audited request if it has taken effect or may have. Repetitions of routine requests and polls of a backup task are suppressed. */
   void answered(Caller caller, RequiredPermission access, Request<?> request, ErrorCode error) {
     if (!POSSIBLY_DONE.contains(error) || !LOG.isInfoEnabled()) {
       return;
     }
     String subject = nameOf(caller) + ": " + access;
     // Failures are counted separately, so that retries cannot use up the lines for the success.
-    int count =
-        isAmbiguous(caller, request) && !ReservedResources.isOutbox(access.name())
-            ? count(subject + request.getClass().getSimpleName() + error)
-            : 0;
+    int count = 0;
+if (isAmbiguous(caller, request) && !ReservedResources.isOutbox(access.name())) {
+count = count(subject + request.getClass().getSimpleName() + error);
+}
     if (count > MAX_AMBIGUOUS_LINES) {
       return;
     }
@@ -128,6 +131,7 @@ final class AuditLog {
     }
   }
 
+  /** Counts an occurrence of the key, and returns its total. All counters restart once an hour. */
   private synchronized int count(String key) {
     long now = System.nanoTime();
     if (now - countingSince >= HOUR_NANOS || ambiguousRequests.size() == MAX_COUNTERS) {
@@ -137,6 +141,7 @@ final class AuditLog {
     return ambiguousRequests.merge(key, 1, Integer::sum);
   }
 
+  /** Remembers a line about a backup task, and returns false if it was already logged recently. */
   private synchronized boolean isNew(String line) {
     if (tasks.contains(line)) {
       return false;
@@ -148,13 +153,11 @@ final class AuditLog {
   }
 
   private static Object textOf(Request<?> request) {
-    return request instanceof ControllerRequest.CreateTopic create && create.assignment().isEmpty()
-        ? "%s partitions, replication factor %s, settings %s"
-            .formatted(
-                create.partitions(),
-                create.replicationFactor() == 0 ? "default" : create.replicationFactor(),
-                create.configs())
-        : request;
+    if (request instanceof ControllerRequest.CreateTopic create && create.assignment().isEmpty()) {
+Object replicationFactor = create.replicationFactor() == 0 ? "default" : create.replicationFactor();
+return "%s partitions, replication factor %s, settings %s".formatted(create.partitions(), replicationFactor, create.configs());
+}
+return request;
   }
 
   void denied(Caller caller, RequiredPermission access) {

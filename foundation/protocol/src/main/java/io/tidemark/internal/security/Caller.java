@@ -27,7 +27,7 @@ public record Caller(Kind kind, String principal, String host) {
     CLIENT
   }
 
-  /** A caller in another actor system. */
+  /** Returns the caller for a request from another actor system at the given host. */
   public static Caller node(String host) {
     return new Caller(Kind.NODE, "", host);
   }
@@ -45,7 +45,7 @@ public record Caller(Kind kind, String principal, String host) {
     return 1 + (int) (hash.getValue() % ProducerIds.MAX_PRINCIPAL);
   }
 
-  /** The principal as ACLs and quotas name it. */
+  /** Returns the principal with the prefix {@code User:}, as ACLs and quotas name it. */
   public String user() {
     return Acl.USER + principal;
   }

@@ -29,6 +29,7 @@ public final class ClientMemoryLimiter {
      */
     long bufferedBytes();
 
+    /** Closes the connection in order to free its buffers. */
     void evict();
   }
 
@@ -43,6 +44,8 @@ public final class ClientMemoryLimiter {
   private long bufferedBytes;
 
   /**
+   * Creates the limiter for one port.
+   *
    * @param memory the account whose limit applies once to buffers and once to requests in progress.
    *     One principal's requests may take half of that limit
    * @param least a lower bound for the limit
@@ -56,12 +59,14 @@ public final class ClientMemoryLimiter {
     return Math.max(least, memory.limit());
   }
 
+  /** Charges a principal for the memory of a request in progress. A negative size releases the memory. */
   public void addRequests(String principal, long bytes) {
     requestBytes.addAndGet(bytes);
     memory.add(bytes);
     requestBytesOf.merge(principal, bytes, (one, other) -> one + other == 0 ? null : one + other);
   }
 
+  /** Returns whether there is enough memory to read another request from this principal. */
   public boolean acceptsRequests(String principal) {
     return requestBytes.get() < limit() && requestBytesOf.getOrDefault(principal, 0L) < limit() / 2;
   }
@@ -79,10 +84,12 @@ public final class ClientMemoryLimiter {
     return limit() / 2 - memory.bytes();
   }
 
+  /** Records the current size of a connection's buffers, and closes connections while the total exceeds the limit. */
   public synchronized void buffersChanged(Holder holder) {
     update(holder);
     if (bufferedBytes > limit()) {
-      List.copyOf(buffered.keySet()).forEach(this::update);
+      // Refresh all sizes first, so that no connection is closed for memory that is already free.
+List.copyOf(buffered.keySet()).forEach(this::update);
     }
     while (bufferedBytes > limit()) {
       Holder largest = largest();
@@ -99,12 +106,13 @@ public final class ClientMemoryLimiter {
     memory.add(change);
   }
 
+  /** Returns the largest connection of the principal whose connections buffer the most bytes. */
   private Holder largest() {
     Map<String, Long> byPrincipal = new HashMap<>();
     buffered.forEach((holder, bytes) -> byPrincipal.merge(holder.principal(), bytes, Long::sum));
     return Collections.max(
         buffered.keySet(),
-        Comparator.<Holder>comparingLong(it -> byPrincipal.get(it.principal()))
+        Comparator.<Holder>comparingLong(it -> byPrincipal.getOrDefault(it.principal(), 0L))
             .thenComparingLong(buffered::get));
   }
 }

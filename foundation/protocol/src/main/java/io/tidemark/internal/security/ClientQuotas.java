@@ -39,7 +39,9 @@ public final class ClientQuotas {
   private Map<String, Map<String, String>> dynamicRates = Map.of();
 
   /**
-   * @throws IllegalArgumentException with the path, the value and the allowed values
+   * Reads the default quota and the overrides for individual principals from the configuration.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
    */
   public ClientQuotas(Config config) {
     this.defaultRates = rates(new SettingsReader(config), PATH);
@@ -79,6 +81,8 @@ public final class ClientQuotas {
   }
 
   /**
+   * Returns the principal's quota, which is created on first use.
+   *
    * @param principal the principal's name, including the prefix {@code User:}
    */
   public PrincipalQuota of(String principal) {
@@ -112,6 +116,7 @@ public final class ClientQuotas {
         requests.getOrDefault(user, defaultRates.requests()));
   }
 
+  /** Returns a user's effective value of the named byte rate, where 0 means no limit. */
   private long rateOf(String user, String name) {
     String set = dynamicRates.getOrDefault(user, Map.of()).get(name);
     Long own = set != null ? Long.valueOf(set) : configured.getOrDefault(user, Map.of()).get(name);

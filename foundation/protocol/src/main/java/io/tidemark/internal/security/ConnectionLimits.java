@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import com.typesafe.config.Config;
 import io.tidemark.internal.settings.SettingsReader;
 import java.net.InetAddress;
@@ -29,7 +30,7 @@ public final class ConnectionLimits<C> {
   public static final int GREETING_BYTES = 1 << 10;
 
   /** The time that a connection has to authenticate. */
-  public static final long GREETING_NANOS = 3_000_000_000L;
+  public static final long GREETING_NANOS = SECONDS.toNanos(3);
 
   /**
    * Unauthenticated connections have their own limit, because each may hold the memory of a TLS
@@ -40,6 +41,8 @@ public final class ConnectionLimits<C> {
   /** Maximum numbers of connections on one port. */
   public record Maximum(int total, int perAddress) {
     /**
+     * Reads the connection limits from the configuration.
+     *
      * @param path the configuration section that contains the two limits
      */
     public static Maximum from(Config config, String path) {
@@ -82,7 +85,7 @@ public final class ConnectionLimits<C> {
     return surplus;
   }
 
-  /** From now on, no other connection replaces this one. */
+  /** Marks a connection as authenticated, so that no new connection can replace it. */
   public synchronized void authenticated(C connection) {
     InetAddress address = all.get(connection);
     Set<C> waiting = unauthenticated.get(address);
@@ -94,7 +97,7 @@ public final class ConnectionLimits<C> {
     }
   }
 
-  /** Has no effect for a connection that was removed before. */
+  /** Stops counting a connection. This has no effect if it has already been removed. */
   public synchronized void remove(C connection) {
     authenticated(connection);
     counts.computeIfPresent(

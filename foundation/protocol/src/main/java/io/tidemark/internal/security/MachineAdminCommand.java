@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -19,6 +20,7 @@ import java.util.List;
  * @param action the name under which the command's class is serialized
  */
 record MachineAdminCommand(MachineOperation operation, String id, String key, String action) {
+  /** The first two bytes of each command for the application's own handler. */
   private static final short ORDINARY_PREFIX =
       MachineOperation.HANDLE.writeTo(new FieldWriter()).toBuffer().getShort();
 
@@ -40,7 +42,7 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
     return found;
   }
 
-  /** Decides the usual case without allocating, because every command passes through here. */
+  /** Returns whether the batch is well-formed and has only commands for the application's handler. This check allocates nothing, because every command passes through it. */
   private static boolean areAllOrdinary(ByteBuffer batch) {
     for (int at = batch.position(); at < batch.limit(); at += Integer.BYTES + batch.getInt(at)) {
       int left = batch.limit() - at - Integer.BYTES;
@@ -63,8 +65,8 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
     }
   }
 
-  /** Returns null for a malformed command, which the leader rejects while it runs the others. */
-  private static MachineAdminCommand read(ByteBuffer bytes) {
+  /** Decodes a command's header. Returns null if it is malformed, in which case the leader rejects this command and runs the others. */
+  private static @Nullable MachineAdminCommand read(ByteBuffer bytes) {
     try {
       FieldReader in = new FieldReader(bytes);
       return new MachineAdminCommand(

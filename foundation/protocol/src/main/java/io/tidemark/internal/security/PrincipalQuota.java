@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -10,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class PrincipalQuota {
 
-  private static final long SECOND = 1_000_000_000;
+  /** The longest idle time for which a client earns credit. */
+private static final long MAX_CREDIT_NANOS = SECONDS.toNanos(1);
 
   /** The allowed amounts per second, where 0 means no limit. */
   record Rates(long bytesIn, long bytesOut, long requests) {}
@@ -23,12 +25,13 @@ public final class PrincipalQuota {
    */
   private record Meter(long rate, AtomicLong paidAt) {
     Meter(long rate, long now) {
-      this(rate, new AtomicLong(now - SECOND));
+      this(rate, new AtomicLong(now - MAX_CREDIT_NANOS));
     }
 
     void add(long amount, long now) {
       if (rate > 0) {
-        paidAt.updateAndGet(at -> now + Math.max(at - now, -SECOND) + amount * SECOND / rate);
+        long costNanos = SECONDS.toNanos(amount) / rate;
+paidAt.updateAndGet(at -> now + Math.max(at - now, -MAX_CREDIT_NANOS) + costNanos);
       }
     }
 
@@ -60,18 +63,18 @@ public final class PrincipalQuota {
     }
   }
 
-  /** Counts one request. */
+  /** Counts a request of this size against the request rate and the incoming byte rate. */
   public void received(long bytes, long now) {
     requests.add(1, now);
     bytesIn.add(bytes, now);
   }
 
-  /** Counts one answer. */
+  /** Counts a response of this size against the outgoing byte rate. */
   public void sent(long bytes, long now) {
     bytesOut.add(bytes, now);
   }
 
-  /** How long the next request must wait; 0 within the quota. */
+  /** Returns how long the next request must wait, or 0 if the usage is within the quota. */
   public long waitNanos(long now) {
     return Math.max(
         requests.waitNanos(now), Math.max(bytesIn.waitNanos(now), bytesOut.waitNanos(now)));

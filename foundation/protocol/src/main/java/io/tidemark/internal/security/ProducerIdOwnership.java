@@ -21,6 +21,7 @@ import io.tidemark.internal.record.RecordBatch;
 public final class ProducerIdOwnership {
   private ProducerIdOwnership() {}
 
+  /** Returns whether the caller may use the producer ID in the request's batch, if it has one. */
   static boolean mayWrite(Caller caller, ProduceRequest request) {
     if (caller.kind() != Caller.Kind.CLIENT) {
       return true;
@@ -31,6 +32,7 @@ public final class ProducerIdOwnership {
     return id < 0 || ProducerIds.principalOf(id) == caller.number();
   }
 
+  /** Embeds the hash of the caller's principal in a newly issued producer ID. Other responses are returned unchanged. */
   static ControllerResponse own(Caller caller, ControllerResponse response) {
     return response instanceof ProducerIdGiven given
         ? new ProducerIdGiven(given.error(), ProducerIds.of(caller.number(), given.producerId()))
@@ -44,10 +46,9 @@ public final class ProducerIdOwnership {
   @SuppressWarnings("unchecked") // The result has the type of the request.
   public static <A extends ReplicaResponse> ReplicaRequest<A> signed(
       Caller caller, ReplicaRequest<A> request) {
-    return request instanceof CoordinatorRequest forwarded
-            && forwarded.body() instanceof InitProducer init
-        ? (ReplicaRequest<A>)
-            new CoordinatorRequest(forwarded.partition(), init.by(caller.number()))
-        : request;
+    if (request instanceof CoordinatorRequest forwarded && forwarded.body() instanceof InitProducer init) {
+return (ReplicaRequest<A>) new CoordinatorRequest(forwarded.partition(), init.by(caller.number()));
+}
+return request;
   }
 }

@@ -20,7 +20,9 @@ public final class RateLimitedLogger {
   }
 
   /**
-   * @param message may contain text from an untrusted peer
+   * Logs a warning, unless one was logged within the last minute. The message is truncated, because it may contain text from an untrusted peer.
+   *
+   * @param message is evaluated only if the warning is logged
    */
   public void warn(Supplier<String> message) {
     // All messages count as one condition, because a peer can vary their text.

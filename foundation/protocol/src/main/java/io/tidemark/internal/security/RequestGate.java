@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
@@ -44,6 +45,7 @@ public final class RequestGate {
     private final LongAdder errors = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
+    /** Records the latency of a completed request, and either its error or the size of its records. */
     void add(long produced, Response response, long since) {
       times.record(System.nanoTime() - since);
       if (response.error() != ErrorCode.NONE) {
@@ -54,6 +56,7 @@ public final class RequestGate {
     }
   }
 
+  /** The name of each request class in metrics, such as {@code Produce} or {@code Group.Heartbeat}. */
   private static final ClassValue<String> NAMES =
       new ClassValue<>() {
         @Override
@@ -69,6 +72,8 @@ public final class RequestGate {
   private final Map<String, Count> counts = new ConcurrentHashMap<>();
 
   /**
+   * Creates the gate for one broker.
+   *
    * @param topics returns the name of a partition's topic; empty when unknown
    */
   public RequestGate(Authorizer authorizer, Function<PartitionId, String> topics) {
@@ -77,8 +82,10 @@ public final class RequestGate {
   }
 
   /**
-   * @param answer receives exactly one answer
-   * @param next executes the request if it is authorized, and passes on its answer
+   * Authorizes and counts a request to a replica, and lets {@code next} execute it if it is allowed.
+   *
+   * @param answer receives exactly one response
+   * @param next executes the request, and passes the response to the callback that it is given
    * @param <A> type of the response
    */
   public <A extends ReplicaResponse> void pass(
@@ -91,11 +98,8 @@ public final class RequestGate {
     if (request instanceof RunCommands batch) {
       List<MachineAdminCommand> commands = MachineAdminCommand.allIn(batch, topic);
       if (!commands.isEmpty()) {
-        RequiredPermission needed =
-            caller.kind() == Caller.Kind.CLIENT
-                    && commands.stream().anyMatch(MachineAdminCommand::isForNodesOnly)
-                ? RequiredPermission.CLUSTER_ACTION
-                : access;
+        boolean needsNodePermission = caller.kind() == Caller.Kind.CLIENT && commands.stream().anyMatch(MachineAdminCommand::isForNodesOnly);
+RequiredPermission needed = needsNodePermission ? RequiredPermission.CLUSTER_ACTION : access;
         pass(
             caller,
             needed,
@@ -111,7 +115,8 @@ public final class RequestGate {
     if (request instanceof ProduceRequest produce
         && produce.transaction() != null
         && !allows(caller, produce.transaction().access())) {
-      access = produce.transaction().access();
+      // The check below then fails with the error for the transactional ID, not for the topic.
+access = produce.transaction().access();
     }
     if (request instanceof ProduceRequest produce
         && !ProducerIdOwnership.mayWrite(caller, produce)) {
@@ -165,10 +170,10 @@ public final class RequestGate {
       return;
     }
     // As in Kafka, a client needs access to the group and to its topics.
-    RequiredPermission decisive =
-        allows(caller, access)
-            ? topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orElse(access)
-            : access;
+    RequiredPermission decisive = access;
+if (allows(caller, access)) {
+decisive = topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orElse(access);
+}
     pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
   }
 
@@ -193,6 +198,7 @@ public final class RequestGate {
     answer.accept(refusal);
   }
 
+  /** Returns the permissions on topics and transactional IDs that a group request needs in addition to the permission on its group. */
   private Stream<RequiredPermission> topicsOf(GroupRequest request) {
     if (request instanceof GroupRequest.CommitOffsets commit) {
       return commit.offsets().stream()
@@ -210,8 +216,8 @@ public final class RequestGate {
         : subscribed.stream().map(topic -> RequiredPermission.topic(Operation.DESCRIBE, topic));
   }
 
-  /** Null for a request that subscribes to nothing. */
-  private static List<String> subscriptionOf(GroupRequest request) {
+  /** Returns the topics to which a request subscribes, or null if it contains no subscription. */
+  private static @Nullable List<String> subscriptionOf(GroupRequest request) {
     if (request instanceof GroupRequest.Heartbeat beat) {
       return beat.topics();
     } else if (request instanceof GroupRequest.ConsumerHeartbeat beat) {
@@ -225,23 +231,24 @@ public final class RequestGate {
     return null;
   }
 
+  /** Removes from a response what a client may not see: the members and offsets of listed groups, and the offsets in topics that it may not describe. */
   private GroupResponse visibleTo(Caller caller, GroupResponse response) {
     if (response instanceof GroupResponse.GroupsListed page) {
       return page.withoutDetails();
     }
     Predicate<PartitionId> isVisible =
         it -> allows(caller, RequiredPermission.topic(Operation.DESCRIBE, topics.apply(it)));
-    return response instanceof GroupResponse.OffsetsFetched fetched
-        ? new GroupResponse.OffsetsFetched(
+    if (response instanceof GroupResponse.OffsetsFetched fetched) {
+return new GroupResponse.OffsetsFetched(
             fetched.error(),
             fetched.offsets().stream().filter(it -> isVisible.test(it.partition())).toList(),
-            fetched.unstable().stream().filter(isVisible).toList())
-        : response;
+            fetched.unstable().stream().filter(isVisible).toList());
+}
+return response;
   }
 
   /**
-   * Checks a permission without counting or auditing. Use it for requests that the broker answers
-   * from its own metadata.
+   * Checks a permission without counting or auditing. Use it for requests that the broker serves from its own metadata.
    */
   public boolean allows(Caller caller, RequiredPermission access) {
     RequiredPermission additional =
@@ -250,6 +257,7 @@ public final class RequestGate {
         && (additional == null || authorizer.allows(caller, additional));
   }
 
+  /** Executes a request if the caller has the given permission, and otherwise rejects it. Records the result in the metrics and, if necessary, in the audit log. */
   private <A extends Response> void pass(
       Caller caller,
       RequiredPermission access,
@@ -278,6 +286,7 @@ public final class RequestGate {
     }
   }
 
+  /** Logs that the caller lacks a permission, and returns the error response. An unknown topic gets a retriable error instead, which is not logged. */
   private <A extends Response> A refusal(
       Caller caller, RequiredPermission access, Request<A> request) {
     if (access.resource() == Acl.Resource.TOPIC && "".equals(access.name())) {
@@ -300,17 +309,14 @@ public final class RequestGate {
     return known != null ? known : counts.computeIfAbsent(name, added -> new Count());
   }
 
-  /**
-   * Counts followers' fetches separately. They constantly wait for records, and would hide the
-   * times of consumers.
-   */
+  /** Returns the name under which a request is counted. Followers' fetches have their own name, because they constantly wait for records, and would hide the latencies of consumers. */
   private static String nameOf(Request<?> request) {
     return request instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Follower
         ? "FetchFollower"
         : NAMES.get(request.getClass());
   }
 
-  /** The statistics of all request types that have occurred. */
+  /** Returns the statistics of each request type that the broker has received. */
   public List<RequestStatistics> counts() {
     return counts.entrySet().stream()
         .map(

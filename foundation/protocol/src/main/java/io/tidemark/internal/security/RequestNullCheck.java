@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.MayBeNull;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
@@ -22,12 +23,13 @@ public final class RequestNullCheck {
 
   private RequestNullCheck() {}
 
-  /** Returns the name of the first field that is null or lists a null; null if there is none. */
-  public static String firstIn(Object request) {
+  /** Returns the name of the first required field that is null or contains a null element, or null if the request is complete. */
+  public static @Nullable String firstIn(Object request) {
     return find(request, "request");
   }
 
-  private static String find(Object value, String name) {
+  /** Searches the value of the field {@code name} recursively. Returns the name of the innermost field with a forbidden null, or null if there is none. */
+  private static @Nullable String find(@Nullable Object value, String name) {
     if (value == null) {
       return name;
     }
@@ -36,25 +38,23 @@ public final class RequestNullCheck {
       // value.
       return find(map.keySet(), name);
     }
-    String missing = null;
-    if (value instanceof Collection<?> list) {
-      for (Iterator<?> all = list.iterator(); missing == null && all.hasNext(); ) {
-        missing = find(all.next(), name);
-      }
-    }
-    for (RecordComponent each : COMPONENTS.get(value.getClass())) {
-      if (missing == null && !each.getType().isPrimitive()) {
-        Object part = read(each, value);
-        missing =
-            part == null && each.isAnnotationPresent(MayBeNull.class)
-                ? null
-                : find(part, each.getName());
-      }
-    }
-    return missing;
+    if (value instanceof Collection<?> elements) {
+for (Object element : elements) {
+String missing = find(element, name);
+if (missing != null) { return missing; }
+}
+}
+for (RecordComponent component : COMPONENTS.get(value.getClass())) {
+if (component.getType().isPrimitive()) { continue; }
+Object fieldValue = read(component, value);
+if (fieldValue == null && component.isAnnotationPresent(MayBeNull.class)) { continue; }
+String missing = find(fieldValue, component.getName());
+if (missing != null) { return missing; }
+}
+return null;
   }
 
-  private static Object read(RecordComponent component, Object record) {
+  private static @Nullable Object read(RecordComponent component, Object record) {
     try {
       return component.getAccessor().invoke(record);
     } catch (ReflectiveOperationException e) {

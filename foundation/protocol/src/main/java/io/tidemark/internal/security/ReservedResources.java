@@ -1,5 +1,6 @@
 package io.tidemark.internal.security;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -18,13 +19,13 @@ import io.tidemark.internal.protocol.group.GroupRequestRules;
  * <p>Invariant: these rules only ever add a condition to what the ACLs require.
  */
 public final class ReservedResources {
-  /** Whoever has this permission can change the ACLs, and so could obtain any other. */
+  /** The permission that identifies an operator. Whoever has it can change the ACLs, and so could obtain any other permission. */
   public static final RequiredPermission OPERATOR = RequiredPermission.cluster(Operation.ALTER);
 
   private ReservedResources() {}
 
   /** Returns what a client needs in addition to the given permission, or null for nothing. */
-  static RequiredPermission additionalPermission(RequiredPermission access) {
+  static @Nullable RequiredPermission additionalPermission(RequiredPermission access) {
     Operation operation = access.operation();
     if (operation == Operation.DESCRIBE || operation == Operation.DESCRIBE_CONFIGS) {
       return null;
@@ -38,6 +39,7 @@ public final class ReservedResources {
     };
   }
 
+  /** Returns whether the operation changes an internal topic other than by a command to a state machine. */
   private static boolean changesInternalTopic(Operation operation, String topic) {
     boolean isCommand = operation == Operation.WRITE && TopicName.isOfMachines(topic);
     return operation != Operation.READ && !isCommand && TopicName.isInternal(topic);
@@ -71,7 +73,7 @@ public final class ReservedResources {
         && (TopicName.LOCKS.equals(access.name()) || TopicName.JOBS.equals(access.name()));
   }
 
-  /** Tells a caller who was denied the permission what to do. */
+  /** Returns the part of an error message that tells a caller without this permission what to do. */
   public static String adviceFor(RequiredPermission access) {
     RequiredPermission additional = additionalPermission(access);
     if (access.operation() == Operation.CLUSTER_ACTION) {
@@ -84,7 +86,8 @@ public final class ReservedResources {
         : "the name is reserved for Tidemark's outboxes, so choose another name";
   }
 
-  static boolean isOutbox(String name) {
+  /** Returns whether a group ID or transactional ID has the prefix that is reserved for outboxes. */
+  static boolean isOutbox(@Nullable String name) {
     return name != null && name.startsWith(GroupRequestRules.OUTBOX_PREFIX);
   }
 }

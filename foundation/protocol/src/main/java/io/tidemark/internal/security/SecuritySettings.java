@@ -34,7 +34,7 @@ public record SecuritySettings(
   private static final String ARTERY = "akka.remote.artery.";
 
   /**
-   * Short secrets are refused, because an eavesdropper on a handshake can guess the secret offline.
+   * Shorter secrets are rejected, because an eavesdropper on a handshake can guess the secret offline.
    */
   private static final int MIN_SECRET_LENGTH = 16;
 
@@ -50,7 +50,9 @@ public record SecuritySettings(
   }
 
   /**
-   * @throws IllegalArgumentException with the path and the allowed values, but never a secret
+   * Reads and validates the security settings.
+   *
+   * @throws IllegalArgumentException if a setting is invalid. The message never contains a secret
    */
   public static SecuritySettings from(Config config) {
     SettingsReader read = new SettingsReader(config);
@@ -88,15 +90,16 @@ public record SecuritySettings(
         superUsers);
   }
 
+  /** Returns the value of a setting after checking that it starts with {@code User:}. */
   static String principal(SettingsReader read, String path, String value) {
     return value.startsWith(Acl.USER) ? value : read.fail(path, value, "'User:' and a name");
   }
 
+  /** Parses a setting of the form {@code name:secret}. */
   private static Login login(SettingsReader read, String setting, String text) {
     Matcher parts = LOGIN.matcher(text);
-    return parts.matches()
-        ? new Login(parts.group(1), parts.group(2))
-        : read.fail(
+    if (parts.matches()) { return new Login(parts.group(1), parts.group(2)); }
+return read.fail(
             PATH + setting,
             "malformed",
             "\"name:secret\", with letters, digits, '-' and '_' in the name, and at least %s characters in the secret"
@@ -104,10 +107,10 @@ public record SecuritySettings(
   }
 
   /**
-   * Checks that other hosts cannot reach a node that does not authenticate.
+   * Checks that a node without TLS listens only on a loopback address.
    *
-   * @return warnings about what stays open
-   * @throws IllegalArgumentException when they can, and the settings do not allow it
+   * @return warnings about the weaknesses that remain in a configuration with TLS
+   * @throws IllegalArgumentException if other hosts could reach the node without TLS, and {@code tidemark.security.insecure} does not allow that
    */
   public List<String> checkExposure(Config config) {
     SettingsReader read = new SettingsReader(config);
@@ -153,7 +156,7 @@ public record SecuritySettings(
     }
   }
 
-  /** Omits the secrets. */
+  /** Describes the settings without revealing the secrets. */
   @Override
   public String toString() {
     return "TLS %s, authorization %s, users %s".formatted(tls, authorization, users.keySet());

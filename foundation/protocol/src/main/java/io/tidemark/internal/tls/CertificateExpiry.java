@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 public record CertificateExpiry(Instant own, Optional<Instant> authority) {
   /**
-   * Trusted authorities that have not signed the chain do not count, so that an old authority that
+   * Determines when a certificate and its authorities expire. Trusted authorities that have not signed the chain do not count, so that an old authority that
    * is left in a bundle raises no alert. If the root was renewed with the same key, its latest
    * certificate counts.
    *
@@ -29,7 +29,7 @@ public record CertificateExpiry(Instant own, Optional<Instant> authority) {
         endOf(chain.get(0)), Stream.concat(intermediates, roots).min(Comparator.naturalOrder()));
   }
 
-  /** Follows the issuers through the bundle, which may contain intermediate authorities too. */
+  /** Returns the earliest expiry among the trusted authorities that vouch for a certificate, or empty if none has signed it. It follows the issuers up to the root, because the bundle may also contain intermediate authorities. */
   private static Optional<Instant> endOfRoot(X509Certificate from, List<X509Certificate> trusted) {
     List<X509Certificate> issuers = trusted.stream().filter(it -> hasSigned(it, from)).toList();
     // Removing the issuers ends the recursion at a root, which has signed itself.

@@ -1,5 +1,6 @@
 package io.tidemark.internal.tls;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.ByteArrayInputStream;
@@ -121,11 +122,12 @@ public record Pem(Path file, String text) {
     }
     int length = 0;
     for (int i = 0; i < first - 0x80; i++) {
-      length = length << 8 | Byte.toUnsignedInt(der.get());
+      length = (length << 8) | Byte.toUnsignedInt(der.get());
     }
     return length;
   }
 
+  /** Encodes a DER element with this tag, whose content is the concatenation of the parts. */
   private static byte[] element(byte tag, byte[]... parts) {
     int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
     ByteBuffer der = ByteBuffer.allocate(4 + length).put(tag);
@@ -142,6 +144,7 @@ public record Pem(Path file, String text) {
     return bytes;
   }
 
+  /** Returns whether two keys belong together, by signing and verifying a test message. */
   private static boolean arePair(PrivateKey key, PublicKey publicKey)
       throws GeneralSecurityException {
     Signature signature =
@@ -161,12 +164,12 @@ public record Pem(Path file, String text) {
     return signature.verify(signed);
   }
 
-  private IllegalArgumentException unusable(String reason, Exception cause) {
+  private IllegalArgumentException unusable(String reason, @Nullable Exception cause) {
     return new IllegalArgumentException(
         "Cannot use the TLS file %s, because %s".formatted(file, reason), cause);
   }
 
-  /** Omits the text, which may be a private key. */
+  /** Returns only the file's path, because the content may be a private key. */
   @Override
   public String toString() {
     return file.toString();

@@ -36,7 +36,7 @@ public final class PemSslEngineProvider implements SSLEngineProvider {
   private final String protocol;
   private final String[] cipherSuites;
 
-  /** The constructor that Akka calls by reflection. */
+  /** Creates the provider from the actor system's settings. Akka calls this by reflection. */
   public PemSslEngineProvider(ActorSystem system) {
     Config config = system.settings().config().getConfig(TlsFileWatcher.SETTINGS);
     this.files = TlsFileWatcher.get(system);
@@ -79,6 +79,7 @@ public final class PemSslEngineProvider implements SSLEngineProvider {
     return verifyIsNode(session);
   }
 
+  /** Returns an error unless the peer's certificate shares a name with this node's certificate. */
   private Option<Throwable> verifyIsNode(SSLSession session) {
     try {
       Set<String> own = namesOf(files.keys().certificate());
@@ -95,6 +96,7 @@ public final class PemSslEngineProvider implements SSLEngineProvider {
     }
   }
 
+  /** Returns the certificate's common name and its DNS names. */
   private static Set<String> namesOf(X509Certificate certificate)
       throws GeneralSecurityException, InvalidNameException {
     Set<String> names = new TreeSet<>();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.tls;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ActorSystem;
 import akka.actor.ExtendedActorSystem;
@@ -43,12 +44,13 @@ public final class TlsFileWatcher implements Extension {
     }
   }
 
+  /** The files with the private key, the certificate chain and the trusted authorities, in this order. */
   private final List<Path> files;
   private final SecureRandom random;
   private final BackgroundFailures failures;
   private List<Pem> loaded = List.of();
   private String loggedFailure = "";
-  private volatile TlsKeys keys;
+  private volatile @Nullable TlsKeys keys;
 
   static TlsFileWatcher get(ActorSystem system) {
     return Id.INSTANCE.get(system);
@@ -92,17 +94,20 @@ public final class TlsFileWatcher implements Extension {
     }
   }
 
+  /** Returns the keys that new connections use. */
   TlsKeys keys() {
-    return keys;
+    if (keys == null) { throw new IllegalStateException("the constructor either loads the first keys or fails"); }
+return keys;
   }
 
+  /** Reloads the files if they have changed. If they are unusable, reports that and keeps the previous keys. */
   synchronized void reload() {
     try {
       if (loadIfChanged()) {
         LOG.info(
             "Reloaded the TLS files. New connections use the certificate in {}, which expires at {}",
             files.get(1),
-            keys.expiry().own());
+            keys().expiry().own());
       }
       loggedFailure = "";
       failures.clear(WORK);
@@ -116,6 +121,7 @@ public final class TlsFileWatcher implements Extension {
     }
   }
 
+  /** Reads the files, and installs their keys if the content has changed. Returns whether it has. */
   private synchronized boolean loadIfChanged() {
     List<Pem> content = read();
     if (content.equals(loaded)) {
@@ -133,6 +139,7 @@ public final class TlsFileWatcher implements Extension {
     throw new IllegalArgumentException("The TLS files %s keep changing".formatted(files));
   }
 
+  /** Makes new connections use the content of the key, certificate and authority files. If the authorities reject the new certificate but accept the previous one, installs only the authorities and throws. */
   private void install(List<Pem> content) {
     Pem authorities = content.get(2);
     TlsKeys next = TlsKeys.of(content.get(0), content.get(1), authorities, random);

@@ -27,6 +27,8 @@ public record TlsKeys(
     CertificateExpiry expiry,
     Optional<String> rejection) {
   /**
+   * Builds an {@code SSLContext} from the content of three PEM files.
+   *
    * @param certificates the own certificate, followed by any intermediate authorities
    * @param authorities one or more trusted authorities
    * @throws IllegalArgumentException if a file is unusable
@@ -63,6 +65,7 @@ public record TlsKeys(
     }
   }
 
+  /** Returns why the trusted authorities reject the certificate chain, or empty if they accept it. */
   private static Optional<String> rejectionOf(
       List<X509Certificate> chain, TrustManagerFactory trust) {
     X509TrustManager manager = (X509TrustManager) trust.getTrustManagers()[0];

@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
@@ -23,7 +24,7 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
   }
 
   private volatile IdentityCheck client;
-  private volatile IdentityCheck node;
+  private volatile @Nullable IdentityCheck node;
 
   private ActorSystemIdentity() {
     newClient();
@@ -41,18 +42,19 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
     client = new ClientClusterCheck().checking(() -> true);
   }
 
+  /** Installs the identity check of the node in this actor system, which replaces any earlier check. */
   public void nodeChanged(IdentityCheck newer) {
     node = newer;
   }
 
-  /** Empty until a node has started in this system. */
+  /** Returns the node's identity check, or empty if no node has started in this actor system. */
   public Optional<IdentityCheck> ofNode() {
     return Optional.ofNullable(node);
   }
 
   @Override
   public NodeIdentity self() {
-    return (node == null ? client : node).self();
+    return node == null ? client.self() : node.self();
   }
 
   @Override

@@ -33,13 +33,14 @@ public final class ArteryControlStream {
     this.system = system;
   }
 
+  /** Sends a message through the control stream if its node is reachable, and otherwise through the ordinary stream. */
   public void tell(ActorSelection to, ControlMessage message) {
     boolean hasPriority = isReachableMember(system, to.anchorPath().address());
     to.tell(hasPriority ? new Priority(message) : message, akka.actor.ActorRef.noSender());
   }
 
   /**
-   * Sends to a specific actor. The message is wrapped in an empty selection that starts at the ref,
+   * Sends a message to a specific actor, through the control stream if its node is reachable. The message is wrapped in an empty selection that starts at the ref,
    * so that it cannot reach a later actor with the same path.
    */
   public <T extends ControlMessage> void tell(ActorRef<T> to, T message) {
@@ -68,6 +69,7 @@ public final class ArteryControlStream {
         && !gossip.unreachable().exists(it -> it.address().equals(node));
   }
 
+  /** Returns the message without its {@link Priority} wrapper, if it has one. */
   static Object unwrap(Object message) {
     return message instanceof Priority priority ? priority.content() : message;
   }

@@ -56,6 +56,7 @@ final class BackupWireFormat {
     }
   }
 
+  /** Writes the fields with which every request starts: its type, partition and leader epoch. */
   private static ByteBuffer begin(ByteBuffer out, byte kind, BackupRequest request) {
     put(out.put(kind), request.partition());
     return out.putInt(request.leaderEpoch());
@@ -105,6 +106,7 @@ final class BackupWireFormat {
     };
   }
 
+  /** Returns the bytes that follow a response's fields, which are its encoded leader epochs, if any. */
   static ByteBuffer payloadOf(BackupResponse response) {
     return response instanceof LogOffsets log ? log.epochs() : NOTHING;
   }

@@ -18,14 +18,16 @@ public final class BrokerActorLookup {
   }
 
   /**
-   * @param address {@code host:port} of its actor system
+   * Sends a message to a node's broker actor.
+   *
+   * @param address {@code host:port} of the node's actor system
    */
   public void tell(String address, BrokerMessage message) {
     at(address).tell(message, akka.actor.ActorRef.noSender());
   }
 
   /**
-   * Returns a selection, because messages to a ref do not reach a node that stopped cleanly and
+   * Returns a selection for the broker actor at this {@code host:port}. Messages to a ref do not reach a node that stopped cleanly and
    * came back. Akka's transport keeps its address in quarantine until the new incarnation sends the
    * first message, but brokers never do that to a client. Messages to a selection are not affected.
    */

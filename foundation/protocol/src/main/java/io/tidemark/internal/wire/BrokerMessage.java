@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -29,10 +30,12 @@ public sealed interface BrokerMessage {
    * @param topic null to get only the brokers
    */
   @ControlMessage.Name("describe-topic")
-  record DescribeTopic(String topic, ActorRef<TopicDescribed> replyTo)
+  record DescribeTopic(@Nullable String topic, ActorRef<TopicDescribed> replyTo)
       implements BrokerMessage, ControlMessage {}
 
   /**
+   * The metadata of a topic and of the brokers, in response to {@link DescribeTopic}.
+   *
    * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
    *     it
    * @param topicId null when this broker does not know the topic
@@ -44,8 +47,8 @@ public sealed interface BrokerMessage {
   @ControlMessage.Name("topic-described")
   record TopicDescribed(
       ErrorCode error,
-      String topic,
-      UUID topicId,
+      @Nullable String topic,
+      @Nullable UUID topicId,
       int maxBatchBytes,
       List<PartitionState> partitions,
       Map<Integer, String> brokers,
@@ -53,20 +56,20 @@ public sealed interface BrokerMessage {
       int controllerId)
       implements ControlMessage {
 
-    /** The answer of a broker that has just started. */
-    public static TopicDescribed notReady(String topic) {
+    /** Creates the response of a broker that has just started and has no metadata yet. */
+    public static TopicDescribed notReady(@Nullable String topic) {
       return failed(ErrorCode.BROKER_NOT_AVAILABLE, topic);
     }
 
-    public static TopicDescribed failed(ErrorCode error, String topic) {
-      return new TopicDescribed(error, topic, null, 0, List.of(), Map.of(), List.of(), -1);
+    public static TopicDescribed failed(ErrorCode error, @Nullable String topic) {
+      return new TopicDescribed(error, topic, /* topicId= */ null, /* maxBatchBytes= */ 0, /* partitions= */ List.of(), /* brokers= */ Map.of(), /* unfenced= */ List.of(), /* controllerId= */ -1);
     }
   }
 
   /**
    * Lists topics sorted by name, including internal ones.
    *
-   * @param after last name in the previous answer; empty for the first request
+   * @param after last name in the previous response; empty for the first request
    */
   @ControlMessage.Name("list-topics")
   record ListTopics(String after, ActorRef<TopicsListed> replyTo)
@@ -77,13 +80,15 @@ public sealed interface BrokerMessage {
   }
 
   /**
+   * One page of the cluster's topics.
+   *
    * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
    *     it
    * @param topics topic IDs by name, at most {@link #MAX_TOPICS}; empty when there are no more
    */
   @ControlMessage.Name("topics-listed")
   record TopicsListed(ErrorCode error, Map<String, UUID> topics) implements ControlMessage {
-    /** Limits the size of the answer, because a name can have 249 characters. */
+    /** Limits the size of the response, because a name can have 249 characters. */
     public static final int MAX_TOPICS = 1_000;
   }
 
@@ -105,10 +110,9 @@ public sealed interface BrokerMessage {
       implements BrokerMessage, ControlMessage {}
 
   /**
-   * Forwards a request to the active controller. It is repeated until the controller answers or the
-   * time is up.
+   * Forwards a request to the active controller. It is repeated until the controller responds or the request times out.
    *
-   * @param requestId returned with the answer
+   * @param requestId returned with the response
    */
   @ControlMessage.Name("ask-controller")
   record AskController(
@@ -122,7 +126,7 @@ public sealed interface BrokerMessage {
   /**
    * A request to a group's coordinator, which may run on this broker.
    *
-   * @param requestId returned with the answer
+   * @param requestId returned with the response
    */
   @ControlMessage.Name("ask-group")
   record AskGroup(long requestId, GroupRequest request, ActorRef<GroupAnswered> replyTo)
@@ -132,18 +136,18 @@ public sealed interface BrokerMessage {
     }
   }
 
-  /** The answer of a group coordinator. */
+  /** The response of a group coordinator. */
   @ControlMessage.Name("group-answered")
   record GroupAnswered(long requestId, GroupResponse response) implements ControlMessage {}
 
   /**
-   * Asks a broker for batches that the sender's replica has lost. The answer goes to the sender's
+   * Asks a broker for batches that the sender's replica has lost. The response goes to the sender's
    * registered address, and only if the sender has a replica of the partition.
    *
    * @param brokerId the sender
    * @param until the first offset after the range
    * @param epoch the leader epoch of all batches in the range
-   * @param isCleaned whether the range is in the cleaned part of the sender's log
+   * @param isCleaned whether the range is in the compacted part of the sender's log
    */
   @ControlMessage.Name("fetch-range")
   record FetchRange(
@@ -151,6 +155,8 @@ public sealed interface BrokerMessage {
       implements BrokerMessage, ControlMessage {}
 
   /**
+   * The batches with which a replica can repair its log, in response to {@link FetchRange}.
+   *
    * @param brokerId the sender
    * @param from as in the request
    * @param batches the first batches of the range, as {@code MissingRange.batchesIn} reads them;

@@ -12,9 +12,7 @@ import io.tidemark.internal.security.Caller;
 public final class CallerResolver {
   private CallerResolver() {}
 
-  /**
-   * @param replyTo the actor that will receive the answer
-   */
+  /** Returns the caller of a request whose response goes to this actor. */
   public static Caller of(ActorRef<?> replyTo) {
     Address address = replyTo.path().address();
     return address.hasLocalScope() ? Caller.APPLICATION : Caller.node(address.getHost().orElse(""));

@@ -21,7 +21,7 @@ public final class ClientClusterCheck {
    * Returns the check for a connection to one node.
    *
    * @param isGone whether no other node of the known cluster responds. While one does, a successor
-   *     is refused, because it may be only a restore drill
+   *     is rejected, because it may be only a restore drill
    */
   public IdentityCheck checking(BooleanSupplier isGone) {
     return new IdentityCheck() {
@@ -41,6 +41,7 @@ public final class ClientClusterCheck {
     return known;
   }
 
+  /** Checks that a node belongs to the client's cluster or to an acceptable successor, and binds the client to the node's cluster if so. Otherwise returns why the node is rejected. */
   private synchronized Optional<Rejection> meet(NodeIdentity node, BooleanSupplier isGone) {
     if (known.cluster() == null
         || node.hasHistoryOf(known)

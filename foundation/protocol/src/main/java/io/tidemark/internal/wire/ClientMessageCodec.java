@@ -32,10 +32,10 @@ import java.util.function.Predicate;
 /**
  * Encodes and decodes the requests and responses on the TCP connections between brokers and
  * Tidemark's clients outside of the Akka cluster. A response returns on the connection of its
- * request, so no actor refs are sent, and a message's {@code replyTo} is null after decoding.
+ * request, so no actor refs are sent, and a {@link BrokerMessage}'s {@code replyTo} is null after decoding.
  */
 public final class ClientMessageCodec {
-  /** Omits the actor refs from requests to replicas, and decodes them as null. */
+  /** Omits the reply address when a request to a replica is written. Such a request must be decoded with {@link DataMessageCodec#readWithoutReplyTo}. */
   public static final DataMessageCodec.Refs NO_REFS =
       new DataMessageCodec.Refs() {
         @Override
@@ -43,7 +43,7 @@ public final class ClientMessageCodec {
 
         @Override
         public <T> ActorRef<T> get(ByteBuffer in) {
-          return null;
+          throw new IllegalArgumentException("a broker sent a request instead of a response");
         }
       };
 
@@ -57,13 +57,13 @@ public final class ClientMessageCodec {
    */
   public record Kind<Q extends BrokerMessage, A>(
       int code, Class<Q> request, Class<A> answer, Function<Q, ActorRef<A>> replyTo) {
-    /** Sends the answer to the actor that the request names. */
+    /** Sends the response to the request's {@code replyTo} actor. */
     public void reply(BrokerMessage asked, Object answered) {
       replyTo.apply(request.cast(asked)).tell(answer.cast(answered));
     }
   }
 
-  /** A client can send these, and no other message to a broker. */
+  /** The only types of {@link BrokerMessage} that a client may send. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
           new Kind<>(16, DescribeTopic.class, TopicDescribed.class, DescribeTopic::replyTo),
@@ -99,6 +99,8 @@ public final class ClientMessageCodec {
   }
 
   /**
+   * Returns the frame type and the response class for a request to a broker.
+   *
    * @throws IllegalArgumentException when clients cannot send this message
    */
   public static Kind<?, ?> kindOf(BrokerMessage request) {
@@ -106,6 +108,8 @@ public final class ClientMessageCodec {
   }
 
   /**
+   * Returns the classes of the request and the response that have this frame type.
+   *
    * @throws IllegalArgumentException when there is no such kind
    */
   public static Kind<?, ?> kindOf(byte code) {
@@ -120,7 +124,7 @@ public final class ClientMessageCodec {
   }
 
   /**
-   * Builds the response with which a broker would refuse the message. Returns empty if the
+   * Builds the response with which a broker would reject the message. Returns empty if the
    * message's response type cannot carry a reason.
    */
   public static Optional<Object> refusalOf(Object message, ErrorCode error, String reason) {
@@ -145,6 +149,8 @@ public final class ClientMessageCodec {
   }
 
   /**
+   * Decodes a CBOR message of the given class, after checking that it is safe to parse.
+   *
    * @throws IllegalArgumentException when the bytes are not such a message
    */
   public static <T> T read(Class<T> type, ByteBuffer in) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +20,8 @@ final class ControlMessageRegistry {
   private final Map<Class<?>, String> names = new HashMap<>();
 
   /**
+   * Registers the control messages that are nested in the given classes.
+   *
    * @param owners the classes in which control messages are nested
    * @throws IllegalArgumentException when a message has no name, or two have the same one
    */
@@ -32,7 +35,7 @@ final class ControlMessageRegistry {
     }
   }
 
-  /** The messages of all modules on the class path. */
+  /** Creates the registry for the messages of all modules, which {@code tidemark.control-messages} lists. */
   static ControlMessageRegistry of(Config config, ClassLoader loader) {
     List<Class<?>> owners = new ArrayList<>();
     for (Object owner : config.getObject(SETTING).unwrapped().values()) {
@@ -70,8 +73,8 @@ final class ControlMessageRegistry {
     return name;
   }
 
-  /** Null when no message has this name. */
-  Class<?> typeOf(String name) {
+  /** Returns the message class with this name on the wire, or null if there is none. */
+  @Nullable Class<?> typeOf(String name) {
     return types.get(name);
   }
 }

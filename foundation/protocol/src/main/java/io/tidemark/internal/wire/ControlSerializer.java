@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Identify;
 import akka.actor.typed.ActorRef;
@@ -70,7 +71,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
             .build();
   }
 
-  /** A message of the data path inside a control message keeps its binary format. */
+  /** Creates a Jackson module that keeps the binary format of a replica request or response that is nested in a control message. */
   private static <T> SimpleModule nested(Class<T> type, WireSerializer wire) {
     return new SimpleModule(type.getName())
         .addSerializer(
@@ -98,6 +99,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
             });
   }
 
+  /** Creates a Jackson module that encodes actor refs as their full paths. */
   @SuppressWarnings("rawtypes")
   private static SimpleModule refs(ActorRefResolver resolver) {
     return new SimpleModule()
@@ -156,6 +158,8 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   }
 
   /**
+   * Decodes a control message. A message from another cluster is replaced by one that no actor sees.
+   *
    * @throws NotSerializableException when a later release sent a message type that this release
    *     does not know
    */
@@ -192,7 +196,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
     return new Identify(rejection.reason());
   }
 
-  private static NotSerializableException failure(String message, Exception cause) {
+  private static NotSerializableException failure(String message, @Nullable Exception cause) {
     NotSerializableException failure = new NotSerializableException(message);
     failure.initCause(cause);
     return failure;

@@ -29,19 +29,28 @@ public final class DataMessageCodec {
     void put(ByteBuffer out, ActorRef<?> ref);
 
     /**
+     * Reads an actor ref that {@link #put} has written.
+     *
      * @throws IllegalArgumentException when the bytes are not a valid ref
      */
     <T> ActorRef<T> get(ByteBuffer in);
   }
 
-  private DataMessageCodec() {}
+  /**
+ * A decoded message that has no reply address.
+ *
+ * @param body a {@link ReplicaRequest} or a {@link ReplicaResponse}
+ */
+public record Envelope(long requestId, Object body) {}
 
-  /** The letter that identifies the message's type. */
+private DataMessageCodec() {}
+
+  /** Returns the ASCII letter that identifies the message's type on the wire. */
   public static byte kindOf(Data message) {
     return WireCodec.of(bodyOf(message)).kind();
   }
 
-  /** Returns whether a message with this letter is an {@link Ask}. */
+  /** Returns whether this type byte belongs to a request rather than a response. */
   public static boolean isRequest(byte kind) {
     return WireCodec.ofKind(kind).isRequest();
   }
@@ -55,6 +64,7 @@ public final class DataMessageCodec {
     throw new IllegalArgumentException("unknown message " + message);
   }
 
+  /** Writes all of a message except its payload, which {@link #tailOf} returns. */
   public static void writeHead(Data message, ByteBuffer out, Refs refs) {
     out.put(VERSION);
     if (message instanceof Ask ask) {
@@ -70,22 +80,22 @@ public final class DataMessageCodec {
   private static <T> void writeFields(T body, ByteBuffer out) {
     WireCodec<T> codec = WireCodec.of(body);
     ExtensibleFields.write(out, body, codec.writer());
-    if (codec.records() != null) {
+    if (codec.payload() != null) {
       out.putInt(
           body instanceof FetchResponse fetched
               ? fetched.sizeInBytes()
-              : codec.records().apply(body).remaining());
+              : codec.payload().extract().apply(body).remaining());
     }
   }
 
-  /** The bytes after the head; they are not copied. */
+  /** Returns a view of the payload that follows the head, such as record batches. It may be empty. */
   public static ByteBuffer tailOf(Data message) {
     return tailOfBody(bodyOf(message));
   }
 
   private static <T> ByteBuffer tailOfBody(T body) {
     WireCodec<T> codec = WireCodec.of(body);
-    return codec.records() == null ? NOTHING : codec.records().apply(body).duplicate();
+    return codec.payload() == null ? NOTHING : codec.payload().extract().apply(body).duplicate();
   }
 
   /**
@@ -105,8 +115,16 @@ public final class DataMessageCodec {
     return new Reply(id, (ReplicaResponse) readBody(codec, in));
   }
 
-  private static <T> T readBody(WireCodec<T> codec, ByteBuffer in) {
+  /** Reads a message from the client port, where a request has no reply address because the response returns on the same connection. Otherwise this works like {@link #read}. */
+public static Envelope readWithoutReplyTo(byte kind, ByteBuffer in) {
+NewerFormatException.check("message", in.get(), VERSION);
+long requestId = in.getLong();
+return new Envelope(requestId, readBody(WireCodec.ofKind(kind), in));
+}
+
+private static <T> T readBody(WireCodec<T> codec, ByteBuffer in) {
     T body = ExtensibleFields.read(in, codec.reader());
-    return codec.records() == null ? body : codec.withRecords().apply(body, WireFormat.bytes(in));
+    if (codec.payload() == null) { return body; }
+return codec.payload().attach().apply(body, WireFormat.bytes(in));
   }
 }

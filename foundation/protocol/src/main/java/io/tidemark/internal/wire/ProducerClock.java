@@ -27,11 +27,12 @@ public final class ProducerClock implements Extension {
     return ID.apply(system);
   }
 
+  /** Makes producers take their timestamps from this clock instead of the system clock. */
   public void follow(LongSupplier clockMs) {
     clock = clockMs;
   }
 
-  /** In ms since the epoch. */
+  /** Returns the timestamp for a new record, in milliseconds since the epoch. */
   public long nowMs() {
     return clock.getAsLong();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.PartitionId;
@@ -28,7 +29,7 @@ public sealed interface ReplicaMessage {
   /** A request from another actor. */
   record Ask(long requestId, ReplicaRequest<?> request, ActorRef<Reply> replyTo) implements Data {}
 
-  /** The answer to an {@link Ask}. */
+  /** The response to an {@link Ask}. */
   record Reply(long requestId, ReplicaResponse response) implements Data {}
 
   /**
@@ -38,6 +39,8 @@ public sealed interface ReplicaMessage {
   record Locate(ActorRef<Located> replyTo) implements ReplicaMessage, ControlMessage {}
 
   /**
+   * Tells the sender of a {@link Locate} how to reach this node's replicas.
+   *
    * @param replicas passes each {@link Ask} on to the node's replica of its partition
    * @param dataPort the node's port for data connections; 0 for none
    */
@@ -71,26 +74,17 @@ public sealed interface ReplicaMessage {
       long highWatermark,
       long truncatedRecords,
       long refusedBatches,
-      String failure,
+      @Nullable String failure,
       long bytes,
       ReplicationDetails details)
       implements ControlMessage {
 
-    /** The state of a replica whose log has failed. */
-    public static Described offline(PartitionId partition, int brokerId, String failure) {
+    /** Creates the description of a replica whose log has failed. */
+    public static Described offline(PartitionId partition, int brokerId, @Nullable String failure) {
       return new Described(
           partition,
           brokerId,
-          false,
-          -1,
-          -1,
-          -1,
-          -1,
-          -1,
-          0,
-          0,
-          failure,
-          0,
+          /* leader= */ false, /* leaderEpoch= */ -1, /* lastEpoch= */ -1, /* startOffset= */ -1, /* endOffset= */ -1, /* highWatermark= */ -1, /* truncatedRecords= */ 0, /* refusedBatches= */ 0, failure, /* bytes= */ 0,
           ReplicationDetails.NONE);
     }
   }
@@ -114,14 +108,14 @@ public sealed interface ReplicaMessage {
   record QuorumReply(NodeIdentity from, Reply reply) implements FromQuorumMember {}
 
   /**
-   * Refuses a request before it reaches the quorum's logic, because the request's sender is out of
+   * Rejects a request before it reaches the quorum's logic, because the request's sender is out of
    * date.
    */
   @ControlMessage.Name("outdated")
   record Outdated(NodeIdentity from, QuorumMessage.Expectation expected)
       implements FromQuorumMember {}
 
-  /** Refuses a request from another cluster, or from a node with a cloned data directory. */
+  /** Rejects a request from another cluster, or from a node with a cloned data directory. */
   @ControlMessage.Name("rejected")
   record Rejected(NodeIdentity from, String reason) implements FromQuorumMember {}
 
@@ -152,13 +146,13 @@ public sealed interface ReplicaMessage {
   record HelloReply(NodeIdentity from, QuorumMessage.HelloResponse response)
       implements FromQuorumMember {}
 
-  /** A request to the active controller. Other nodes answer NOT_CONTROLLER. */
+  /** A request to the active controller. Other nodes respond with NOT_CONTROLLER. */
   @ControlMessage.Name("controller-ask")
   record ControllerAsk(
       long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
-  /** The answer of a controller. */
+  /** The response of a controller. */
   @ControlMessage.Name("controller-answered")
   record ControllerAnswered(long requestId, ControllerResponse response)
       implements ControlMessage {}

@@ -73,6 +73,7 @@ final class SessionWireFormat {
     }
   }
 
+  /** Writes the fields with which every request starts: its type and its partition. */
   private static ByteBuffer begin(ByteBuffer out, byte kind, SessionRequest request) {
     put(out.put(kind), request.partition());
     return out;
@@ -129,6 +130,7 @@ final class SessionWireFormat {
     };
   }
 
+  /** Attaches the received payload to a decoded response, if its type carries replies. */
   static SessionResponse withReplies(SessionResponse response, ByteBuffer replies) {
     return response instanceof Replied replied
         ? new Replied(replied.position(), replies)

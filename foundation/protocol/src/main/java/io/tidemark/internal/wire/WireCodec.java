@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.protocol.codec.CborCodec;
 import io.tidemark.internal.protocol.replica.BackupRequest;
@@ -52,19 +53,24 @@ import java.util.stream.Stream;
  * all such types.
  *
  * @param kind a letter that identifies the type in messages
- * @param records extracts a message's bulk payload, such as record batches, which is sent unchanged
- *     after the fields; null if the type has no such payload
- * @param withRecords returns a copy of a decoded message with the received payload attached
+ * @param payload gives access to a message's bulk payload, such as record batches, which is sent unchanged after the fields; null if the type has no such payload
  */
 record WireCodec<T>(
     byte kind,
     Class<T> type,
     BiConsumer<ByteBuffer, T> writer,
     Function<ByteBuffer, T> reader,
-    Function<T, ByteBuffer> records,
-    BiFunction<T, ByteBuffer, T> withRecords) {
+    @Nullable Payload<T> payload) {
 
-  /** Requests have capital letters, and responses the same letters in lower case. */
+/**
+ * The functions that separate a message from its bulk payload, and join the two again.
+ *
+ * @param extract returns the payload of a message that is being sent
+ * @param attach returns a copy of a decoded message with the received payload
+ */
+record Payload<T>(Function<T, ByteBuffer> extract, BiFunction<T, ByteBuffer, T> attach) {}
+
+  /** All codecs. Requests have capital letters, and their responses the same letters in lower case. */
   private static final List<WireCodec<?>> ALL =
       List.of(
           of('F', FetchRequest.class, WireFormat::put, WireFormat::fetchRequest),
@@ -171,7 +177,7 @@ record WireCodec<T>(
 
   private static <T> WireCodec<T> of(
       char kind, Class<T> type, BiConsumer<ByteBuffer, T> writer, Function<ByteBuffer, T> reader) {
-    return new WireCodec<>((byte) kind, type, writer, reader, null, null);
+    return new WireCodec<>((byte) kind, type, writer, reader, /* payload= */ null);
   }
 
   /**
@@ -189,23 +195,24 @@ record WireCodec<T>(
             });
   }
 
-  /** Created at the first use, so that nodes without transactions start no slower. */
+  /** Returns the CBOR codec for a class. It is created on first use, so that it does not slow down the startup of nodes without transactions. */
   @SuppressWarnings("unchecked")
   private static <T> CborCodec<T> cborOf(Class<T> type) {
     return (CborCodec<T>)
         CBOR.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
   }
 
-  /** Requests have capital letters. */
+  /** Returns whether this is the codec of a request, whose type byte is a capital letter. */
   boolean isRequest() {
     return kind <= 'Z';
   }
 
   private WireCodec<T> with(
       Function<T, ByteBuffer> itsRecords, BiFunction<T, ByteBuffer, T> withOthers) {
-    return new WireCodec<>(kind, type, writer, reader, itsRecords, withOthers);
+    return new WireCodec<>(kind, type, writer, reader, new Payload<>(itsRecords, withOthers));
   }
 
+  /** Returns the codec for a request or a response. */
   @SuppressWarnings("unchecked")
   static <T> WireCodec<T> of(T body) {
     WireCodec<?> codec = BY_TYPE.get(body.getClass());
@@ -216,6 +223,8 @@ record WireCodec<T>(
   }
 
   /**
+   * Returns the codec for a received type byte.
+   *
    * @throws NewerFormatException when only a later release knows this type
    */
   static WireCodec<?> ofKind(byte kind) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.StreamPage;
@@ -132,7 +133,7 @@ final class WireFormat {
   static void put(ByteBuffer out, FetchResponse r) {
     put(out, r.error());
     out.putLong(r.highWatermark()).putLong(r.lastStableOffset()).putLong(r.logStartOffset());
-    out.put((byte) (r.diverging() == null ? 0 : 1));
+    putFlag(out, r.diverging() != null);
     if (r.diverging() != null) {
       out.putInt(r.diverging().epoch()).putLong(r.diverging().endOffset());
     }
@@ -142,7 +143,7 @@ final class WireFormat {
     out.putInt(r.preferredReadReplica());
     FetchResponse.Cleaned cleaned = r.cleaned();
     boolean isCleaned = !cleaned.equals(FetchResponse.Cleaned.NONE);
-    out.put((byte) (isCleaned ? 1 : 0));
+    putFlag(out, isCleaned);
     if (isCleaned) {
       out.putLong(cleaned.highWatermark())
           .putLong(cleaned.pass())
@@ -162,19 +163,30 @@ final class WireFormat {
         in.getLong(),
         in.getLong(),
         in.getLong(),
-        in.get() == 0 ? null : new Diverging(in.getInt(), in.getLong()),
+        readDiverging(in),
         leader(in),
         aborted(in),
         in.getInt(),
         NOTHING,
         List.of(),
-        in.hasRemaining() && in.get() != 0
-            ? new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong())
-            : FetchResponse.Cleaned.NONE,
-        in.hasRemaining() && in.get() != 0
-            ? new FetchResponse.Archived(in.getLong(), in.getLong(), in.getLong(), in.getInt())
-            : FetchResponse.Archived.NONE);
-  }
+        readCompactionProgress(in), readArchiveProgress(in));
+}
+
+/** Reads where the fetcher's log diverges from the leader's, or returns null if it does not. */
+private static @Nullable Diverging readDiverging(ByteBuffer in) {
+if (!flag(in)) { return null; }
+return new Diverging(in.getInt(), in.getLong());
+}
+
+private static FetchResponse.Cleaned readCompactionProgress(ByteBuffer in) {
+if (!in.hasRemaining() || !flag(in)) { return FetchResponse.Cleaned.NONE; }
+return new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+}
+
+private static FetchResponse.Archived readArchiveProgress(ByteBuffer in) {
+if (!in.hasRemaining() || !flag(in)) { return FetchResponse.Archived.NONE; }
+return new FetchResponse.Archived(in.getLong(), in.getLong(), in.getLong(), in.getInt());
+}
 
   private static List<AbortedTransaction> aborted(ByteBuffer in) {
     List<AbortedTransaction> all = new ArrayList<>();
@@ -188,11 +200,11 @@ final class WireFormat {
     put(out, r.partition());
     out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.acks()));
     TransactionalProducer producer = r.transaction();
-    out.put((byte) (producer == null ? 0 : 1));
+    putFlag(out, producer != null);
     if (producer != null) {
       put(out, producer.transactionalId());
       out.putLong(producer.producerId()).putShort(producer.epoch());
-      out.put((byte) (producer.legacy() ? 1 : 0));
+      putFlag(out, producer.legacy());
     }
   }
 
@@ -202,10 +214,14 @@ final class WireFormat {
         in.getInt(),
         EnumCodes.acks(in.get()),
         NOTHING,
-        in.get() == 0
-            ? null
-            : new TransactionalProducer(text(in), in.getLong(), in.getShort(), in.get() != 0));
-  }
+        readTransactionalProducer(in));
+}
+
+/** Reads the producer of a transactional write, or returns null for any other write. */
+private static @Nullable TransactionalProducer readTransactionalProducer(ByteBuffer in) {
+if (!flag(in)) { return null; }
+return new TransactionalProducer(text(in), in.getLong(), in.getShort(), flag(in));
+}
 
   static void put(ByteBuffer out, ProduceResponse r) {
     put(out, r.error());
@@ -445,7 +461,7 @@ final class WireFormat {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** Returns a part of the message's buffer without a copy; only this message uses the buffer. */
+  /** Reads length-prefixed bytes, and returns them as a view of the buffer. No copy is needed, because each message has its own buffer. */
   static ByteBuffer bytes(ByteBuffer in) {
     int length = length(in);
     ByteBuffer slice = in.slice(in.position(), length);
@@ -453,6 +469,7 @@ final class WireFormat {
     return slice;
   }
 
+  /** Reads a length prefix, and checks that the buffer still contains that many bytes. */
   private static int length(ByteBuffer in) {
     int length = in.getInt();
     if (length < 0 || length > in.remaining()) {

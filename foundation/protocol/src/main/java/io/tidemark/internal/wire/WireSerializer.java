@@ -63,7 +63,7 @@ public final class WireSerializer extends SerializerWithStringManifest
     throw new IllegalArgumentException("not a message of the data path: " + o.getClass());
   }
 
-  /** The transport's buffers are little-endian; their byte order is restored afterwards. */
+  /** Writes a message into Artery's buffer in big-endian order, and then restores the buffer's own byte order. */
   @Override
   public void toBinary(Object o, ByteBuffer out) {
     ByteOrder order = out.order();
@@ -83,7 +83,7 @@ public final class WireSerializer extends SerializerWithStringManifest
     return bytes;
   }
 
-  /** Copies the bytes, because the transport reuses its buffer. */
+  /** Decodes a message from a copy of Artery's buffer, because Artery reuses the buffer. */
   @Override
   public Object fromBinary(ByteBuffer in, String manifest) {
     byte[] own = new byte[in.remaining()];

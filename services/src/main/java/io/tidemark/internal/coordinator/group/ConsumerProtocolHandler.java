@@ -62,7 +62,7 @@ final class ConsumerProtocolHandler {
     member.recordHeartbeat(now);
     ConsumerMembership next = consumer.membership.after(sender);
     Failed refusal =
-        subscribe(group, member, next, next.pattern().isEmpty() ? List.of() : consumer.matched);
+        subscribe(group, member, next, next.requirePattern().isEmpty() ? List.of() : consumer.matched);
     if (refusal != null) {
       return refusal;
     }
@@ -78,12 +78,12 @@ final class ConsumerProtocolHandler {
     if (refusal == null) {
       refusal =
           before == null
-              ? groups.admit(group, joining.id(), joining.estimatedBytes(), joining.topics())
+              ? groups.admit(group, joining.id(), joining.estimatedBytes(), joining.requireTopics())
               : groups.refuseSize(
                   group,
                   before.estimatedBytes(),
                   joining.estimatedBytes() + EncodedStringSize.of(before.consumer.matched),
-                  joining.topics());
+                  joining.requireTopics());
     }
     if (refusal != null) {
       return refusal;
@@ -94,7 +94,7 @@ final class ConsumerProtocolHandler {
       group.classic.leave(ClassicMemberIds.ofInstance(joining.instanceId()), now);
     }
     ConsumerProtocolMember consumer = new ConsumerProtocolMember(joining);
-    if (before != null && before.consumer.membership.pattern().equals(joining.pattern())) {
+    if (before != null && before.consumer.membership.requirePattern().equals(joining.pattern())) {
       consumer.matched = before.consumer.matched;
     }
     // A consumer that rejoins has stopped reading. It keeps its partitions, but gets a new member
@@ -160,7 +160,7 @@ final class ConsumerProtocolHandler {
     Failed refusal = null;
     if (member != null
         && member.consumer != null
-        && member.consumer.membership.pattern().equals(request.pattern())) {
+        && member.consumer.membership.requirePattern().equals(request.pattern())) {
       refusal = subscribe(group, member, member.consumer.membership, request.topics());
       member.consumer.matchedAt = refusal == null ? request.matchedAt() : -1;
     }
@@ -178,7 +178,7 @@ final class ConsumerProtocolHandler {
       return null;
     }
     int bytes = next.estimatedBytes() + EncodedStringSize.of(matched);
-    List<String> wanted = Stream.concat(next.topics().stream(), matched.stream()).toList();
+    List<String> wanted = Stream.concat(next.requireTopics().stream(), matched.stream()).toList();
     Failed refusal = groups.refuseSize(group, member.estimatedBytes(), bytes, wanted);
     if (refusal == null) {
       consumer.membership = next;
@@ -218,7 +218,7 @@ final class ConsumerProtocolHandler {
         consumer.epoch(),
         isKnown ? null : List.copyOf(consumer.assigned()),
         member.isSettled(),
-        consumer.membership.pattern(),
+        consumer.membership.requirePattern(),
         consumer.matchedAt);
   }
 }

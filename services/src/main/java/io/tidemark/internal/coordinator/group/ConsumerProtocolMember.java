@@ -81,7 +81,7 @@ final class ConsumerProtocolMember {
   }
 
   List<String> topics() {
-    return Stream.concat(membership.topics().stream(), matched.stream())
+    return Stream.concat(membership.requireTopics().stream(), matched.stream())
         .distinct()
         .sorted()
         .toList();

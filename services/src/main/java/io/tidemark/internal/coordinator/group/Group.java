@@ -307,7 +307,7 @@ final class Group {
    */
   String assignor() {
     return members.values().stream()
-            .allMatch(it -> it.consumer != null && !it.consumer.membership.assignor().equals(RANGE))
+            .allMatch(it -> it.consumer != null && !it.consumer.membership.requireAssignor().equals(RANGE))
         ? UNIFORM
         : RANGE;
   }

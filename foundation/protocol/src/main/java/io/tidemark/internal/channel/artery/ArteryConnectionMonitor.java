@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.artery;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.Address;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
@@ -53,6 +54,8 @@ public final class ArteryConnectionMonitor {
   private record Inspect() implements Command {}
 
   /**
+   * The result of a DNS lookup of a peer's host name.
+   *
    * @param open the IP address of each connection that was open before the lookup began
    * @param ipAddresses empty if the lookup has failed
    */
@@ -135,6 +138,11 @@ public final class ArteryConnectionMonitor {
     return Behaviors.same();
   }
 
+  /**
+   * Closes the connections to a peer whose process has been replaced. If the peer may have moved to another IP address instead, starts a DNS lookup.
+   *
+   * @param open the IP address of each connection to the peer
+   */
   private void inspect(Address peer, Map<OutgoingConnection, String> open) {
     Option<UniqueAddress> process =
         artery.association(peer).associationState().uniqueRemoteAddress();
@@ -159,6 +167,7 @@ public final class ArteryConnectionMonitor {
     }
   }
 
+  /** Closes the connections to IP addresses that the peer's host name no longer has. */
   private Behavior<Command> onResolved(Resolved lookup) {
     resolving.remove(lookup.peer());
     // Without a detector, all connections to the peer have closed during the lookup.
@@ -172,7 +181,8 @@ public final class ArteryConnectionMonitor {
     return Behaviors.same();
   }
 
-  private static Set<String> ipAddressesIn(Object response) {
+  /** Returns the IP addresses in a DNS response, or an empty set if the lookup has failed. */
+  private static Set<String> ipAddressesIn(@Nullable Object response) {
     Set<String> addresses = new HashSet<>();
     if (response instanceof DnsProtocol.Resolved resolved) {
       for (ResourceRecord record : resolved.getRecords()) {

@@ -32,6 +32,7 @@ record OutgoingConnection(
     return found;
   }
 
+  /** Searches an actor and its descendants for outgoing connections, and adds them to the list. */
   private static void collect(ActorRef ref, List<OutgoingConnection> found) {
     if (!(ref instanceof ActorRefWithCell parent)) {
       return;

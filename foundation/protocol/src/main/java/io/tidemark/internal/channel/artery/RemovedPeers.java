@@ -15,6 +15,7 @@ import akka.remote.artery.ArteryTransport;
 public final class RemovedPeers {
   private RemovedPeers() {}
 
+  /** Returns whether Artery has quarantined the last process at the peer's address. */
   public static boolean contains(ActorSystem<?> system, Address peer) {
     return ((ExtendedActorSystem) system.classicSystem()).provider()
             instanceof RemoteActorRefProvider provider

@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.artery;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,11 +31,11 @@ import java.util.Set;
 final class StaleConnectionDetector<C> {
 
   /**
-   * A younger connection may be the one through which the new process has just been reached. If it
+   * How long a connection must have been in use to be attributed to the peer's current process. A younger connection may be the one through which the new process has just been reached. If it
    * belongs to the old process after all, then the IP address reveals that, or the new host resets
    * it.
    */
-  static final long MIN_AGE_NANOS = 3_000_000_000L;
+  static final long MIN_AGE_NANOS = SECONDS.toNanos(3);
 
   /** Stands for the UID of a peer that has not completed Artery's handshake. */
   static final long UNKNOWN_PROCESS = 0;
@@ -63,8 +64,7 @@ final class StaleConnectionDetector<C> {
     usedSince.keySet().retainAll(open);
     if (uid != process) {
       List<C> stale =
-          usedSince.keySet().stream()
-              .filter(connection -> now - usedSince.get(connection) >= MIN_AGE_NANOS)
+          usedSince.entrySet().stream().filter(entry -> now - entry.getValue() >= MIN_AGE_NANOS).map(Map.Entry::getKey)
               .toList();
       usedSince.clear();
       forgetAddresses();

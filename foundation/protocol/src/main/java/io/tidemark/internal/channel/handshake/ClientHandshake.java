@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.handshake;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.channel.socket.FrameFormat;
@@ -21,14 +22,14 @@ import java.util.function.Consumer;
  */
 public final class ClientHandshake implements FramedConnection.Handler {
   private final FramedConnection connection;
-  private final MutualTls certificates;
+  private final HandshakeCredentials credentials;
   private final ConnectionTarget target;
   private final Consumer<FramedConnection> opened;
   private final String secret;
   private final FrameFormat.Hello hello;
   private final IdentityCheck identity;
-  private NodeIdentity peer;
-  private SharedSecretProof proof;
+  private @Nullable NodeIdentity peer;
+  private @Nullable SharedSecretProof proof;
   private boolean greeted;
 
   public ClientHandshake(
@@ -39,7 +40,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
     boolean isClient = target.port() == PortKind.CLIENT;
     SecuritySettings.Login login = own.settings().login();
     this.connection = connection;
-    this.certificates = own.certificates();
+    this.credentials = own;
     this.target = target;
     this.identity = own.identity();
     this.opened = opened;
@@ -55,10 +56,11 @@ public final class ClientHandshake implements FramedConnection.Handler {
     connection.speaks(own.versions().highest());
   }
 
+  /** Sends the first frame of the handshake as soon as the connection is ready. With TLS, checks the server's certificate first. */
   @Override
   public void progressed() {
     TlsSession tls = connection.tls();
-    if (greeted || tls != null && !tls.isEstablished()) {
+    if (greeted || (tls != null && !tls.isEstablished())) {
       return;
     }
     if (tls != null) {
@@ -66,7 +68,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
       if (target.port() == PortKind.CLIENT) {
         MutualTls.checkHost(tls.session(), host);
       } else {
-        certificates.checkPeerNode(tls.session(), host, true);
+        credentials.requireCertificates().checkPeerNode(tls.session(), host, true);
       }
     }
     greeted = true;
@@ -76,7 +78,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
   @Override
   public void received(byte kind, ByteBuffer body) {
     if (kind == FrameFormat.VERSIONS && greeted && proof == null) {
-      connection.speaks(hello.versions().agreeWith(FrameFormat.versions(body)));
+      connection.speaks(hello.versions().agreeWith(FrameFormat.decodeVersions(body)));
     } else if (kind == FrameFormat.CHALLENGE && proof == null) {
       if (secret.isEmpty()) {
         throw new IllegalArgumentException(
@@ -91,6 +93,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
       if (proof != null) {
         proof.check(kind, body);
       } else if (!secret.isEmpty()) {
+// Otherwise an impostor could avoid proving the secret by sending no challenge.
         throw new IllegalArgumentException("the node has no secret, but this side has one");
       }
       if (connection.admit(peer, identity)) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.handshake;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.channel.socket.ProtocolVersions;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.security.SecuritySettings;
@@ -15,10 +16,16 @@ import io.tidemark.internal.security.SecuritySettings;
 public record HandshakeCredentials(
     String self,
     SecuritySettings settings,
-    MutualTls certificates,
+    @Nullable MutualTls certificates,
     ProtocolVersions versions,
     IdentityCheck identity) {
   public HandshakeCredentials with(IdentityCheck other) {
     return new HandshakeCredentials(self, settings, certificates, versions, other);
   }
+
+/** Returns the source of TLS keys and certificates, for code that runs only if TLS is enabled. */
+public MutualTls requireCertificates() {
+if (certificates == null) { throw new IllegalStateException("certificates exist only if TLS is enabled"); }
+return certificates;
+}
 }

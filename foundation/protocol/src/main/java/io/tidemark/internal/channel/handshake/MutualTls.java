@@ -89,10 +89,12 @@ public final class MutualTls {
     return new TlsSession(() -> provider.createClientSSLEngine(host, port));
   }
 
+  /** Creates the session for a connection that the proxy in front of Artery has accepted, with the TLS versions and ciphers that are configured for Artery. */
   public TlsSession acceptingArtery(String host, int port) {
     return new TlsSession(() -> mutual(host, port));
   }
 
+  /** Creates a server's engine that requires a certificate from the client. */
   private SSLEngine mutual(String host, int port) {
     SSLEngine engine = provider.createServerSSLEngine(host, port);
     engine.setNeedClientAuth(true);
@@ -109,7 +111,7 @@ public final class MutualTls {
     return engine;
   }
 
-  /** The subject of the peer's certificate, as in {@code CN=billing,O=Shop}. */
+  /** Returns the subject of the peer's certificate, such as {@code CN=billing,O=Shop}. */
   static String subjectOf(SSLSession session) {
     return certificateOf(session).getSubjectX500Principal().getName();
   }
@@ -126,7 +128,12 @@ public final class MutualTls {
     }
   }
 
-  /** Checks that Artery would accept the peer as a node, too. */
+  /**
+   * Checks that Artery would accept the peer's certificate as that of a node.
+   *
+   * @param isCaller whether this side has opened the connection
+   * @throws IllegalArgumentException if Artery would reject the certificate
+   */
   public void checkIsNode(SSLSession session, String host, boolean isCaller) {
     scala.Option<Throwable> refusal =
         isCaller
@@ -156,6 +163,11 @@ public final class MutualTls {
             .formatted(subjectOf(session), host));
   }
 
+  /**
+   * Returns whether a subject alternative name covers the host. A wildcard stands for exactly one label of a DNS name.
+   *
+   * @param type the name's type, as numbered in RFC 5280
+   */
   public static boolean matches(Object type, String name, String host) throws UnknownHostException {
     if (LITERAL.matcher(host).matches()) {
       return type.equals(IP_ADDRESS)
@@ -164,7 +176,7 @@ public final class MutualTls {
     int dot = host.indexOf('.');
     return type.equals(DNS_NAME)
         && (name.equalsIgnoreCase(host)
-            || dot > 0 && name.equalsIgnoreCase("*" + host.substring(dot)));
+            || (dot > 0 && name.equalsIgnoreCase("*" + host.substring(dot))));
   }
 
   private static X509Certificate certificateOf(SSLSession session) {

@@ -10,23 +10,23 @@ import java.util.Locale;
  * cluster. Each is configured below {@code tidemark.ports}.
  */
 public enum PortKind {
-  /** For records between nodes. */
+  /** Carries records between nodes. */
   DATA,
   /** Other nodes keep an idle connection to this port, to notice a crash of the process at once. */
   LIVENESS,
-  /** For Tidemark's clients outside of the cluster. */
+  /** Serves Tidemark's clients outside of the cluster. */
   CLIENT;
 
   /**
-   * The configured number; 0 for any free one.
+   * Returns the configured port number, where 0 stands for any free port.
    *
-   * @throws IllegalArgumentException with the path, the value and the allowed values
+   * @throws IllegalArgumentException if the setting is not a valid port number
    */
   public int number(Config config) {
     return new SettingsReader(config).number(setting(), 0, 65_535);
   }
 
-  /** The path of its setting. */
+  /** Returns the path of the setting for this port, such as {@code tidemark.ports.data}. */
   public String setting() {
     return "tidemark.ports." + this;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.handshake;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.channel.socket.ActorRefTable;
@@ -25,11 +26,13 @@ public final class ServerHandshake implements FramedConnection.Handler {
   private final HandshakeCredentials own;
   private final PortKind port;
   private final Consumer<String> opened;
-  private SharedSecretProof proof;
-  private NodeIdentity peer;
+  private @Nullable SharedSecretProof proof;
+  private @Nullable NodeIdentity peer;
 
   /**
-   * @param opened receives the address of a node, or the name of a client
+   * Creates the handshake for a connection that has just been accepted.
+   *
+   * @param opened receives the node's address or the client's principal if the handshake succeeds
    */
   ServerHandshake(
       FramedConnection connection,
@@ -42,6 +45,7 @@ public final class ServerHandshake implements FramedConnection.Handler {
     this.opened = opened;
   }
 
+  /** Returns the setup with which a listener runs this handshake on each accepted connection. */
   public static PortListener.Protocol protocol(HandshakeCredentials own, PortKind port) {
     return new PortListener.Protocol(
         peer -> own.certificates() == null ? null : own.certificates().accepting(peer),
@@ -51,7 +55,7 @@ public final class ServerHandshake implements FramedConnection.Handler {
   @Override
   public void received(byte kind, ByteBuffer body) {
     if (kind == FrameFormat.HELLO && proof == null) {
-      greeted(FrameFormat.hello(body));
+      greeted(FrameFormat.decodeHello(body));
     } else if (kind == FrameFormat.RESPONSE && proof != null) {
       proof.check(kind, body);
       welcome(proof.hello().from(), proof.bytes(FrameFormat.WELCOME));
@@ -60,10 +64,11 @@ public final class ServerHandshake implements FramedConnection.Handler {
     }
   }
 
+  /** Handles the peer's first frame, and agrees on a protocol version. Then completes the handshake, unless the peer must first prove that it knows the shared secret. */
   private void greeted(FrameFormat.Hello hello) {
     // Check the intended receiver, because the caller may expect a node that used this port before.
-    if (!hello.port().equals(port.toString())
-        || !hello.to().isEmpty() && !hello.to().equals(own.self())) {
+    boolean isForOtherNode = !hello.to().isEmpty() && !hello.to().equals(own.self());
+if (!hello.port().equals(port.toString()) || isForOtherNode) {
       throw new IllegalArgumentException(
           "the greeting is for the %s port of '%s'".formatted(hello.port(), hello.to()));
     }
@@ -83,12 +88,13 @@ public final class ServerHandshake implements FramedConnection.Handler {
     }
   }
 
+  /** Returns the name of a peer that uses TLS. For a client, that is the subject of its certificate. For a node, it is the address that the node has sent, once its certificate has been checked. */
   private String certified(FrameFormat.Hello hello, SSLSession session) {
     if (port == PortKind.CLIENT) {
       return MutualTls.subjectOf(session);
     }
     String host = ActorRefTable.addressOf(hello.from()).getHost().orElseThrow();
-    own.certificates().checkPeerNode(session, host, false);
+    own.requireCertificates().checkPeerNode(session, host, false);
     return hello.from();
   }
 
@@ -102,6 +108,11 @@ public final class ServerHandshake implements FramedConnection.Handler {
         : own.settings().secret();
   }
 
+  /**
+   * Completes the handshake with an authenticated peer, unless it is a node of another cluster.
+   *
+   * @param ownProof this side's proof of the shared secret, or an empty array if there is no secret
+   */
   private void welcome(String caller, byte[] ownProof) {
     // Check the cluster identity only for nodes. A client does this check on its side, so that its
     // errors can give the reason.

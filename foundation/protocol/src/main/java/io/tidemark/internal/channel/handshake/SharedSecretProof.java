@@ -45,6 +45,11 @@ record SharedSecretProof(String secret, FrameFormat.Hello hello, String challeng
     }
   }
 
+  /**
+   * Verifies the peer's proof in constant time.
+   *
+   * @throws IllegalArgumentException if the peer has used another secret
+   */
   void check(byte kind, ByteBuffer received) {
     if (!MessageDigest.isEqual(bytes(kind), FrameFormat.copy(received).array())) {
       throw new IllegalArgumentException(

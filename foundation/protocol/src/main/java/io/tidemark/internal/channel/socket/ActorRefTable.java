@@ -37,6 +37,8 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   private final List<ActorRef<?>> received = new ArrayList<>();
 
   /**
+   * Creates the empty table for a new connection.
+   *
    * @param endpoints the two nodes; a connection accepts only refs of their actors
    * @param send sends a frame after all earlier ones; any thread calls it
    */
@@ -57,6 +59,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
     out.putInt(number != null ? number : announce(ref));
   }
 
+  /** Assigns the next number to an actor ref, sends its path to the peer, and returns the number. */
   private synchronized int announce(ActorRef<?> ref) {
     return sentRefs.computeIfAbsent(
         ref,
@@ -79,7 +82,7 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
     if (body.remaining() > MAX_PATH_BYTES) {
       throw new IllegalArgumentException("a ref has " + body.remaining() + " bytes");
     }
-    String path = FrameFormat.ref(body);
+    String path = FrameFormat.decodeRef(body);
     if (!path.startsWith(endpoints.get(0) + "/") && !path.startsWith(endpoints.get(1) + "/")) {
       throw new IllegalArgumentException("the ref " + path + " is of a third node");
     }
@@ -87,6 +90,8 @@ public final class ActorRefTable implements DataMessageCodec.Refs {
   }
 
   /**
+   * Parses the address of a node's actor system, such as {@code akka://shop@host:2552}.
+   *
    * @throws IllegalArgumentException when the text is not the address of a node
    */
   public static Address addressOf(String text) {

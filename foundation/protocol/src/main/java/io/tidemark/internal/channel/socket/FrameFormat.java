@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.socket;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.FileRegion;
@@ -22,28 +23,22 @@ import java.util.function.Consumer;
  * define the types of requests and responses.
  */
 public final class FrameFormat {
-  /**
-   * The caller's first frame: the magic number, its highest version of the protocol, the texts of
-   * {@link Hello}, its lowest version, and its identity. It never changes, because every version
-   * must understand it.
-   */
+  /** The first frame from the side that connects: the magic number, its highest protocol version, the strings of {@link Hello}, its lowest version, and its identity. This layout never changes, because every version must understand it. */
   public static final byte HELLO = 0;
 
   /** Shows that the sender is alive. */
   public static final byte PING = 1;
 
-  /** The next actor ref as text. Messages refer to refs by number, counted from 0. */
+  /** Announces the path of an actor ref. Later messages refer to refs by number, counted from 0. */
   public static final byte REF = 2;
 
-  /** Random bytes of a listener that wants proof of a secret. */
+  /** Carries the random bytes with which the listener demands proof of the shared secret. */
   public static final byte CHALLENGE = 3;
 
-  /** The caller's proof of the secret. */
+  /** Carries the connecting side's proof of the shared secret. */
   public static final byte RESPONSE = 4;
 
-  /**
-   * The listener accepts the caller. It contains the listener's own proof, if there is a secret.
-   */
+  /** Accepts the connection. It contains the listener's own proof if there is a shared secret. */
   public static final byte WELCOME = 5;
 
   /**
@@ -81,11 +76,13 @@ public final class FrameFormat {
   }
 
   /**
-   * @param port the name of the {@code PortKind} that the caller expects
-   * @param from the address of the calling node, or the name of a user
-   * @param to the address of the expected node; empty for any
-   * @param nonce the caller's challenge; empty without a secret
-   * @param identity null for a caller that does not ask for the listener's
+   * The content of the first frame of a handshake.
+   *
+   * @param port the name of the {@code PortKind} that the sender expects
+   * @param from the address of the connecting node, or a client's user name
+   * @param to the address of the expected node; empty for any node
+   * @param nonce the sender's random challenge; empty without a shared secret
+   * @param identity the sender's cluster identity. If it is null, the listener does not send its own
    */
   public record Hello(
       String port,
@@ -93,7 +90,7 @@ public final class FrameFormat {
       String to,
       String nonce,
       ProtocolVersions versions,
-      NodeIdentity identity) {}
+      @Nullable NodeIdentity identity) {}
 
   public static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
@@ -116,9 +113,11 @@ public final class FrameFormat {
   }
 
   /**
-   * @throws IllegalArgumentException when this is not a handshake
+   * Decodes the first frame of a handshake.
+   *
+   * @throws IllegalArgumentException if the peer does not speak Tidemark's protocol
    */
-  public static Hello hello(ByteBuffer body) {
+  public static Hello decodeHello(ByteBuffer body) {
     if (body.remaining() < 5 || body.getInt() != MAGIC) {
       throw new IllegalArgumentException("the connection did not begin with a greeting");
     }
@@ -137,14 +136,11 @@ public final class FrameFormat {
     return of(VERSIONS, new byte[] {(byte) versions.lowest(), (byte) versions.highest()});
   }
 
-  public static ProtocolVersions versions(ByteBuffer body) {
+  public static ProtocolVersions decodeVersions(ByteBuffer body) {
     return new ProtocolVersions(Byte.toUnsignedInt(body.get()), Byte.toUnsignedInt(body.get()));
   }
 
-  /**
-   * Encodes a request or response for the client port. The frame's content starts with the
-   * correlation ID {@code number}, which a response repeats.
-   */
+  /** Encodes a request to a replica, or its response, for the client port. The frame's content starts with the correlation ID, which a response repeats. */
   public static Frame call(int number, Data message) {
     Frame frame =
         of(
@@ -161,6 +157,7 @@ public final class FrameFormat {
     return frame;
   }
 
+  /** Encodes a request to the broker itself, or its response, as CBOR for the client port. */
   public static Frame call(int number, ClientMessageCodec.Kind<?, ?> kind, Object message) {
     return of((byte) kind.code(), head -> head.putInt(number), ClientMessageCodec.write(message));
   }
@@ -173,11 +170,13 @@ public final class FrameFormat {
     return of(REF, bytes(path));
   }
 
-  static String ref(ByteBuffer body) {
+  static String decodeRef(ByteBuffer body) {
     return StandardCharsets.UTF_8.decode(body).toString();
   }
 
   /**
+   * Creates a frame from a small head, which the given function writes, and a tail, which is not copied.
+   *
    * @throws java.nio.BufferOverflowException when the head is too large
    */
   public static Frame of(byte kind, Consumer<ByteBuffer> head, ByteBuffer tail) {
@@ -208,12 +207,12 @@ public final class FrameFormat {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** Takes the remaining bytes into a buffer of their own. */
+  /** Consumes the remaining bytes of a buffer, and returns them in a new buffer. */
   public static ByteBuffer copy(ByteBuffer from) {
     return ByteBuffer.allocate(from.remaining()).put(from).flip();
   }
 
-  /** Moves as many bytes as fit. */
+  /** Copies as many bytes as fit into the target, and advances the positions of both buffers. */
   static void move(ByteBuffer from, ByteBuffer to) {
     int bytes = Math.min(from.remaining(), to.remaining());
     if (bytes > 0) {

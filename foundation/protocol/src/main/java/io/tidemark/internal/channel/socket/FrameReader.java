@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.socket;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.DirectMemory;
 import java.io.EOFException;
 import java.io.IOException;
@@ -38,9 +39,12 @@ final class FrameReader {
   private int maxFrameBytes;
   private long received;
   private IntFunction<byte[]> arrays = byte[]::new;
-  private volatile ByteBuffer frame;
+  /** The partly received frame, or null between two frames. */
+  private volatile @Nullable ByteBuffer frame;
 
   /**
+   * Creates a reader for one socket.
+   *
    * @param maxFrameBytes maximum size of a frame, without its length field
    */
   FrameReader(Source socket, int maxFrameBytes) {
@@ -48,7 +52,7 @@ final class FrameReader {
     this.maxFrameBytes = maxFrameBytes;
   }
 
-  /** Changes the maximum size, from the next frame on. */
+  /** Changes the maximum frame size, from the next frame on. */
   void allow(int frameBytes) {
     maxFrameBytes = frameBytes;
   }
@@ -68,7 +72,7 @@ final class FrameReader {
   }
 
   /**
-   * Reads once, and returns whether more data is likely to wait.
+   * Reads from the socket once, and passes each completed frame to the receiver. Returns whether the socket probably has more data.
    *
    * @throws EOFException when the other side has closed the connection
    * @throws IllegalArgumentException when a length is out of range
@@ -78,8 +82,7 @@ final class FrameReader {
     // Three quarters count as full, because a read through TLS never fills the whole buffer.
     boolean wasFull = buffer.remaining() >= BUFFER_BYTES * 3 / 4;
     received += buffer.remaining();
-    while (takeFrame(buffer)) {
-      ByteBuffer whole = frame;
+    for (ByteBuffer whole = takeFrame(buffer); whole != null; whole = takeFrame(buffer)) {
       frame = null;
       header.clear();
       receiver.accept(whole.flip());
@@ -87,7 +90,7 @@ final class FrameReader {
     return wasFull;
   }
 
-  /** Reads once, without regard to frames. The result is valid until this thread reads again. */
+  /** Reads raw bytes from the socket once, without splitting them into frames. The returned buffer is valid until this thread reads again. */
   ByteBuffer readBytes(int most) throws IOException {
     ByteBuffer buffer = BUFFER.get().clear().limit(most);
     if (socket.read(buffer) < 0) {
@@ -96,26 +99,27 @@ final class FrameReader {
     return buffer.flip();
   }
 
-  /** Moves bytes into the current frame, and returns whether that frame is now complete. */
-  private boolean takeFrame(ByteBuffer buffer) {
+  /** Moves bytes into the current frame. Returns that frame if it is now complete, or else null. */
+  private @Nullable ByteBuffer takeFrame(ByteBuffer buffer) {
     while (header.hasRemaining() && buffer.hasRemaining()) {
       header.put(buffer.get());
     }
     if (header.hasRemaining()) {
-      return false;
+      return null;
     }
     int length = header.getInt(0);
     if (length < 1 || length > maxFrameBytes) {
       throw new IllegalArgumentException(
           "a frame has " + length + " bytes; allowed: 1 to " + maxFrameBytes + " bytes");
     }
-    int capacity = (int) Math.min(length, 2 * received);
+    // Do not trust the declared length, or a peer could reserve memory without sending any data.
+int capacity = (int) Math.min(length, 2 * received);
     if (frame == null) {
       frame = ByteBuffer.wrap(arrays.apply(capacity)).slice(0, capacity);
     } else if (frame.capacity() < length && frame.remaining() < buffer.remaining()) {
       frame = ByteBuffer.allocate(capacity).put(frame.flip());
     }
     FrameFormat.move(buffer, frame);
-    return frame.position() == length;
+    return frame.position() == length ? frame : null;
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
@@ -37,7 +39,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    * A connection is closed when the other side has sent nothing for this long, not even a ping.
    * This bounds how long a client waits for a vanished host before it looks for the replacement.
    */
-  private static final long SILENCE_NANOS = 6_000_000_000L;
+  private static final long SILENCE_NANOS = SECONDS.toNanos(6);
 
   /**
    * The maximum number of consecutive reads, so that a busy connection cannot starve the others on
@@ -48,17 +50,18 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** Bounds the time for which an unauthenticated peer can keep a connection by sending slowly. */
   private static final int MAX_TLS_HANDSHAKE_PERIODS = 3;
 
-  /** Kept small, because an unauthenticated peer can make each connection buffer one such read. */
+  /** The maximum size of a proxy's read without TLS. It is small, because an unauthenticated peer can make each connection buffer one such read. */
   private static final int UNFRAMED_BYTES = 32 << 10;
 
-  /** With this many bytes waiting, a shared system call would save less than the delay costs. */
+  /** The number of queued bytes at which a write is no longer deferred, because sharing a system call would save less than the delay costs. */
   private static final int MAX_DEFERRED_BYTES = 64 << 10;
 
   /** Receives the frames, on the loop's thread. An exception closes the connection. */
   public interface Handler {
+    /** Handles a complete frame with this type byte and content. */
     void received(byte kind, ByteBuffer body);
 
-    /** Called when the socket has connected, and after each read. */
+    /** Lets the handler act after the socket has connected, and after each read. */
     default void progressed() {}
 
     /** Returns how long to delay the next read for backpressure, or 0 to read now. */
@@ -66,13 +69,13 @@ public final class FramedConnection implements SelectorLoop.Selectable {
       return 0;
     }
 
-    /** Called once a second. */
+    /** Runs periodic checks, once a second after the handshake has ended. */
     default void tick(long now) {}
   }
 
   /** Receives the bytes of a foreign protocol, which has none of our frames and pings. */
   public interface Unframed extends Handler {
-    /** The bytes are valid only during the call. */
+    /** Handles the bytes of one read. The buffer is valid only during the call. */
     void received(ByteBuffer bytes);
 
     @Override
@@ -82,20 +85,20 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   private final SocketChannel socket;
-  private final TlsSession tls;
+  private final @Nullable TlsSession tls;
   private final Consumer<String> faults;
   private final SocketWriteQueue writeQueue;
   private final FrameReader frameReader;
   private final CompletableFuture<String> closed = new CompletableFuture<>();
   private final Runnable flush = this::flush;
-  private volatile Handler handler;
-  private volatile SelectorLoop loop;
+  private volatile @Nullable Handler handler;
+  private volatile @Nullable SelectorLoop loop;
 
   /** The loop that serves the connection after the handshake; null until then. */
-  private volatile SelectorLoop servingLoop;
+  private volatile @Nullable SelectorLoop servingLoop;
 
-  private SelectionKey key;
-  private volatile Runnable cancelDeadline;
+  private @Nullable SelectionKey key;
+  private volatile Runnable cancelDeadline = () -> {};
   private volatile long lastReceivedAt;
   private volatile boolean connected;
   private volatile boolean refused;
@@ -103,13 +106,15 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile int version;
 
   /** The peer's cluster identity, or null if it has not presented one. */
-  private volatile NodeIdentity peer;
+  private volatile @Nullable NodeIdentity peer;
 
   /**
+   * Wraps a socket that has just been accepted, or is yet to be connected.
+   *
    * @param tls the TLS session, or null for plain TCP
    * @param faults receives a description of each fault, such as a protocol violation by the peer
    */
-  public FramedConnection(SocketChannel socket, TlsSession tls, Consumer<String> faults) {
+  public FramedConnection(SocketChannel socket, @Nullable TlsSession tls, Consumer<String> faults) {
     this.socket = socket;
     this.tls = tls;
     this.faults = faults;
@@ -133,7 +138,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    *
    * @param target where to connect; null for an accepted socket
    */
-  public void greet(Handler greeting, InetSocketAddress target) {
+  public void greet(Handler greeting, @Nullable InetSocketAddress target) {
     handler = greeting;
     scheduleHandshakeDeadline(1);
     closed.thenRun(() -> cancelDeadline.run());
@@ -157,7 +162,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private void scheduleHandshakeDeadline(int period) {
     long receivedAtBefore = lastReceivedAt;
     cancelDeadline =
-        loop.schedule(
+        currentLoop().schedule(
             ConnectionLimits.GREETING_NANOS,
             () -> {
               boolean isProgressing = tls != null && lastReceivedAt != receivedAtBefore;
@@ -175,7 +180,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     frameReader.takeArraysFrom(frames::take);
   }
 
-  /** Ends the handshake. The connection moves to the given loop after the current read. */
+  /** Ends the handshake, and installs the handler and the frame size limit for normal traffic. The connection moves to the given loop after the current read. */
   public void open(SelectorLoop serving, Handler next, int maxFrameBytes) {
     cancelDeadline.run();
     frameReader.allow(maxFrameBytes);
@@ -185,14 +190,11 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   /** Ends the handshake of a connection that is used only to detect a crash of the peer. */
   public void keepIdle() {
-    open(
-        loop,
-        (kind, body) -> {
-          throw new IllegalArgumentException("this port accepts only pings");
-        },
-        1);
+    open(currentLoop(), (kind, body) -> {
+          throw new IllegalArgumentException("this port accepts only pings"); }, /* maxFrameBytes= */ 1);
   }
 
+  /** Registers the socket with another selector loop, for the same events as before. */
   private synchronized void moveTo(SelectorLoop other) throws IOException {
     int interests = 0;
     if (key != null) {
@@ -204,17 +206,17 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     changeInterest(interests, 0);
   }
 
+  /** Adds and removes the {@link SelectionKey} operations for which the selector watches the socket. */
   private synchronized void changeInterest(int added, int removed) {
-    try {
-      key.interestOps(key.interestOps() & ~removed | added);
-      loop.wakeUp();
+    if (key == null) { throw new IllegalStateException("the socket must first be registered with a selector loop"); }
+try { key.interestOps((key.interestOps() & ~removed) | added); currentLoop().wakeUp();
     } catch (CancelledKeyException e) {
       // Another thread has closed the connection.
       return;
     }
   }
 
-  /** The frame is lost if the connection ends first, or if the other side does not read. */
+  /** Sends a frame without blocking. The frame is lost if the connection closes first, or if the write queue is full because the peer does not read. */
   public void send(Frame frame) {
     if (closed.isDone()) {
       return;
@@ -231,6 +233,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
   }
 
+  /** Writes the queued frames, and leaves the rest to the selector thread if the socket is full. */
   private void flush() {
     try {
       if (!writeQueue.flush()) {
@@ -241,7 +244,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
   }
 
-  /** Adds a small frame that must not be dropped. It is written with the next one. */
+  /** Queues a small frame even if the write queue is full. It is written with the next frame. */
   public void sendWithNext(Frame frame) {
     writeQueue.addAnyway(frame);
   }
@@ -277,14 +280,16 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     progressed();
   }
 
+  /** Reads the available data and passes it to the handler, or pauses reading if the handler applies backpressure. */
   private void read(long now) throws IOException {
     boolean more = true;
     for (int i = 0; more && i < MAX_READS; i++) {
-      long wait = Math.min(handler.waitNanos(now), SILENCE_NANOS);
-      lastReceivedAt = now + wait;
+      long wait = Math.min(currentHandler().waitNanos(now), SILENCE_NANOS);
+      // A pause for backpressure must not count as silence of the peer.
+lastReceivedAt = now + wait;
       if (wait > 0) {
         changeInterest(0, SelectionKey.OP_READ);
-        loop.schedule(wait, () -> changeInterest(SelectionKey.OP_READ, 0));
+        currentLoop().schedule(wait, () -> changeInterest(SelectionKey.OP_READ, 0));
         break;
       }
       if (handler instanceof Unframed unframed) {
@@ -301,18 +306,19 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     }
   }
 
+  /** Sends any pending TLS messages, and tells the handler that the socket has connected or was read. */
   private void progressed() {
     if (tls != null && tls.hasOutput()) {
       send(new Frame(FrameFormat.NOTHING, FrameFormat.NOTHING));
     }
-    handler.progressed();
+    currentHandler().progressed();
   }
 
   private void receive(ByteBuffer frame) {
     byte kind = frame.get();
     boolean isPing = kind == FrameFormat.PING && servingLoop != null && !frame.hasRemaining();
     if (!isPing && !closed.isDone()) {
-      handler.received(kind, frame);
+      currentHandler().received(kind, frame);
     }
   }
 
@@ -325,24 +331,24 @@ public final class FramedConnection implements SelectorLoop.Selectable {
       return;
     }
     if (now - lastReceivedAt > SILENCE_NANOS) {
-      close("no data received for " + SILENCE_NANOS / 1_000_000_000 + " s");
+      close("no data received for " + NANOSECONDS.toSeconds(SILENCE_NANOS) + " s");
     } else {
       send(FrameFormat.ping());
-      handler.tick(now);
+      currentHandler().tick(now);
     }
   }
 
+  /** Closes the connection after an exception, and reports a fault unless the connection was simply lost. */
   private void failed(Exception e) {
     refused |= e instanceof ConnectException;
-    boolean isLoss =
-        e instanceof CancelledKeyException
-            || e instanceof IOException
-                && !(e instanceof SSLException || e instanceof FileSystemException);
-    if (isLoss) {
-      close(e.toString());
-    } else {
-      fail(e.getClass() == IllegalArgumentException.class ? e.getMessage() : e.toString());
-    }
+    boolean isNetworkError = e instanceof IOException && !(e instanceof SSLException || e instanceof FileSystemException);
+if (isNetworkError || e instanceof CancelledKeyException) {
+close(e.toString());
+} else if (e.getClass() == IllegalArgumentException.class) {
+fail(String.valueOf(e.getMessage()));
+} else {
+fail(e.toString());
+}
   }
 
   /** Reports a fault of the peer, and closes the connection. */
@@ -398,7 +404,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return refused;
   }
 
-  /** The memory of incomplete and unsent frames. */
+  /** Returns the memory that partly received and unsent frames occupy, or 0 after closing. */
   public long bufferedBytes() {
     return closed.isDone() ? 0 : frameReader.bufferedBytes() + writeQueue.bufferedBytes();
   }
@@ -407,7 +413,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    * Records and checks the peer's cluster identity. If the peer is rejected, closes the connection
    * and returns false.
    */
-  public boolean admit(NodeIdentity presented, IdentityCheck own) {
+  public boolean admit(@Nullable NodeIdentity presented, IdentityCheck own) {
     peer = presented;
     var rejection = own.check(presented == null ? NodeIdentity.UNKNOWN : presented).orElse(null);
     if (rejection == null) {
@@ -422,11 +428,12 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return false;
   }
 
-  public void presented(NodeIdentity identity) {
+  public void presented(@Nullable NodeIdentity identity) {
     peer = identity;
   }
 
-  public NodeIdentity peer() {
+  /** Returns the peer's cluster identity, or null if it has not presented one. */
+  public @Nullable NodeIdentity peer() {
     return peer;
   }
 
@@ -439,22 +446,36 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     version = agreed;
   }
 
-  /** The version of the protocol that the handshake has agreed on. */
+  /** Returns the protocol version on which the handshake has agreed. */
   public int version() {
     return version;
   }
 
+  /** Returns the peer's IP address. */
   public String host() {
     return socket.socket().getInetAddress().getHostAddress();
   }
 
-  public TlsSession tls() {
+  /** Returns the TLS session, or null for plain TCP. */
+  public @Nullable TlsSession tls() {
     return tls;
   }
 
-  private static FrameReader.Source sourceOf(SocketChannel socket, TlsSession tls) {
+  private static FrameReader.Source sourceOf(SocketChannel socket, @Nullable TlsSession tls) {
     DirectMemory.Transfer read = (slice, done) -> socket.read(slice);
     FrameReader.Source raw = buffer -> DirectMemory.transfer(buffer, read);
     return tls == null ? raw : plain -> tls.read(raw, plain);
   }
+
+private SelectorLoop currentLoop() {
+SelectorLoop current = loop;
+if (current == null) { throw new IllegalStateException("the socket must first be registered with a selector loop"); }
+return current;
+}
+
+private Handler currentHandler() {
+Handler current = handler;
+if (current == null) { throw new IllegalStateException("a connection has no events before its handshake starts"); }
+return current;
+}
 }

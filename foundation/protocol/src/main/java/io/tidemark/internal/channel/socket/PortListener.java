@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
@@ -27,7 +29,7 @@ public final class PortListener implements SelectorLoop.Selectable {
   /**
    * The pause after a failed accept. It prevents a busy loop when file descriptors have run out.
    */
-  private static final long PAUSE_NANOS = 100_000_000;
+  private static final long PAUSE_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * Sets up each connection that the port accepts.
@@ -37,7 +39,7 @@ public final class PortListener implements SelectorLoop.Selectable {
    *     given callback once the peer is authenticated
    */
   public record Protocol(
-      Function<InetSocketAddress, TlsSession> tls,
+      Function<InetSocketAddress, @Nullable TlsSession> tls,
       BiFunction<FramedConnection, Consumer<String>, FramedConnection.Handler> greeting) {}
 
   private final RateLimitedLogger log =
@@ -48,7 +50,7 @@ public final class PortListener implements SelectorLoop.Selectable {
   private final ConnectionLimits<FramedConnection> limits;
   private final ServerSocketChannel server;
   private final SelectionKey key;
-  private volatile BiConsumer<FramedConnection, String> opened;
+  private volatile @Nullable BiConsumer<FramedConnection, String> opened;
 
   public PortListener(
       String port,
@@ -78,8 +80,7 @@ public final class PortListener implements SelectorLoop.Selectable {
   /**
    * Starts to accept connections.
    *
-   * @param receiver gets each connection with the address of its node, or the name of its client.
-   *     It must end the handshake before it returns
+   * @param receiver receives each authenticated connection with the node's address or the client's principal. It must end the handshake, for example with {@link FramedConnection#open}, before it returns
    */
   public void accept(BiConsumer<FramedConnection, String> receiver) {
     opened = receiver;
@@ -97,10 +98,11 @@ public final class PortListener implements SelectorLoop.Selectable {
     } catch (IOException e) {
       log.warn(() -> "The %s port cannot accept a connection; retrying: %s".formatted(port, e));
       key.interestOps(0);
-      loop.schedule(PAUSE_NANOS, () -> accept(opened));
+      loop.schedule(PAUSE_NANOS, () -> accept(connectionReceiver()));
     }
   }
 
+  /** Starts the handshake on an accepted socket, and closes an unauthenticated connection if the port now has too many. */
   private void greet(SocketChannel socket, InetSocketAddress peer) {
     FramedConnection connection =
         new FramedConnection(
@@ -114,10 +116,10 @@ public final class PortListener implements SelectorLoop.Selectable {
     Consumer<String> authenticated =
         caller -> {
           limits.authenticated(connection);
-          opened.accept(connection, caller);
+          connectionReceiver().accept(connection, caller);
         };
     connection.join(loop);
-    connection.greet(protocol.greeting().apply(connection, authenticated), null);
+    connection.greet(protocol.greeting().apply(connection, authenticated), /* target= */ null);
     surplus.ifPresent(it -> it.fail("too many connections; see tidemark.security.max-connections"));
   }
 
@@ -125,4 +127,9 @@ public final class PortListener implements SelectorLoop.Selectable {
   public void close(String reason) {
     SelectorLoop.closeQuietly(server);
   }
+
+private BiConsumer<FramedConnection, String> connectionReceiver() {
+if (opened == null) { throw new IllegalStateException("a port accepts no connections before it has a receiver"); }
+return opened;
+}
 }

@@ -13,7 +13,7 @@ public record ProtocolVersions(int lowest, int highest) {
       new ProtocolVersions(BuildVersion.CURRENT.minLevel(), BuildVersion.CURRENT.maxLevel());
 
   /**
-   * The highest version that both sides speak.
+   * Returns the highest protocol version that both sides support.
    *
    * @throws IllegalArgumentException when there is none
    */

@@ -1,5 +1,7 @@
 package io.tidemark.internal.channel.socket;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
@@ -21,14 +23,15 @@ import java.util.concurrent.atomic.AtomicLong;
  * finish quickly (see {@link Trampoline}).
  */
 public final class SelectorLoop implements AutoCloseable {
-  private static final long TICK_NANOS = 1_000_000_000;
-  private static final long END_MILLIS = 3_000;
+  private static final long TICK_NANOS = SECONDS.toNanos(1);
+  private static final long END_MILLIS = SECONDS.toMillis(3);
 
   /** The owner of a registered socket. The loop calls it on the selector thread. */
   interface Selectable {
+    /** Handles the I/O events that the selector has reported for the socket. */
     void ready(SelectionKey key, long now);
 
-    /** Called once a second. */
+    /** Runs periodic checks, once a second. */
     default void tick(long now) {}
 
     void close(String reason);
@@ -57,9 +60,10 @@ public final class SelectorLoop implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * @param threads the actor system's thread factory, so that fatal errors are handled according to
-   *     its settings
-   * @param runsActors false where a slow message would delay the actors that wait for this thread
+   * Opens a selector and starts its thread.
+   *
+   * @param threads the actor system's thread factory, so that fatal errors are handled according to its settings
+   * @param runsActors whether receiving actors may run on this thread. Pass false if a slow message would delay the actors that wait for the thread
    */
   public SelectorLoop(ThreadFactory threads, String name, boolean runsActors) throws IOException {
     this.runsActors = runsActors;
@@ -79,7 +83,7 @@ public final class SelectorLoop implements AutoCloseable {
     return () -> timers.remove(timer);
   }
 
-  /** Adds a socket that waits for no event yet. Any thread may call it. */
+  /** Registers a socket with the selector, initially for no events. Any thread may call this method. */
   synchronized SelectionKey register(SelectableChannel socket, Selectable owner)
       throws IOException {
     if (closed) {
@@ -88,7 +92,7 @@ public final class SelectorLoop implements AutoCloseable {
     return socket.configureBlocking(false).register(selector, 0, owner);
   }
 
-  /** Makes the thread see changed interests and closed sockets. */
+  /** Wakes the selector thread, so that it notices new timers, changed interest sets and closed sockets. */
   void wakeUp() {
     if (Thread.currentThread() != thread) {
       selector.wakeup();
@@ -98,7 +102,8 @@ public final class SelectorLoop implements AutoCloseable {
   private void run() {
     while (!closed) {
       try {
-        selector.select(1 + runTimers() / 1_000_000);
+        // Round up, because a timeout of 0 would make the selector wait forever.
+selector.select(1 + NANOSECONDS.toMillis(runTimers()));
         if (runsActors) {
           Trampoline.run(this::readyAll);
         } else {
@@ -160,7 +165,7 @@ public final class SelectorLoop implements AutoCloseable {
     }
   }
 
-  /** Waits until the sockets are closed, so that a new actor system can use the same ports. */
+  /** Stops the thread, and waits up to three seconds until it has closed all sockets, so that a new actor system can use the same ports. */
   @Override
   public void close() {
     synchronized (this) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.socket;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.channel.socket.FrameFormat.Frame;
 import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.record.FileRegion;
@@ -19,19 +20,16 @@ import java.util.concurrent.atomic.AtomicLong;
  * thread is writing. When the socket is full, or the sending thread has written 1 MiB, the selector
  * thread takes over and writes the rest.
  *
- * <p>Invariant: only one thread writes at a time, namely the one that holds the {@code turn} flag.
+ * <p>Invariant: only one thread writes at a time, namely the one that holds {@code writeLock}.
  */
 public final class SocketWriteQueue {
-  /**
-   * Limit for waiting data. Further messages are dropped, so that a peer that does not read cannot
-   * fill the memory.
-   */
+  /** The maximum size of the queued frames. Further frames are dropped, so that a peer that does not read cannot fill the memory. */
   public static final long MAX_BYTES = 64L << 20;
 
   /** The minimum memory that is charged for a queued frame, to account for its objects. */
   private static final int MIN_FRAME_BYTES = 256;
 
-  /** Shared by all connections that a thread writes to, so that an idle one needs no memory. */
+  /** The write buffer. All connections of a thread share it, so an idle connection needs no memory. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> DirectMemory.allocate(FrameReader.BUFFER_BYTES));
 
@@ -43,13 +41,14 @@ public final class SocketWriteQueue {
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicBoolean turn = new AtomicBoolean();
 
-  /** Null without TLS. */
-  private final TlsSession tls;
+  /** The TLS session, or null for plain TCP. */
+  private final @Nullable TlsSession tls;
 
   /** The bytes that a full socket did not accept. */
   private volatile ByteBuffer unsent = FrameFormat.NOTHING;
 
-  private Frame current;
+  /** The partly written frame, or null between two frames. */
+  private @Nullable Frame current;
   private int currentBytes;
 
   /** How many bytes of the current frame's regions are written. */
@@ -58,12 +57,12 @@ public final class SocketWriteQueue {
   /** Whether the connection is being closed. Guarded by this object's lock. */
   private boolean discarded;
 
-  SocketWriteQueue(WritableByteChannel socket, TlsSession tls) {
+  SocketWriteQueue(WritableByteChannel socket, @Nullable TlsSession tls) {
     this.socket = socket;
     this.tls = tls;
   }
 
-  /** The memory of all that is not written yet. */
+  /** Returns the memory that is charged for all unwritten data. */
   long bufferedBytes() {
     return queuedBytes.get() + unsent.capacity();
   }
@@ -73,16 +72,13 @@ public final class SocketWriteQueue {
     return Math.max(MIN_FRAME_BYTES, frame.bytes());
   }
 
-  /** Frees the waiting frames. Call it before the socket is closed. */
+  /** Drops the queued frames, and prevents further file transfers. Call this method before closing the socket. */
   synchronized void discard() {
     discarded = true;
     queue.clear();
   }
 
-  /**
-   * Adds a frame at the end. Returns false when the limit is reached; each thread may exceed it by
-   * one frame.
-   */
+  /** Queues a frame, or returns false if that would exceed the memory limit. Concurrent threads may each exceed the limit by one frame. */
   boolean add(Frame frame) {
     if (queuedBytes.get() + frame.bytes() > MAX_BYTES) {
       return false;
@@ -91,17 +87,16 @@ public final class SocketWriteQueue {
     return true;
   }
 
-  /** Adds a small frame that must not be dropped. */
+  /** Queues a frame regardless of the memory limit. Use this only for small frames that must not be lost. */
   void addAnyway(Frame frame) {
     queuedBytes.addAndGet(memoryOf(frame));
     queue.add(frame);
   }
 
   /**
-   * Writes the waiting data, unless another thread is doing so.
+   * Writes the queued frames, unless another thread is doing so.
    *
-   * @return false when the socket is full, or this call has taken long; the caller then keeps the
-   *     turn until {@link #resume}
+   * @return false if the socket is full or this call has written 1 MiB. The write lock then stays held, and the selector thread must call {@link #resume}
    */
   boolean flush() throws IOException {
     while (!queue.isEmpty() && turn.compareAndSet(false, true)) {
@@ -113,7 +108,7 @@ public final class SocketWriteQueue {
     return true;
   }
 
-  /** Continues when the socket accepts data again. Only the thread with the turn may call it. */
+  /** Continues an incomplete {@link #flush} once the socket is writable, and takes over its write lock. Returns false if it must be called again. */
   boolean resume() throws IOException {
     if (!write()) {
       return false;
@@ -122,6 +117,7 @@ public final class SocketWriteQueue {
     return flush();
   }
 
+  /** Writes frames until the socket is full or about 1 MiB is written, and returns whether nothing is left. The caller must hold the write lock. */
   private boolean write() throws IOException {
     if (unsent.hasRemaining()) {
       send(unsent);
@@ -134,9 +130,9 @@ public final class SocketWriteQueue {
       if (current == null && queue.isEmpty()) {
         return true;
       }
-      if (tls == null && isAtRegions()) {
+      if (tls == null && current != null && isAtRegions(current)) {
         written += current.bytes() - transferred;
-        if (!transfer(this::sendFile)) {
+        if (!transfer(current, this::sendFile)) {
           return false;
         }
         continue;
@@ -155,16 +151,16 @@ public final class SocketWriteQueue {
     return DirectMemory.transfer(bytes, (slice, done) -> socket.write(slice));
   }
 
-  private boolean isAtRegions() {
-    return current != null && !current.head().hasRemaining() && !current.tail().hasRemaining();
+  private static boolean isAtRegions(Frame frame) {
+return !frame.head().hasRemaining() && !frame.tail().hasRemaining();
   }
 
   /**
    * Transfers more of the current frame's file regions, and returns whether the frame is complete.
    */
-  private boolean transfer(FileRegion.Target target) throws IOException {
-    transferred += FileRegion.transfer(current.regions(), transferred, target);
-    if (transferred < current.bytes()) {
+  private boolean transfer(Frame frame, FileRegion.Target target) throws IOException {
+    transferred += FileRegion.transfer(frame.regions(), transferred, target);
+    if (transferred < frame.bytes()) {
       return false;
     }
     finishFrame();
@@ -177,10 +173,7 @@ public final class SocketWriteQueue {
     queuedBytes.addAndGet(-currentBytes);
   }
 
-  /**
-   * Synchronized with {@link #discard}, because {@code transferTo} does not lock the socket. If the
-   * socket closed meanwhile, the bytes could go to a file that has reused its descriptor.
-   */
+  /** Transfers a file region to the socket without copying it. This is synchronized with {@link #discard}, because {@code transferTo} does not lock the socket. If the socket closed meanwhile, the bytes could go to a file that has reused its descriptor. */
   private synchronized long sendFile(FileChannel file, long position, long count)
       throws IOException {
     if (discarded) {
@@ -203,6 +196,7 @@ public final class SocketWriteQueue {
     return read;
   }
 
+  /** Copies queued frames into the thread's write buffer, and returns that buffer. Without TLS, it stops at a frame's file regions, which are sent without a copy. */
   private ByteBuffer fill() throws IOException {
     ByteBuffer buffer = BUFFER.get().clear();
     while (buffer.hasRemaining()) {
@@ -219,8 +213,7 @@ public final class SocketWriteQueue {
         finishFrame();
       } else if (tls == null) {
         break;
-      } else if (isAtRegions()) {
-        transfer(SocketWriteQueue::readFile);
+      } else if (isAtRegions(current)) { transfer(current,SocketWriteQueue::readFile);
       }
     }
     return buffer.flip();

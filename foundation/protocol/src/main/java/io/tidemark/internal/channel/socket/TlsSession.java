@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel.socket;
 
+import org.jspecify.annotations.Nullable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +18,7 @@ import javax.net.ssl.SSLSession;
  * the result of the next {@link #encrypt}.
  */
 public final class TlsSession {
-  /** Larger than the limit for Tidemark's own handshake, because TLS exchanges certificates. */
+  /** The maximum size of a TLS handshake. It exceeds the limit for Tidemark's own handshake, because TLS exchanges certificates. */
   private static final int MAX_HANDSHAKE_BYTES = 32 << 10;
 
   /**
@@ -35,10 +36,11 @@ public final class TlsSession {
 
   private final Supplier<SSLEngine> engines;
 
-  /** Created when the first bytes arrive, so that idle unauthenticated connections stay cheap. */
-  private SSLEngine engine;
+  /** The engine, or null before the handshake. A server creates it only when the first bytes arrive, so that idle unauthenticated connections stay cheap. */
+  private @Nullable SSLEngine engine;
 
   private ByteBuffer incompleteRecord = ByteBuffer.allocate(0);
+  /** The messages of the TLS protocol itself that have not been sent yet. */
   private volatile ByteBuffer output = ByteBuffer.allocate(0);
   private int handshakeBytes;
   private volatile boolean established;
@@ -49,14 +51,14 @@ public final class TlsSession {
 
   /** Starts the TLS handshake or, on an established session, a key update. */
   public synchronized void begin() throws SSLException {
-    engine = engine == null ? engines.get() : engine;
+    if (engine == null) { engine = engines.get(); }
     engine.beginHandshake();
     advance();
   }
 
   /** Returns whether the other side has ended TLS. */
   boolean hasEnded() {
-    return established && engine.isInboundDone();
+    return established && startedEngine().isInboundDone();
   }
 
   public boolean isEstablished() {
@@ -69,11 +71,11 @@ public final class TlsSession {
   }
 
   public SSLSession session() {
-    return engine.getSession();
+    return startedEngine().getSession();
   }
 
   /**
-   * Reads as a channel does, and decrypts all complete records.
+   * Reads from the socket once, and decrypts all complete TLS records. Returns the number of plaintext bytes, or −1 at the end of the stream.
    *
    * @param plain has room for {@link FrameReader#BUFFER_BYTES}
    */
@@ -94,9 +96,9 @@ public final class TlsSession {
     return plain.position();
   }
 
-  /** Returns false when the next record is incomplete. */
+  /** Decrypts the next TLS record. Returns false if that record is incomplete, or ends the session. */
   private synchronized boolean decrypt(ByteBuffer received, ByteBuffer plain) throws IOException {
-    SSLEngineResult result = engine.unwrap(received, plain);
+    SSLEngineResult result = startedEngine().unwrap(received, plain);
     if (result.getStatus() == Status.BUFFER_UNDERFLOW) {
       return false;
     }
@@ -107,20 +109,21 @@ public final class TlsSession {
       }
       throw new EOFException("the other side ended TLS");
     }
-    handshakeBytes += established ? 0 : result.bytesConsumed();
+    if (!established) { handshakeBytes += result.bytesConsumed(); }
     check(result);
     advance();
     return true;
   }
 
+  /** Runs the engine's handshake steps until it needs more input, and collects the messages to send. */
   private void advance() throws SSLException {
     while (true) {
-      HandshakeStatus status = engine.getHandshakeStatus();
+      HandshakeStatus status = startedEngine().getHandshakeStatus();
       if (status == HandshakeStatus.NEED_TASK) {
-        engine.getDelegatedTask().run();
+        startedEngine().getDelegatedTask().run();
       } else if (status == HandshakeStatus.NEED_WRAP) {
         ByteBuffer all = ENCRYPTED.get().clear().put(output);
-        SSLEngineResult result = engine.wrap(ByteBuffer.allocate(0), all);
+        SSLEngineResult result = startedEngine().wrap(ByteBuffer.allocate(0), all);
         output = FrameFormat.copy(all.flip());
         check(result);
       } else {
@@ -136,7 +139,7 @@ public final class TlsSession {
   synchronized ByteBuffer encrypt(ByteBuffer plain) throws SSLException {
     ByteBuffer encrypted = ENCRYPTED.get().clear().put(output);
     while (plain.hasRemaining()) {
-      SSLEngineResult result = engine.wrap(plain, encrypted);
+      SSLEngineResult result = startedEngine().wrap(plain, encrypted);
       check(result);
       if (result.bytesProduced() == 0) {
         throw new SSLException("TLS accepts no data: " + result);
@@ -145,6 +148,7 @@ public final class TlsSession {
     return encrypted.flip();
   }
 
+  /** Throws if an engine operation has failed or the handshake is too large, and records when the handshake has finished. */
   private void check(SSLEngineResult result) throws SSLException {
     if (result.getStatus() != Status.OK) {
       throw new SSLException("TLS failed: " + result);
@@ -156,4 +160,9 @@ public final class TlsSession {
       established = true;
     }
   }
+
+private SSLEngine startedEngine() {
+if (engine == null) { throw new IllegalStateException("the TLS handshake has not begun"); }
+return engine;
+}
 }

@@ -32,8 +32,10 @@ public final class CborCodec<T> {
   private final ObjectWriter writer;
 
   /**
-   * @param kind name of the record type for errors, as in "a metadata record"
-   * @param shapes Jackson annotations for the classes, by class
+   * Creates a codec for one type of record.
+   *
+   * @param kind what error messages call these records, such as "metadata"
+   * @param shapes the Jackson mix-in for each class that needs one
    */
   public CborCodec(String kind, Class<T> type, Map<Class<?>, Class<?>> shapes) {
     CBORMapper.Builder mapper =
@@ -66,6 +68,8 @@ public final class CborCodec<T> {
   }
 
   /**
+   * Decodes a record that this or another release has encoded.
+   *
    * @throws NewerFormatException when only a later release can read it
    * @throws IllegalArgumentException when the bytes are not a record of this type
    */
@@ -79,9 +83,8 @@ public final class CborCodec<T> {
       CborTagCheck.check(ByteBuffer.wrap(bytes, 1, bytes.length - 1));
       record = reader.readValue(bytes, 1, bytes.length - 1);
     } catch (InvalidTypeIdException e) {
-      throw e.getTypeId() == null
-          ? new IllegalArgumentException(notARecord(bytes), e)
-          : NewerFormatException.ofKind(kind + " record", e.getTypeId());
+      if (e.getTypeId() == null) { throw new IllegalArgumentException(notARecord(bytes), e); }
+throw NewerFormatException.ofKind(kind + " record", e.getTypeId());
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(notARecord(bytes), e);
     }

@@ -22,7 +22,7 @@ public final class CborTagCheck {
   /** In the lower five bits, this begins an item of unknown length, or ends it with type SIMPLE. */
   private static final int INDEFINITE = 31;
 
-  /** No message or record is recursive, and none comes near this depth. */
+  /** The maximum nesting depth. No message or record is recursive, and none comes near this depth. */
   private static final int MAX_DEPTH = 32;
 
   /** From this value of an item's lower five bits on, 1, 2, 4 or 8 bytes of argument follow. */
@@ -59,7 +59,7 @@ public final class CborTagCheck {
       long argument = low < ARGUMENT ? low : 0;
       if (low >= ARGUMENT && low <= LONGEST_ARGUMENT) {
         for (int left = 1 << (low - ARGUMENT); left > 0 && at < cbor.limit(); left--) {
-          argument = argument << 8 | (cbor.get(at++) & 0xff);
+          argument = (argument << 8) | (cbor.get(at++) & 0xff);
         }
       }
       if (type == TAG) {
@@ -81,6 +81,11 @@ public final class CborTagCheck {
     private final int[] expected = new int[MAX_DEPTH + 1];
     private int depth;
 
+    /**
+     * Counts the next CBOR item, which may open or complete an array, a map or a chunked string.
+     *
+     * @throws IllegalArgumentException if the nesting becomes too deep
+     */
     void next(int type, boolean isIndefinite, long length) {
       expected[depth]--;
       if (isIndefinite && type == SIMPLE) {
@@ -91,7 +96,8 @@ public final class CborTagCheck {
               "CBOR is nested more than " + MAX_DEPTH + " levels deep");
         }
         boolean isEndless = isIndefinite || length < 0 || length > Integer.MAX_VALUE / 2;
-        expected[depth] = isEndless ? Integer.MAX_VALUE : (int) length * (type == MAP ? 2 : 1);
+        int itemsPerEntry = type == MAP ? 2 : 1;
+expected[depth] = isEndless ? Integer.MAX_VALUE : (int) length * itemsPerEntry;
       }
       while (depth > 0 && expected[depth] == 0) {
         depth--;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.controller;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -92,7 +93,7 @@ import java.util.UUID;
 })
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
-  /** The operation to authorize. */
+  /** Returns the permission that the sender of this request needs. */
   RequiredPermission access();
 
   /** Returns whether the controller only checks the request, and changes nothing. */
@@ -129,7 +130,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int brokerId,
       UUID incarnation,
       UUID directoryId,
-      @MayBeNull UUID clusterId,
+      @MayBeNull @Nullable UUID clusterId,
       String address,
       int livenessPort,
       String rack,
@@ -150,7 +151,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       return new BuildVersion(version, minLevel, maxLevel);
     }
 
-    /** The same request, sent when the broker has applied this much metadata. */
+    /** Returns a copy that reports the broker as having applied the metadata log up to this offset. */
     public RegisterBroker at(long offset) {
       return new RegisterBroker(
           brokerId,
@@ -180,6 +181,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
+   * Keeps a broker's session alive, and reports the broker's state to the controller.
+   *
    * @param metadataOffset how much of the metadata log the broker has applied
    * @param wantShutdown whether it requests a controlled shutdown: it wants to hand over its
    *     leaderships
@@ -196,7 +199,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       @OptionalField List<PartitionId> calling)
       implements ControllerRequest {
 
-    /** For a broker that runs no external calls. */
+    /** Creates the heartbeat of a broker that runs no external calls. */
     public Heartbeat(
         int brokerId,
         long brokerEpoch,
@@ -213,7 +216,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
   }
 
-  /** Reports that another node saw the end of this broker's process. */
+  /** Reports that another node has detected that this broker's process has exited. */
   record BrokerDied(int brokerId, UUID incarnation) implements ControllerRequest {
     @Override
     public RequiredPermission access() {
@@ -224,7 +227,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /**
    * Asks for proof that the quorum considers this process of the broker (its incarnation) alive. It
    * is needed for work that only one node may do. A heartbeat is not a proof, because a replaced
-   * controller may still answer it.
+   * controller may still respond to it.
    */
   record ConfirmSession(int brokerId, UUID incarnation) implements ControllerRequest {
     @Override
@@ -238,7 +241,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param heirId a broker that stays in service
    * @param metadataOffset how much of the metadata log the sender had applied when it decided. The
-   *     controller refuses if either broker, or the controller itself, has changed since
+   *     controller rejects the request if either broker, or the controller itself, has changed since
    */
   record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
     @Override
@@ -373,14 +376,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       assignment = assignment.stream().map(List::copyOf).toList();
     }
 
-    /** A topic whose replicas the controller places. */
+    /** Creates a request that lets the controller place the topic's replicas. */
     public CreateTopic(
         UUID topicId,
         String name,
         int partitions,
         int replicationFactor,
         Map<String, String> configs) {
-      this(topicId, name, partitions, replicationFactor, configs, List.of(), false);
+      this(topicId, name, partitions, replicationFactor, configs, /* assignment= */ List.of(), /* validateOnly= */ false);
     }
 
     /** Creates a request for a topic whose replication factor does not grow with the cluster. */
@@ -395,10 +398,12 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       this(topicId, name, partitions, replicationFactor, configs, assignment, validateOnly, 0);
     }
 
+    /** Returns a copy for a topic that gains replicas, up to this number, as nodes join the cluster. */
     public CreateTopic growingTo(int wanted) {
       return withReplicas(replicationFactor, wanted);
     }
 
+    /** Returns a copy with this initial replication factor, which grows to {@code wanted} as nodes join. */
     public CreateTopic withReplicas(int initial, int wanted) {
       return new CreateTopic(
           topicId, name, partitions, initial, configs, assignment, validateOnly, wanted);
@@ -472,14 +477,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record IsrMember(int brokerId, long brokerEpoch) {}
 
   /**
-   * Moves a partition to other brokers (KIP-455). The answer comes when the move has started; the
+   * Moves a partition to other brokers (KIP-455). The controller responds when the move has started; the
    * partition's state shows its progress.
    *
    * @param topic name of the topic, because only the controller may know the ID of a new topic
    * @param replicas the target brokers with the preferred leader first; null cancels the current
    *     reassignment
    */
-  record AlterPartitionReassignment(String topic, int partition, @MayBeNull List<Integer> replicas)
+  record AlterPartitionReassignment(String topic, int partition, @MayBeNull @Nullable List<Integer> replicas)
       implements ControllerRequest {
     @Override
     public RequiredPermission access() {
@@ -617,7 +622,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record AlterSettings(
       SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {
-    /** While it is {@code true} for all brokers, the controller starts no moves of its own. */
+    /** The name of the cluster-wide setting that pauses the controller's automatic reassignments. */
     public static final String MOVES_PAUSED = "tidemark.moves.paused";
 
     public AlterSettings {
@@ -626,6 +631,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       reset = List.copyOf(reset);
     }
 
+    /** Creates the request that pauses or resumes the controller's automatic reassignments. */
     public static AlterSettings pauseMoves(boolean paused) {
       Map<String, String> set = paused ? Map.of(MOVES_PAUSED, "true") : Map.of();
       return new AlterSettings(SettingsOwner.ALL_BROKERS, set, List.of(MOVES_PAUSED), false);
@@ -637,7 +643,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           owner.kind() == SettingsOwner.Kind.SCRAM ? Operation.ALTER : Operation.ALTER_CONFIGS);
     }
 
-    /** Omits the values, because they may be credentials. */
+    /** Describes the request without the settings' values, because they may be credentials. */
     @Override
     public String toString() {
       return "AlterSettings[owner=%s, set=%s, reset=%s]"
@@ -709,9 +715,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /**
    * Lists access rules in their order.
    *
-   * @param after the last rule of the previous answer; null for the first request
+   * @param after the last rule of the previous response; null for the first request
    */
-  record ListAcls(@MayBeNull Acl after) implements ControllerRequest {
+  record ListAcls(@MayBeNull @Nullable Acl after) implements ControllerRequest {
     @Override
     public RequiredPermission access() {
       return RequiredPermission.cluster(Operation.DESCRIBE);
@@ -725,7 +731,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param id identifies the task, and stays the same in every poll
    * @param after the last backup of the previous responses; null for none
    */
-  record RunBackupTask(UUID id, BackupTask task, @MayBeNull Backup after)
+  record RunBackupTask(UUID id, BackupTask task, @MayBeNull @Nullable Backup after)
       implements ControllerRequest {
     public RunBackupTask {
       Objects.requireNonNull(id, "id");

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.controller;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -42,14 +43,17 @@ import java.util.UUID;
 })
 public sealed interface ControllerResponse extends Response {
 
-  /** Answer to any request that failed; {@code message} says why and what to do. */
+  /** The response to any request that failed; {@code message} says why and what to do. */
   record Failed(ErrorCode error, String message) implements ControllerResponse {}
 
   /**
+   * Confirms a broker's registration.
+   *
    * @param brokerEpoch offset of the registration in the metadata log
    */
   record BrokerRegistered(ErrorCode error, long brokerEpoch) implements ControllerResponse {}
 
+  /** Tells a broker whether it is fenced, and whether it may complete its controlled shutdown. */
   record HeartbeatAnswered(ErrorCode error, boolean fenced, boolean mayShutdown, MedianTime time)
       implements ControllerResponse {}
 
@@ -62,6 +66,8 @@ public sealed interface ControllerResponse extends Response {
   record Done(ErrorCode error) implements ControllerResponse {}
 
   /**
+   * The response to {@link ControllerRequest.RaiseLevel}.
+   *
    * @param level the cluster's feature level after the request, which may be unchanged
    */
   record LevelRaised(ErrorCode error, int level) implements ControllerResponse {}
@@ -77,7 +83,9 @@ public sealed interface ControllerResponse extends Response {
       implements ControllerResponse {}
 
   /**
-   * @param answers one for each proposal, in their order
+   * The results of several proposed ISR changes.
+   *
+   * @param answers one response for each proposal, in the order of the request
    */
   record PartitionsAltered(ErrorCode error, List<ControllerResponse> answers)
       implements ControllerResponse {}
@@ -85,11 +93,15 @@ public sealed interface ControllerResponse extends Response {
   record ProducerIdGiven(ErrorCode error, long producerId) implements ControllerResponse {}
 
   /**
+   * One page of the cluster's ACLs.
+   *
    * @param acls fewer than {@link Acl#MAX_PER_MESSAGE} when there are no more
    */
   record AclsListed(ErrorCode error, List<Acl> acls) implements ControllerResponse {}
 
   /**
+   * The progress or the result of a task such as taking, verifying or restoring a backup.
+   *
    * @param done false while the task runs, or has more backups to list
    * @param backups the one that was taken or restored, or the next ones of a list
    * @param check the result of a check that is done; otherwise null
@@ -101,7 +113,7 @@ public sealed interface ControllerResponse extends Response {
       boolean done,
       BackupProgress progress,
       List<Backup> backups,
-      BackupCheck check,
+      @Nullable BackupCheck check,
       boolean warning)
       implements ControllerResponse {}
 

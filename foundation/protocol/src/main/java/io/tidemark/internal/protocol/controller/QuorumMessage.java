@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.controller;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import java.util.UUID;
 
@@ -32,8 +33,10 @@ public sealed interface QuorumMessage {
       implements QuorumMessage {}
 
   /**
-   * @param epoch epoch of the member that answers
-   * @param leaderId the leader that it knows; −1 for none
+   * Grants or denies a vote or a pre-vote.
+   *
+   * @param epoch the epoch of the responding member
+   * @param leaderId the leader that this member knows; −1 for none
    */
   record VoteResponse(
       ErrorCode error, int voter, int epoch, int leaderId, boolean granted, boolean preVote)
@@ -87,7 +90,9 @@ public sealed interface QuorumMessage {
   }
 
   /**
-   * @param blank whether the answering member's directory has never been part of a quorum
+   * Tells the sender of a {@link HelloRequest} what this member knows about the quorum.
+   *
+   * @param blank whether the responding member's directory has never been part of a quorum
    * @param voters the quorum's voters; empty when unknown
    * @param leaderId −1 when unknown
    */
@@ -105,9 +110,9 @@ public sealed interface QuorumMessage {
    * What the sender knows about the receiver's past. It lets a quorum member detect that its data
    * directory is out of date, for example because it was restored from an old disk image.
    *
-   * @param generation the sender's; each forced recovery of the quorum begins a higher one
+   * @param generation the sender's generation; each forced recovery of the quorum begins a higher one
    * @param directoryId the directory to which the offset applies; null for none
    * @param endOffset this directory's log has had all records below it
    */
-  record Expectation(long generation, UUID directoryId, long endOffset) {}
+  record Expectation(long generation, @Nullable UUID directoryId, long endOffset) {}
 }

@@ -25,7 +25,7 @@ public record ReplicaLogEnd(
     long endOffset,
     List<EpochStart> epochs) {
 
-  /** A log can have any number of epochs, but the report has to fit into one message. */
+  /** The maximum number of reported epochs, which makes the report fit into one message. */
   public static final int MAX_EPOCHS = 32;
 
   public static final int UNKNOWN_EPOCH = -1;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.group;
 
+import org.jspecify.annotations.Nullable;
 import java.util.UUID;
 
 /**
@@ -19,11 +20,11 @@ public final class ClassicMemberIds {
   private ClassicMemberIds() {}
 
   /**
-   * A new ID. As in Kafka, it begins with the client's ID, by which assignors sort the members.
+   * Creates a member ID. As in Kafka, it begins with the client's ID, by which assignors sort the members.
    *
    * @param instanceId null unless the member is static
    */
-  public static String classic(String clientId, UUID unique, String instanceId) {
+  public static String classic(String clientId, UUID unique, @Nullable String instanceId) {
     String prefix = clientId.substring(0, Math.min(clientId.length(), MAX_PREFIX_LENGTH));
     return prefix.replaceAll("[^\\w.-]", "_")
         + "-"
@@ -43,7 +44,7 @@ public final class ClassicMemberIds {
    * Returns the member ID or, if a request has only an instance ID, the ID that refers to that
    * instance.
    */
-  public static String orInstance(String memberId, String instanceId) {
+  public static String orInstance(String memberId, @Nullable String instanceId) {
     return memberId.isEmpty() && instanceId != null ? ofInstance(instanceId) : memberId;
   }
 
@@ -53,12 +54,12 @@ public final class ClassicMemberIds {
   }
 
   /** Returns the instance ID within a member ID, or null if the member is not static. */
-  public static String instanceOf(String memberId) {
+  public static @Nullable String instanceOf(String memberId) {
     int at = memberId.indexOf(INSTANCE);
     return at < 0 ? null : memberId.substring(at + 1);
   }
 
-  /** The part of an ID that stays the same when a static member restarts. */
+  /** Returns the part of a member ID that stays the same when a static member restarts. For other members, returns the whole ID. */
   public static String lasting(String memberId) {
     return memberId.substring(Math.max(0, memberId.indexOf(INSTANCE)));
   }

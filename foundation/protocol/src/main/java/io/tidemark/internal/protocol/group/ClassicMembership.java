@@ -53,14 +53,14 @@ public record ClassicMembership(
         .findFirst();
   }
 
-  /** Its subscription, if it is a consumer and its metadata is readable. */
+  /** Decodes the metadata of the member's preferred assignor as a consumer's subscription. Returns empty if that is not possible. */
   public Optional<ConsumerProtocol.Subscription> subscription() {
     return protocols.stream()
         .findFirst()
         .flatMap(it -> ConsumerProtocol.subscription(it.metadata()));
   }
 
-  /** Whether it is a consumer that can also work with the coordinator's assignment. */
+  /** Returns whether this member is an ordinary consumer, to which the coordinator can assign partitions in place of a client-side assignor. */
   public boolean acceptsAnyAssignor(String protocolType) {
     return protocolType.equals(ConsumerProtocol.TYPE)
         && metadata(STREAMS).isEmpty()

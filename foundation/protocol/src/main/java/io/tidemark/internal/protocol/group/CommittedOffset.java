@@ -29,6 +29,7 @@ public record CommittedOffset(
         : leaderEpoch > other.leaderEpoch;
   }
 
+  /** Returns the later of two positions in the same partition, as defined by {@link #isBeyond}. */
   public static CommittedOffset further(CommittedOffset one, CommittedOffset other) {
     return other.isBeyond(one) ? other : one;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.MayBeNull;
 import java.util.List;
@@ -23,24 +24,24 @@ public record ConsumerMembership(
     String clientId,
     String host,
     int rebalanceTimeoutMs,
-    @MayBeNull String assignor,
-    @MayBeNull List<String> topics,
-    @MayBeNull String pattern) {
+    @MayBeNull @Nullable String assignor,
+    @MayBeNull @Nullable List<String> topics,
+    @MayBeNull @Nullable String pattern) {
 
   public ConsumerMembership {
     Stream.of(id, instanceId, clientId, host).forEach(Objects::requireNonNull);
-    topics = topics == null ? null : List.copyOf(topics);
+    if (topics != null) { topics = List.copyOf(topics); }
   }
 
   /**
    * Returns the membership that a first heartbeat declares, with defaults for the omitted fields.
    */
   public ConsumerMembership joining() {
-    return new ConsumerMembership(id, instanceId, clientId, host, -1, "", List.of(), "")
+    return new ConsumerMembership(id, instanceId, clientId, host, /* rebalanceTimeoutMs= */ -1, /* assignor= */ "", /* topics= */ List.of(), /* pattern= */ "")
         .after(this);
   }
 
-  /** This consumer with the changes of a heartbeat. */
+  /** Returns this membership, updated with the fields that a heartbeat has not omitted. */
   public ConsumerMembership after(ConsumerMembership heartbeat) {
     return new ConsumerMembership(
         id,
@@ -48,15 +49,31 @@ public record ConsumerMembership(
         clientId,
         host,
         heartbeat.rebalanceTimeoutMs < 0 ? rebalanceTimeoutMs : heartbeat.rebalanceTimeoutMs,
-        Objects.requireNonNullElse(heartbeat.assignor, assignor),
-        Objects.requireNonNullElse(heartbeat.topics, topics),
-        Objects.requireNonNullElse(heartbeat.pattern, pattern));
+        heartbeat.assignor == null ? requireAssignor() : heartbeat.assignor,
+        heartbeat.topics == null ? requireTopics() : heartbeat.topics,
+        heartbeat.pattern == null ? requirePattern() : heartbeat.pattern);
   }
 
   /** Returns an upper estimate of this member's encoded size in a log record. */
   public int estimatedBytes() {
     return 16
-        + EncodedStringSize.of(List.of(id, instanceId, clientId, host, assignor, pattern))
-        + EncodedStringSize.of(topics);
+        + EncodedStringSize.of(List.of(id, instanceId, clientId, host, requireAssignor(), requirePattern()))
+        + EncodedStringSize.of(requireTopics());
   }
+
+/** Returns the assignor of a member that has joined. Only a heartbeat may omit this field. */
+public String requireAssignor() { return requirePresent(assignor, "assignor"); }
+
+/** Returns the topics of a member that has joined. Only a heartbeat may omit this field. */
+public List<String> requireTopics() { return requirePresent(topics, "topics"); }
+
+/** Returns the pattern of a member that has joined. Only a heartbeat may omit this field. */
+public String requirePattern() { return requirePresent(pattern, "pattern"); }
+
+private <T> T requirePresent(@Nullable T value, String field) {
+if (value == null) {
+throw new IllegalStateException("member '%s' has no %s, which only a heartbeat may omit".formatted(id, field));
+}
+return value;
+}
 }

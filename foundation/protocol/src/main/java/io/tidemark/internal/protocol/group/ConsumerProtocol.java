@@ -25,6 +25,8 @@ public final class ConsumerProtocol {
   private static final int MAX_BYTES = 1 << 20;
 
   /**
+   * The topics and partitions that a consumer reports when it joins a group.
+   *
    * @param topics the names of the subscribed topics, sorted
    * @param owned the partitions that a cooperative consumer still reads while it joins (KIP-429)
    */
@@ -92,6 +94,7 @@ public final class ConsumerProtocol {
     return StandardCharsets.UTF_8.decode(take(in, Short.toUnsignedInt(in.getShort()))).toString();
   }
 
+  /** Consumes this many bytes, and returns them as a view of the buffer. */
   private static ByteBuffer take(ByteBuffer in, int bytes) {
     if (bytes > in.remaining()) {
       throw new BufferUnderflowException();

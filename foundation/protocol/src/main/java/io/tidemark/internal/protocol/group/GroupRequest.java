@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.group;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -51,7 +52,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
 
   String groupId();
 
-  /** The operation to authorize. */
+  /** Returns the permission that the sender of this request needs. */
   default RequiredPermission access() {
     return RequiredPermission.group(Acl.Operation.READ, groupId());
   }
@@ -93,6 +94,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
+   * Stores the offsets up to which the group has processed its partitions.
+   *
    * @param memberId empty for a consumer that selects its partitions itself; accepted only while
    *     the group has no members
    * @param generation 0 for a consumer that is not a member
@@ -129,7 +132,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       instanceId = Objects.requireNonNullElse(instanceId, "");
     }
 
-    /** A commit of a native client. */
+    /** Creates a commit for Tidemark's own consumer or admin client. */
     public CommitOffsets(
         String groupId,
         String memberId,
@@ -145,8 +148,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           sequence,
           offsets,
           Origin.NATIVE_CLIENT,
-          "",
-          false);
+          /* instanceId= */ "", /* legacy= */ false);
     }
 
     private CommitOffsets(
@@ -163,8 +165,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           /* sequence= */ 0,
           offsets,
           origin,
-          "",
-          false);
+          /* instanceId= */ "", /* legacy= */ false);
     }
 
     /**
@@ -203,7 +204,13 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           groupId, memberId, generation, version, sequence, others, origin, instanceId, legacy);
     }
 
-    public CommitOffsets sentBy(String instance, boolean legacyVersion) {
+    /**
+     * Returns a copy with details about the Kafka client that has sent the commit.
+     *
+     * @param instance the client's {@code group.instance.id}, or null if it has none
+     * @param legacyVersion whether the version of the request predates the error codes of KIP-848
+     */
+    public CommitOffsets sentBy(@Nullable String instance, boolean legacyVersion) {
       return new CommitOffsets(
           groupId,
           memberId,
@@ -211,9 +218,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           version,
           sequence,
           offsets,
-          origin,
-          instance,
-          legacyVersion);
+          origin, Objects.requireNonNullElse(instance, ""), legacyVersion);
     }
   }
 
@@ -261,7 +266,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    * A client's request on its way from the broker's access check to the coordinator. It never
    * leaves its process, so it has no name on the wire.
    *
-   * @param principal a hash of the client's principal (see {@code Caller.number})
+   * @param principal a hash of the client's principal (see {@code Caller.principalHash})
    */
   record WithPrincipal(int principal, GroupRequest request) implements GroupRequest {
     @Override
@@ -303,7 +308,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * Joins a group by Kafka's classic protocol. The answer comes when all classic members have
+   * Joins a group by Kafka's classic protocol. The coordinator responds when all classic members have
    * joined.
    *
    * @param isNew whether the member's ID is used for the first time, and was not reserved
@@ -339,7 +344,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * Lets one {@link JoinGroup} use this ID. A client that never gets an answer then leaves no
+   * Lets one {@link JoinGroup} use this ID. A client that never gets a response then leaves no
    * member behind (KIP-394).
    */
   record ReserveMemberId(String groupId, String memberId) implements GroupRequest {
@@ -371,7 +376,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       String groupId,
       ConsumerMembership member,
       int epoch,
-      @MayBeNull List<PartitionId> owned,
+      @MayBeNull @Nullable List<PartitionId> owned,
       int sessionTimeoutMs)
       implements GroupRequest {
     public static final int JOIN = 0;

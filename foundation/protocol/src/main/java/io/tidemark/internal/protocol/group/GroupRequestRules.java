@@ -1,5 +1,7 @@
 package io.tidemark.internal.protocol.group;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.EncodedStringSize;
@@ -28,25 +30,25 @@ public final class GroupRequestRules {
   private static final int MAX_TOPICS = 1_000;
   static final int MAX_PARTITIONS = 10_000;
 
-  /** As Kafka's {@code offset.metadata.max.bytes}. */
+  /** The maximum length of a committed offset's metadata, like Kafka's {@code offset.metadata.max.bytes}. */
   private static final int MAX_METADATA_LENGTH = 4_096;
 
-  /** With a shorter timeout, a pause of a healthy member would look like its death. */
+  /** The shortest session timeout. Below it, a pause of a healthy member would look like a crash. */
   public static final int MIN_SESSION_TIMEOUT_MS = 1_000;
 
-  public static final int MAX_SESSION_TIMEOUT_MS = 300_000;
+  public static final int MAX_SESSION_TIMEOUT_MS = (int) MINUTES.toMillis(5);
 
-  /** As Kafka's {@code group.max.session.timeout.ms}. */
-  public static final int MAX_CLASSIC_SESSION_TIMEOUT_MS = 1_800_000;
+  /** The longest session timeout of a classic member, like Kafka's {@code group.max.session.timeout.ms}. */
+  public static final int MAX_CLASSIC_SESSION_TIMEOUT_MS = (int) MINUTES.toMillis(30);
 
   private GroupRequestRules() {}
 
-  /** The partition of the internal topic whose leader coordinates this group. */
+  /** Returns the partition of {@code __consumer_offsets} whose leader coordinates this group. */
   public static int partitionOf(String groupId, int partitions) {
     return Math.floorMod(groupId.hashCode(), partitions);
   }
 
-  /** The partition of the internal topic whose leader answers this request. */
+  /** Returns the partition of {@code __consumer_offsets} whose leader handles this request. */
   public static int partitionFor(GroupRequest request, int partitions) {
     return request instanceof GroupRequest.ListGroups list
         ? list.partition()
@@ -57,13 +59,11 @@ public final class GroupRequestRules {
    * Returns the error response for an invalid group ID, or null if the ID is valid or the request
    * needs none.
    */
-  public static GroupResponse refuseId(GroupRequest request) {
+  public static @Nullable GroupResponse refuseId(GroupRequest request) {
     String id = request.groupId();
-    return id != null
-            && EncodedStringSize.of(id) <= MAX_ID_BYTES
-            && !(id.isEmpty() && needsId(request))
-        ? null
-        : request.refused(
+    boolean isValid = id != null && EncodedStringSize.of(id) <= MAX_ID_BYTES && !(id.isEmpty() && needsId(request));
+if (isValid) { return null; }
+return request.refused(
             ErrorCode.INVALID_GROUP_ID,
             "invalid group id '%.300s'; allowed: 1 to %s bytes".formatted(id, MAX_ID_BYTES));
   }
@@ -78,8 +78,8 @@ public final class GroupRequestRules {
         : request.access().operation() == Operation.READ;
   }
 
-  /** Describes why the request is invalid; null for a valid one. */
-  public static String faultOf(Heartbeat heartbeat) {
+  /** Returns an error message that says why the heartbeat is invalid, or null if it is valid. */
+  public static @Nullable String faultOf(Heartbeat heartbeat) {
     String id = heartbeat.memberId();
     if (id == null || id.isEmpty() || id.length() > ClassicMemberIds.MAX_LENGTH) {
       return "invalid member id '%s'; allowed: 1 to %s characters"
@@ -97,13 +97,13 @@ public final class GroupRequestRules {
     return faultOfSession(heartbeat.sessionTimeoutMs());
   }
 
-  /** Describes why the session timeout is invalid; null for a valid one. */
-  public static String faultOfSession(int timeout) {
+  /** Returns an error message if the session timeout is out of range, or null if it is valid. */
+  public static @Nullable String faultOfSession(int timeout) {
     return faultOfSession(timeout, MAX_SESSION_TIMEOUT_MS);
   }
 
-  /** Describes why the session timeout is invalid, given this maximum; null for a valid one. */
-  public static String faultOfSession(int timeout, int maxMs) {
+  /** Returns an error message if the session timeout is too short or exceeds {@code maxMs}, or null if it is valid. */
+  public static @Nullable String faultOfSession(int timeout, int maxMs) {
     if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > maxMs) {
       return "invalid session timeout of %s ms; allowed: %s to %s"
           .formatted(timeout, MIN_SESSION_TIMEOUT_MS, maxMs);
@@ -111,8 +111,8 @@ public final class GroupRequestRules {
     return null;
   }
 
-  /** Describes why the request is invalid; null for a valid one. */
-  public static String faultOf(CommitOffsets commit) {
+  /** Returns an error message that says why the commit is invalid, or null if it is valid. */
+  public static @Nullable String faultOf(CommitOffsets commit) {
     if (commit.memberId() == null
         || commit.offsets() == null
         || commit.offsets().size() > MAX_PARTITIONS) {

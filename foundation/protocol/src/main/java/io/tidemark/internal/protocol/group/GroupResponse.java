@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.group;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.ErrorCode;
@@ -30,15 +31,16 @@ import java.util.Map;
 })
 public sealed interface GroupResponse extends Response {
 
+  /** Returns this response without the details that only Kafka's clients need. */
   default GroupResponse forNativeClient() {
     return this;
   }
 
-  /** Answer to any request that failed; {@code message} says why and what to do. */
+  /** The response to any request that failed; {@code message} says why and what to do. */
   record Failed(ErrorCode error, String message) implements GroupResponse {}
 
   /**
-   * Answer to a heartbeat. With ILLEGAL_GENERATION, the heartbeat had an older generation and
+   * The response to a heartbeat. With ILLEGAL_GENERATION, the heartbeat had an older generation and
    * changed nothing; the other fields contain the current state.
    *
    * @param version increases with each change of the member's assignment, even across a failover
@@ -50,11 +52,13 @@ public sealed interface GroupResponse extends Response {
       ErrorCode error,
       int generation,
       long version,
-      List<AssignedPartition> partitions,
+      @Nullable List<AssignedPartition> partitions,
       boolean settled)
       implements GroupResponse {}
 
   /**
+   * A partition that a member may read, with the position at which it starts.
+   *
    * @param topic name of the topic
    * @param offset the group's committed offset; −1 for none
    * @param leaderEpoch leader epoch of the commit
@@ -68,6 +72,8 @@ public sealed interface GroupResponse extends Response {
       implements GroupResponse {}
 
   /**
+   * A group's committed offsets.
+   *
    * @param offsets the offsets of all partitions for which the group has committed one
    * @param unstable partitions whose offsets an open transaction may still change
    */
@@ -75,12 +81,14 @@ public sealed interface GroupResponse extends Response {
       implements GroupResponse {}
 
   /**
+   * One page of a coordinator's groups.
+   *
    * @param groups sorted by ID
    * @param more whether another page follows
    */
   record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more)
       implements GroupResponse {
-    /** The same groups without members and offsets. */
+    /** Returns the same groups without their members and offsets. */
     public GroupsListed withoutDetails() {
       return new GroupsListed(
           error,
@@ -116,6 +124,8 @@ public sealed interface GroupResponse extends Response {
   record ListedMember(String id, List<PartitionId> partitions) {}
 
   /**
+   * The response to a classic member's {@link GroupRequest.JoinGroup}.
+   *
    * @param leaderId {@link #NO_LEADER} when the coordinator assigns
    * @param members the metadata of each member, by ID; only the leader gets them
    * @param skipAssignment whether the last assignment stays valid (KIP-814)
@@ -134,7 +144,7 @@ public sealed interface GroupResponse extends Response {
   record Synced(ErrorCode error, ByteBuffer assignment) implements GroupResponse {}
 
   /**
-   * Answer to the heartbeat of a consumer of KIP-848.
+   * The response to the heartbeat of a consumer of KIP-848.
    *
    * @param partitions its assignment in this epoch; null when it already has it
    * @param settled whether no partition moves from or to it
@@ -144,13 +154,15 @@ public sealed interface GroupResponse extends Response {
   record ConsumerAssigned(
       ErrorCode error,
       int epoch,
-      List<PartitionId> partitions,
+      @Nullable List<PartitionId> partitions,
       boolean settled,
       String pattern,
       long matchedAt)
       implements GroupResponse {}
 
   /**
+   * The state and the members of a group.
+   *
    * @param protocol the assignor's name; empty without members
    * @param members all members. The next two lists add details about the members that are Kafka
    *     clients

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import java.util.regex.Pattern;
 
@@ -13,8 +14,8 @@ public final class AclRules {
 
   private AclRules() {}
 
-  /** Describes why the rule is invalid; null for a valid one. */
-  public static String problemOf(Acl acl) {
+  /** Returns an error message that says why the ACL is invalid, or null if it is valid. */
+  public static @Nullable String problemOf(Acl acl) {
     String name = acl.name();
     String principal = acl.principal();
     if (name.isEmpty() || Math.max(name.length(), principal.length()) > MAX_NAME_LENGTH) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.MayBeNull;
 import java.util.Objects;
 import java.util.UUID;
@@ -18,7 +19,7 @@ import java.util.UUID;
  * @param newName the name under which that single topic is restored
  */
 public record BackupTask(
-    Kind kind, String url, @MayBeNull UUID clusterId, long timeMs, String topic, String newName) {
+    Kind kind, String url, @MayBeNull @Nullable UUID clusterId, long timeMs, String topic, String newName) {
 
   private static final int MAX_TEXT = 2_000;
 
@@ -40,6 +41,6 @@ public record BackupTask(
 
   /** Creates a task that selects no particular cluster, time or topic. */
   public BackupTask(Kind kind, String url) {
-    this(kind, url, null, Long.MAX_VALUE, "", "");
+    this(kind, url, /* clusterId= */ null, /* timeMs= */ Long.MAX_VALUE, /* topic= */ "", /* newName= */ "");
   }
 }

@@ -48,6 +48,8 @@ public sealed interface MetadataRecord {
   }
 
   /**
+   * The controller has taken a broker out of service.
+   *
    * @param expired whether the broker's session timed out; otherwise its process was reported dead,
    *     or another process has taken its ID
    */
@@ -98,6 +100,8 @@ public sealed interface MetadataRecord {
   }
 
   /**
+   * A new topic. Its partitions follow as {@link PartitionChanged} records.
+   *
    * @param configs the topic's own settings
    * @param defaults the controller's defaults at that time
    */
@@ -113,7 +117,7 @@ public sealed interface MetadataRecord {
       defaults = Map.copyOf(defaults);
     }
 
-    /** A topic with the built-in defaults. */
+    /** Creates the record for a topic with the built-in defaults and a fixed number of replicas. */
     public TopicCreated(String name, UUID topicId, Map<String, String> configs) {
       this(name, topicId, configs, Map.of(), ReplicaCount.FIXED);
     }
@@ -181,7 +185,7 @@ public sealed interface MetadataRecord {
       values = Map.copyOf(values);
     }
 
-    /** Omits the values, because they may be credentials. */
+    /** Describes the record without the settings' values, because they may be credentials. */
     @Override
     public String toString() {
       return "SettingsChanged[owner=%s, names=%s]".formatted(owner, new TreeSet<>(values.keySet()));
@@ -208,6 +212,7 @@ public sealed interface MetadataRecord {
    */
   record RestoreOrdered(int brokerId, RestoreOrder order) implements MetadataRecord {}
 
+  /** Records from which cluster's backup this cluster was restored. */
   record OriginChanged(RestoreOrigin origin) implements MetadataRecord {}
 
   /**

@@ -63,7 +63,7 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
     }
   }
 
-  /** Returns whether the node's replicas and vote stay where they are. */
+  /** Returns whether the node keeps its replicas and its place in the quorum, because it is active and has not been down for too long. */
   public boolean stays() {
     return mode == Mode.ACTIVE && !lost;
   }
@@ -84,6 +84,7 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
     return new NodeState(mode, isLost, disk, takesVoteOf, vote);
   }
 
+  /** Returns a copy in which this node is to replace the given voter in the controller quorum. */
   public NodeState takingVoteOf(int voter) {
     return new NodeState(mode, lost, disk, voter, vote);
   }

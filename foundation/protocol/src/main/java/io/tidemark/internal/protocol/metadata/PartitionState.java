@@ -70,7 +70,7 @@ public record PartitionState(
     lastKnownElr = List.copyOf(lastKnownElr);
   }
 
-  /** A partition that is not pinned, and has had no unclean election before this epoch. */
+  /** Creates the state of a partition whose replicas the controller has chosen, and that has had no unclean election before this epoch. */
   public PartitionState(
       List<Integer> replicas,
       List<Integer> isr,
@@ -93,13 +93,11 @@ public record PartitionState(
         adding,
         removing,
         offline,
-        recovering ? leaderEpoch : 0,
-        false,
-        List.of(),
+        /* uncleanEpoch= */ recovering ? leaderEpoch : 0, /* pinned= */ false, /* lastKnownElr= */ List.of(),
         /* provisional= */ false);
   }
 
-  /** A partition without a reassignment and without offline replicas. */
+  /** Creates the state of a partition without a reassignment and without offline replicas. */
   public PartitionState(
       List<Integer> replicas,
       List<Integer> isr,
@@ -116,12 +114,10 @@ public record PartitionState(
         leaderEpoch,
         partitionEpoch,
         recovering,
-        List.of(),
-        List.of(),
-        List.of());
+        /* adding= */ List.of(), /* removing= */ List.of(), /* offline= */ List.of());
   }
 
-  /** Returns the state with these offline replicas. The caller must still update leader and ISR. */
+  /** Returns the state of the next partition epoch, with these offline replicas. The caller must still update the leader and the ISR. */
   public PartitionState withOffline(List<Integer> replicasOffline) {
     return new PartitionState(
         replicas,

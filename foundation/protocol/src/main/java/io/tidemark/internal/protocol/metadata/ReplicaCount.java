@@ -16,17 +16,18 @@ public record ReplicaCount(int initial, int wanted) {
   /** Keeps each partition at its current number of replicas. */
   public static final ReplicaCount FIXED = new ReplicaCount(Integer.MAX_VALUE, 0);
 
-  /** How many replicas the partition still lacks after its running move. */
+  /** Returns how many replicas the partition still needs to reach the wanted number, once any running reassignment has finished. */
   public int missingIn(PartitionState state) {
     return state.pinned() ? 0 : Math.max(0, wanted - targetSize(state));
   }
 
-  /** The fewest replicas that a drain may leave to the partition. */
+  /** Returns the minimum number of replicas that the partition must keep when one of its nodes is drained. */
   public int fewestIn(PartitionState state) {
     int present = targetSize(state);
     return state.pinned() || present > wanted ? present : Math.min(initial, present);
   }
 
+  /** Returns the number of replicas that the partition has once any running reassignment has finished. */
   private static int targetSize(PartitionState state) {
     return state.replicas().size() - state.removing().size();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.metadata;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -23,19 +24,22 @@ public record RestoreOrder(String url, UUID clusterId, long timeMs, boolean dril
     Objects.requireNonNull(clusterId, "clusterId");
   }
 
+  /** Returns whether the node's settings request a restore at all. */
   public boolean exists() {
     return !equals(NONE);
   }
 
+  /** Returns whether the settings specify the ID of the cluster whose backup is to be restored. */
   public boolean namesCluster() {
     return !clusterId.equals(NO_CLUSTER);
   }
 
-  public BackupTask taskFor(UUID cluster) {
-    return new BackupTask(BackupTask.Kind.RESTORE, url, cluster, timeMs, "", "");
+  /** Creates the task that restores the given cluster's backup from the configured store and time. */
+  public BackupTask taskFor(@Nullable UUID cluster) {
+    return new BackupTask(BackupTask.Kind.RESTORE, url, cluster, timeMs, /* topic= */ "", /* newName= */ "");
   }
 
-  /** Returns whether the other one has the same store, cluster and time. */
+  /** Returns whether the other settings specify the same store, cluster and point in time. */
   public boolean asksSameAs(RestoreOrder other) {
     return taskFor(clusterId).equals(other.taskFor(other.clusterId));
   }

@@ -34,10 +34,12 @@ public record RestoreOrigin(
     replaced = List.copyOf(replaced);
   }
 
+  /** Returns whether this cluster was restored from a backup. */
   public boolean exists() {
     return !equals(NONE);
   }
 
+  /** Returns a copy with these restore settings, in which side effects are paused or not. */
   public RestoreOrigin with(RestoreOrder newOrder, boolean isPaused) {
     return new RestoreOrigin(root, parent, sinceMs, replaced, newOrder, isPaused);
   }

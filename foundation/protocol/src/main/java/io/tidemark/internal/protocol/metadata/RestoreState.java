@@ -30,7 +30,7 @@ public record RestoreState(
 
   public static final RestoreState NONE =
       new RestoreState(
-          Phase.NONE, "", new Backup(new UUID(0, 0), 0, 0), 0, TopicCopy.NONE, false, 0);
+          Phase.NONE, /* url= */ "", new Backup(new UUID(0, 0), /* id= */ 0, /* timeMs= */ 0), /* askedMs= */ 0, TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0);
 
   public static final String CANCELLED_TEXT =
       "the restore was cancelled, so this cluster lacks data and serves no requests. Start its nodes again with empty directories";
@@ -80,11 +80,12 @@ public record RestoreState(
     return phase == Phase.CHECKING || phase == Phase.CREATING || cancelled();
   }
 
-  /** Returns whether the whole cluster is restored. */
+  /** Returns whether the restore covers the whole cluster rather than a single topic. */
   public boolean whole() {
     return copy.topic().isEmpty();
   }
 
+  /** Returns a copy in the given phase, which rejects the producer IDs below {@code newFencedBelow}. */
   public RestoreState in(Phase next, long newFencedBelow) {
     return new RestoreState(next, url, backup, askedMs, copy, tiers, newFencedBelow);
   }

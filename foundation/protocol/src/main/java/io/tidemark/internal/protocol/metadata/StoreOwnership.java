@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.metadata;
 
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -33,6 +34,7 @@ public record StoreOwnership(
   public static final StoreOwnership NONE =
       new StoreOwnership(List.of(new FencingToken(0, 0)), List.of(), List.of(), Status.NORMAL, "");
 
+  /** The number of controller processes whose last fencing token is remembered. */
   private static final int MAX_TERMS = 16;
 
   /**
@@ -58,14 +60,17 @@ public record StoreOwnership(
     addresses = List.copyOf(addresses);
   }
 
+  /** Returns the newest fencing token that this cluster has recorded. */
   public FencingToken mark() {
     return marks.get(marks.size() - 1);
   }
 
+  /** Returns whether this cluster has issued a fencing token, which means that it has recorded the same or a later token of the same controller process. */
   public boolean knows(FencingToken mark) {
     return marks.stream().anyMatch(it -> it.term() == mark.term() && it.number() >= mark.number());
   }
 
+  /** Returns whether the node process with this ID may write to the backup folder. */
   public boolean admits(long process) {
     return processes.contains(process);
   }
@@ -78,26 +83,34 @@ public record StoreOwnership(
   }
 
   /**
-   * Records the first token of a controller's new claim to the folder. No process may write yet.
+   * Returns a copy with the first token of a controller's new claim to the folder. No process may write yet.
    *
    * @param stored the token that is currently in the store, which must not be forgotten; null for
    *     none
    */
-  public StoreOwnership beginning(FencingToken first, FencingToken stored) {
+  public StoreOwnership beginning(FencingToken first, @Nullable FencingToken stored) {
     List<FencingToken> all = new ArrayList<>(marks);
     all.removeIf(it -> it.term() == first.term());
     if (all.size() == MAX_TERMS) {
-      all.remove(stored != null && all.get(0).term() == stored.term() ? 1 : 0);
+      // Forgetting the token in the store would make it look like the token of another cluster.
+boolean isOldestInStore = stored != null && all.get(0).term() == stored.term();
+all.remove(isOldestInStore ? 1 : 0);
     }
     all.add(first);
     return new StoreOwnership(all, List.of(), addresses, standing, rival);
   }
 
+  /**
+   * Returns a copy in which exactly these node processes may write to the backup folder.
+   *
+   * @param otherCluster the address of a node in another cluster that wants the folder, or empty
+   */
   public StoreOwnership admitting(
       List<Long> running, List<Integer> theirAddresses, String otherCluster) {
     return new StoreOwnership(marks, running, theirAddresses, Status.NORMAL, otherCluster);
   }
 
+  /** Returns the state after another cluster has taken over the folder, in which no process may write. */
   public StoreOwnership fenced() {
     return new StoreOwnership(marks, List.of(), addresses, Status.FENCED, "");
   }
@@ -110,13 +123,8 @@ public record StoreOwnership(
    *     surviving node's metadata has never recorded a permission to write
    */
   public StoreOwnership recovered(List<Integer> registered) {
-    return standing == Status.FENCED
-        ? this
-        : new StoreOwnership(
-            marks,
-            List.of(),
-            addresses.isEmpty() ? registered : addresses,
-            Status.RECOVERED,
-            rival);
+    if (standing == Status.FENCED) { return this; }
+List<Integer> knownAddresses = addresses.isEmpty() ? registered : addresses;
+return new StoreOwnership(marks, List.of(), knownAddresses, Status.RECOVERED, rival);
   }
 }

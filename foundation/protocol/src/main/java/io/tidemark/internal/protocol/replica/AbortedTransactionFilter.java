@@ -13,12 +13,13 @@ import java.util.List;
 public final class AbortedTransactionFilter {
   private AbortedTransactionFilter() {}
 
-  /** Returns the batches of an answer without markers and without the named transactions. */
+  /** Returns the batches of a fetch response, without transaction markers and without the batches of the given aborted transactions. */
   public static List<RecordBatch> drop(List<RecordBatch> batches, List<AbortedTransaction> named) {
     List<AbortedTransaction> unended = new ArrayList<>(named);
     List<RecordBatch> visible = new ArrayList<>(batches.size());
     for (RecordBatch batch : batches) {
       if (batch.isControl()) {
+// The marker ends the aborted transaction, so the producer's later batches are visible again.
         unended.removeIf(it -> contains(it, batch));
       } else if (unended.isEmpty() || unended.stream().noneMatch(it -> contains(it, batch))) {
         visible.add(batch);
@@ -27,6 +28,7 @@ public final class AbortedTransactionFilter {
     return visible;
   }
 
+  /** Returns whether the batch comes from the transaction's producer, and is not older than the transaction. */
   private static boolean contains(AbortedTransaction aborted, RecordBatch batch) {
     return aborted.producerId() == batch.producerId()
         && aborted.firstOffset() <= batch.baseOffset();

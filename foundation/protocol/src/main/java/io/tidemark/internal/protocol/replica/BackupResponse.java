@@ -70,12 +70,14 @@ public sealed interface BackupResponse extends ReplicaResponse {
       failure = truncate(failure);
     }
 
+    /** Reports that the replica has restored its whole log, which ends at this offset. */
     public static RestoreProgress completeAt(long endOffset) {
-      return new RestoreProgress(endOffset, /* complete= */ true, /* lost= */ false, "");
+      return new RestoreProgress(endOffset, /* complete= */ true, /* lost= */ false, /* failure= */ "");
     }
 
+    /** Reports that the replica has restored its log up to this offset, and is still copying. */
     public static RestoreProgress copyingAt(long endOffset) {
-      return new RestoreProgress(endOffset, /* complete= */ false, /* lost= */ false, "");
+      return new RestoreProgress(endOffset, /* complete= */ false, /* lost= */ false, /* failure= */ "");
     }
   }
 

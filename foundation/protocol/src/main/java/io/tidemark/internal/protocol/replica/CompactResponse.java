@@ -10,7 +10,7 @@ import io.tidemark.common.ErrorCode;
  * @param freedBytes by how much the pass has reduced the log; its files are deleted shortly
  *     afterwards
  * @param remainingBytes size of the log after the pass
- * @param currentLeader the leader that the answering replica knows
+ * @param currentLeader the leader that the responding replica knows
  */
 public record CompactResponse(
     ErrorCode error,

@@ -7,7 +7,7 @@ import io.tidemark.common.ErrorCode;
  *
  * @param logStartOffset the leader's new log start offset; its followers delete the records later.
  *     −1 on an error
- * @param currentLeader the leader that the answering replica knows
+ * @param currentLeader the leader that the responding replica knows
  */
 public record DeleteRecordsResponse(
     ErrorCode error, long logStartOffset, FetchResponse.CurrentLeader currentLeader)

@@ -12,6 +12,8 @@ import java.util.List;
 public record DescribeProducersResponse(ErrorCode error, List<ActiveProducer> producers)
     implements ReplicaResponse {
   /**
+   * The state of one producer in the partition.
+   *
    * @param coordinatorEpoch the coordinator epoch of the producer's last transaction marker; −1 for
    *     none
    * @param openFrom the first offset of the producer's open transaction; −1 for none

@@ -82,7 +82,7 @@ public record FetchRequest(
         maxBytes);
   }
 
-  /** Returns whether it is an idle follower's fetch, which waits for minutes. */
+  /** Returns whether this is an idle follower's fetch, which waits at the leader for minutes. */
   public boolean isParked() {
     return fetcher instanceof Fetcher.Follower follower && follower.parked();
   }

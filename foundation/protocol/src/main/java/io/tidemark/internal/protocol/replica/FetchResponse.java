@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.replica;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.record.FileRegion;
 import java.nio.ByteBuffer;
@@ -13,7 +14,7 @@ import java.util.List;
  * @param lastStableOffset all transactions that began below it have ended; −1 on an error
  * @param logStartOffset the first offset that can still be fetched; −1 on an error
  * @param diverging where the two logs diverge; null when they do not (KIP-595)
- * @param currentLeader the leader that the answering replica knows, so that the client can switch
+ * @param currentLeader the leader that the responding replica knows, so that the client can switch
  *     to it (KIP-951)
  * @param abortedTransactions the aborted transactions with batches in this response, which a {@code
  *     read_committed} consumer must skip
@@ -30,7 +31,7 @@ public record FetchResponse(
     long highWatermark,
     long lastStableOffset,
     long logStartOffset,
-    Diverging diverging,
+    @Nullable Diverging diverging,
     CurrentLeader currentLeader,
     List<AbortedTransaction> abortedTransactions,
     int preferredReadReplica,
@@ -40,13 +41,13 @@ public record FetchResponse(
     Archived archived)
     implements ReplicaResponse {
 
-  /** An answer with its records in memory. */
+  /** Creates a response whose records are in memory, for a log that is neither compacted nor archived. */
   public FetchResponse(
       ErrorCode error,
       long highWatermark,
       long lastStableOffset,
       long logStartOffset,
-      Diverging diverging,
+      @Nullable Diverging diverging,
       CurrentLeader currentLeader,
       List<AbortedTransaction> abortedTransactions,
       int preferredReadReplica,
@@ -78,13 +79,13 @@ public record FetchResponse(
    *     supersedes; 0 when unknown
    */
   public record Cleaned(long highWatermark, long pass, long tombstonesRemovedBelow, long end) {
-    public static final Cleaned NONE = new Cleaned(0, 0, 0, 0);
+    public static final Cleaned NONE = new Cleaned(/* highWatermark= */ 0, /* pass= */ 0, /* tombstonesRemovedBelow= */ 0, /* end= */ 0);
   }
 
   /**
    * The part of a leader's log that is in the object store.
    *
-   * @param offset the archived offset; a cleaning pass relies only on the records below it
+   * @param offset the archived offset; a compaction pass relies only on the records below it
    * @param stableOffset the last stable offset of a log that ends there
    * @param localStartOffset the leader has the records below it only in the store; 0 for none
    * @param lastRemoteEpoch the epoch of the last such record; −1 for none
@@ -97,7 +98,7 @@ public record FetchResponse(
      */
     public static final Archived NONE = new Archived(Long.MAX_VALUE, Long.MAX_VALUE, 0, -1);
 
-    public static final Archived UNKNOWN = new Archived(0, 0, 0, -1);
+    public static final Archived UNKNOWN = new Archived(/* offset= */ 0, /* stableOffset= */ 0, /* localStartOffset= */ 0, /* lastRemoteEpoch= */ -1);
   }
 
   /** The end of the highest epoch that both logs may have in common. */
@@ -114,31 +115,24 @@ public record FetchResponse(
 
   public static FetchResponse failed(ErrorCode error, int leaderId, int leaderEpoch) {
     return new FetchResponse(
-        error,
-        -1,
-        -1,
-        -1,
-        null,
+        error, /* highWatermark= */ -1, /* lastStableOffset= */ -1, /* logStartOffset= */ -1, /* diverging= */ null,
         new CurrentLeader(leaderId, leaderEpoch),
-        List.of(),
-        -1,
-        NO_RECORDS);
+        List.of(), /* preferredReadReplica= */ -1, NO_RECORDS);
   }
 
+  /** Creates a successful response without records, for a log without open transactions. */
   public static FetchResponse of(
       long highWatermark, long logStartOffset, int leaderId, int leaderEpoch) {
     return new FetchResponse(
         ErrorCode.NONE,
         highWatermark,
         highWatermark,
-        logStartOffset,
-        null,
+        logStartOffset, /* diverging= */ null,
         new CurrentLeader(leaderId, leaderEpoch),
-        List.of(),
-        -1,
-        NO_RECORDS);
+        List.of(), /* preferredReadReplica= */ -1, NO_RECORDS);
   }
 
+  /** Returns a copy that reports how far the replica has compacted its log. */
   public FetchResponse with(Cleaned part) {
     return new FetchResponse(
         error,
@@ -155,10 +149,10 @@ public record FetchResponse(
         archived);
   }
 
+  /** Returns a response that reports which part of the log is in the object store. */
   public FetchResponse with(Archived part) {
-    return part.equals(archived)
-        ? this
-        : new FetchResponse(
+    if (part.equals(archived)) { return this; }
+return new FetchResponse(
             error,
             highWatermark,
             lastStableOffset,
@@ -173,6 +167,7 @@ public record FetchResponse(
             part);
   }
 
+  /** Returns a copy that tells the fetcher that its log diverges, and where the last epoch ends that both logs may share. */
   public FetchResponse divergingAt(int epoch, long endOffset) {
     return new FetchResponse(
         error,
@@ -189,7 +184,7 @@ public record FetchResponse(
         archived);
   }
 
-  /** Returns the answer with a closer replica for the reader. */
+  /** Returns a copy that redirects the consumer to a closer replica (KIP-392). */
   public FetchResponse preferring(int replica) {
     return new FetchResponse(
         error,
@@ -226,6 +221,7 @@ public record FetchResponse(
         archived);
   }
 
+  /** Returns a copy whose batches are sent directly from these file regions instead of from memory. */
   public FetchResponse withRegions(List<FileRegion> stored) {
     return new FetchResponse(
         error,

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * One chunk of the metadata log's snapshot, in response to a {@link FetchSnapshotRequest}.
  *
- * @param currentLeader the leader that the answering member knows
+ * @param currentLeader the leader that the responding member knows
  * @param snapshotEnd end offset of this snapshot; −1 on an error
  * @param snapshotEpoch the leader epoch of the last record that the snapshot covers, or −1 on an
  *     error
@@ -42,11 +42,7 @@ public record FetchSnapshotResponse(
     return new FetchSnapshotResponse(
         error,
         new CurrentLeader(leaderId, leaderEpoch),
-        -1,
-        -1,
-        List.of(),
-        0,
-        0,
+        /* snapshotEnd= */ -1, /* snapshotEpoch= */ -1, /* voters= */ List.of(), /* size= */ 0, /* position= */ 0,
         ByteBuffer.allocate(0));
   }
 }

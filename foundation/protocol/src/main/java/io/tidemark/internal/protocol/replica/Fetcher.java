@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.replica;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import java.util.UUID;
 
@@ -25,7 +26,7 @@ public sealed interface Fetcher {
   record Consumer(String rack, IsolationLevel isolation, boolean zeroCopy, boolean untilRecord)
       implements Fetcher {
 
-    /** Has no rack, and also reads the records of open and aborted transactions. */
+    /** A consumer without a rack, which also reads the records of open and aborted transactions. */
     public static final Consumer DEFAULT = new Consumer("", IsolationLevel.READ_UNCOMMITTED);
 
     public Consumer(String rack, IsolationLevel isolation) {
@@ -63,7 +64,7 @@ public sealed interface Fetcher {
   record Follower(
       int replicaId,
       long brokerEpoch,
-      UUID directoryId,
+      @Nullable UUID directoryId,
       long ackOffset,
       long logStartOffset,
       long highWatermark,
@@ -76,7 +77,7 @@ public sealed interface Fetcher {
     public Follower(
         int replicaId,
         long brokerEpoch,
-        UUID directoryId,
+        @Nullable UUID directoryId,
         long ackOffset,
         long logStartOffset,
         long highWatermark) {

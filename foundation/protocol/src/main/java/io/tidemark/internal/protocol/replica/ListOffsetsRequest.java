@@ -33,7 +33,7 @@ public record ListOffsetsRequest(
     this(partition, leaderEpoch, position, timestamp, isolation, /* latencyProbe= */ false);
   }
 
-  /** A request that ignores transactions. */
+  /** Creates a request with the isolation level {@code read_uncommitted}. */
   public ListOffsetsRequest(
       PartitionId partition, int leaderEpoch, Position position, long timestamp) {
     this(partition, leaderEpoch, position, timestamp, IsolationLevel.READ_UNCOMMITTED);

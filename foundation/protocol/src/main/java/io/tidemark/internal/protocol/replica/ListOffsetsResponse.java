@@ -8,7 +8,7 @@ import io.tidemark.common.ErrorCode;
  * @param offset −1 on an error, and when no record has this timestamp or a later one
  * @param timestamp the record's timestamp in ms since the epoch; −1 for none
  * @param leaderEpoch the epoch in which the offset was or will be written; −1 when it is unknown
- * @param currentLeader the leader that the answering replica knows
+ * @param currentLeader the leader that the responding replica knows
  */
 public record ListOffsetsResponse(
     ErrorCode error,
@@ -18,13 +18,13 @@ public record ListOffsetsResponse(
     FetchResponse.CurrentLeader currentLeader)
     implements ReplicaResponse {
 
-  /** An answer without the offset's epoch. */
+  /** Creates a response for an offset whose leader epoch is unknown. */
   public ListOffsetsResponse(
       ErrorCode error, long offset, long timestamp, FetchResponse.CurrentLeader currentLeader) {
     this(error, offset, timestamp, -1, currentLeader);
   }
 
-  /** An answer for an offset that does not belong to a particular record. */
+  /** Creates a successful response without a timestamp, for an offset such as the end of the log. */
   public static ListOffsetsResponse of(long offset, FetchResponse.CurrentLeader currentLeader) {
     return new ListOffsetsResponse(ErrorCode.NONE, offset, -1, currentLeader);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.replica;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
@@ -31,7 +32,7 @@ public record ProduceRequest(
     int leaderEpoch,
     Acks acks,
     ByteBuffer batches,
-    TransactionalProducer transaction,
+    @Nullable TransactionalProducer transaction,
     boolean checked,
     boolean received,
     long expectedOffset)
@@ -44,33 +45,35 @@ public record ProduceRequest(
       int leaderEpoch,
       Acks acks,
       ByteBuffer batches,
-      TransactionalProducer transaction) {
-    this(partition, leaderEpoch, acks, batches, transaction, false, false, ANY_OFFSET);
+      @Nullable TransactionalProducer transaction) {
+    this(partition, leaderEpoch, acks, batches, transaction, /* checked= */ false, /* received= */ false, ANY_OFFSET);
   }
 
-  /** A request outside of transactions. */
+  /** Creates a request that is not part of a transaction. */
   public ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, ByteBuffer batches) {
     this(partition, leaderEpoch, acks, batches, null);
   }
 
-  /** A request for any epoch. */
+  /** Creates a request that is not part of a transaction, and is valid in any leader epoch. */
   public ProduceRequest(PartitionId partition, Acks acks, ByteBuffer batches) {
     this(partition, -1, acks, batches);
   }
 
+  /** Returns a copy with a batch that is already validated, so the leader need not validate it again. */
   public ProduceRequest withChecked(ByteBuffer batch) {
     return new ProduceRequest(
-        partition, leaderEpoch, acks, batch, transaction, true, false, expectedOffset);
+        partition, leaderEpoch, acks, batch, transaction, /* checked= */ true, /* received= */ false, expectedOffset);
   }
 
   public ProduceRequest withBatches(ByteBuffer others) {
     return new ProduceRequest(
-        partition, leaderEpoch, acks, others, transaction, false, false, expectedOffset);
+        partition, leaderEpoch, acks, others, transaction, /* checked= */ false, /* received= */ false, expectedOffset);
   }
 
+  /** Returns a copy whose batches are in a network buffer that the leader may modify and keep. */
   public ProduceRequest withReceived(ByteBuffer frame) {
     return new ProduceRequest(
-        partition, leaderEpoch, acks, frame, transaction, false, true, expectedOffset);
+        partition, leaderEpoch, acks, frame, transaction, /* checked= */ false, /* received= */ true, expectedOffset);
   }
 
   public ProduceRequest withExpectedOffset(long offset) {

@@ -7,7 +7,7 @@ import io.tidemark.common.ErrorCode;
  *
  * @param baseOffset offset of the first record; −1 on an error
  * @param logStartOffset −1 on an error
- * @param currentLeader the leader that the answering replica knows
+ * @param currentLeader the leader that the responding replica knows
  * @param message why the write failed and what to do; empty on success
  * @param logAppendTimeMs the timestamp that the leader gave the records; −1 if they keep their own,
  *     and for a retry of a batch that was written before
@@ -21,7 +21,7 @@ public record ProduceResponse(
     long logAppendTimeMs)
     implements ReplicaResponse {
 
-  /** An answer without a timestamp of the leader. */
+  /** Creates a response without a log append time. */
   public ProduceResponse(
       ErrorCode error,
       long baseOffset,

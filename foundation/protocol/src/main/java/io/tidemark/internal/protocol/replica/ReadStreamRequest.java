@@ -23,7 +23,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 public record ReadStreamRequest(PartitionId partition, StreamWalk walk, int maxWaitMs)
     implements ReplicaRequest<ReadStreamResponse> {
 
-  /** For a caller on the replica's own node, which never gives up waiting for the response. */
+  /** Creates a request without a timeout for a caller on the replica's own node, which never gives up waiting for the response. */
   public ReadStreamRequest(PartitionId partition, StreamWalk walk) {
     this(partition, walk, Integer.MAX_VALUE);
   }

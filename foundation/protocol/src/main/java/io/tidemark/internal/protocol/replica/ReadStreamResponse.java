@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.replica;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamPage;
 import java.nio.ByteBuffer;
@@ -11,9 +12,11 @@ import java.nio.ByteBuffer;
  */
 public record ReadStreamResponse(ErrorCode error, StreamPage page) implements ReplicaResponse {
   /**
-   * @param page the result of {@code StreamWalk.read}, which may be null
+   * Creates the response for the result of {@code StreamWalk.read}.
+   *
+   * @param page the records that were read, or null if a link points to a record that does not exist
    */
-  public static ReadStreamResponse of(StreamPage page) {
+  public static ReadStreamResponse of(@Nullable StreamPage page) {
     return page == null
         ? failed(ErrorCode.OFFSET_OUT_OF_RANGE)
         : new ReadStreamResponse(ErrorCode.NONE, page);

@@ -34,21 +34,21 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
 
   PartitionId partition();
 
-  /** The leader epoch that the sender knows; −1 for none. */
+  /** Returns the leader epoch that the sender knows, or −1 if the request has none. */
   int leaderEpoch();
 
   /**
-   * The operation to authorize.
+   * Returns the permission that the sender of this request needs.
    *
    * @param topic name of the partition's topic; empty when unknown
    */
   RequiredPermission access(String topic);
 
   /**
-   * The response when the request was rejected without any effect.
+   * Creates the response that rejects this request, which has then had no effect.
    *
-   * @param currentLeader the leader that the answering replica knows
-   * @param reason a text for people; some responses do not contain it
+   * @param currentLeader the leader that the responding replica knows
+   * @param reason a human-readable error message, which some types of response omit
    */
   A refused(ErrorCode error, CurrentLeader currentLeader, String reason);
 

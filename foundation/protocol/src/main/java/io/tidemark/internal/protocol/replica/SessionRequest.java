@@ -28,10 +28,10 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
   /** An idle client acknowledges replies up to this size only when it next renews its session. */
   int IDLE_REPLY_BYTES = 16 << 10;
 
-  /** A watch without a change is answered after this time. */
+  /** The time after which a replica responds to a watch even if nothing has changed. */
   long WATCH_NANOS = SECONDS.toNanos(3);
 
-  /** The number of watches on one partition at which a client or a replica refuses new ones. */
+  /** The number of watches on one partition at which a client or a replica rejects new ones. */
   int MAX_WATCHES = 20_000;
 
   String TOO_MANY_WATCHES =
@@ -170,7 +170,7 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
     }
   }
 
-  /** Returns the bytes that only the replicated state interprets, which are sent without a copy. */
+  /** Returns the encoded commands, queries or messages, which are sent without being copied. */
   default ByteBuffer payload() {
     return LengthPrefixedList.NONE;
   }
@@ -190,7 +190,7 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
     return -1;
   }
 
-  /** Reserves a request for nodes, unless its record names a permission for clients. */
+  /** Returns the permission that only nodes have. The requests that clients may send override this. */
   @Override
   default RequiredPermission access(String topic) {
     return RequiredPermission.CLUSTER_ACTION;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.protocol.replica;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl.Operation;
@@ -27,12 +28,12 @@ import java.util.UUID;
 public sealed interface TransactionRequest extends Request<TransactionResponse> {
   String transactionalId();
 
-  /** The partition of the internal topic whose leader handles this request. */
+  /** Returns the partition of {@code __transaction_state} whose leader handles this request. */
   default int partitionOf(int partitions) {
     return Math.floorMod(transactionalId().hashCode(), partitions);
   }
 
-  /** The operation to authorize. */
+  /** Returns the permission that the sender of this request needs. */
   default RequiredPermission access() {
     return RequiredPermission.transactionalId(Operation.WRITE, transactionalId());
   }
@@ -58,7 +59,7 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
       String owner,
       @OptionalField int principal)
       implements TransactionRequest {
-    public static final int MAX_TIMEOUT_MS = 15 * 60_000;
+    public static final int MAX_TIMEOUT_MS = (int) MINUTES.toMillis(15);
 
     public InitProducer(
         TransactionalProducer producer, int timeoutMs, UUID instance, String owner) {
@@ -84,7 +85,7 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
   record AddPartitions(
       TransactionalProducer producer, List<PartitionId> partitions, boolean verifyOnly)
       implements TransactionRequest {
-    /** The request of a leader that gets the first write of a transaction. */
+    /** Creates the request that a partition's leader sends before it appends a transaction's first batch. For a Kafka client from before KIP-890, which adds its partitions itself, the request only verifies that. */
     public static AddPartitions before(TransactionalProducer producer, PartitionId written) {
       return new AddPartitions(producer, List.of(written), producer.legacy());
     }
@@ -101,7 +102,7 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
   }
 
   /**
-   * Commits or aborts. The answer comes when the decision is durable, before the markers are
+   * Commits or aborts the open transaction. The coordinator responds when the decision is durable, before the markers are
    * written.
    */
   record EndTransaction(TransactionalProducer producer, boolean commit)

@@ -48,6 +48,8 @@ public sealed interface TransactionResponse extends ReplicaResponse {
       implements TransactionResponse {}
 
   /**
+   * The producer and the latest transaction of one transactional ID.
+   *
    * @param startedMs when the last transaction began, in ms since the epoch; −1 for none
    */
   record Description(

@@ -178,10 +178,10 @@ class FramingTest {
                 new NodeIdentity.Registered(10, 11, 12, 13)));
     ByteBuffer body = FrameFormat.hello(hello).head().position(5).slice();
 
-    assertEquals(hello, FrameFormat.hello(body.duplicate()));
-    assertThrows(RuntimeException.class, () -> FrameFormat.hello(body.duplicate().limit(20)));
+    assertEquals(hello, FrameFormat.decodeHello(body.duplicate()));
+    assertThrows(RuntimeException.class, () -> FrameFormat.decodeHello(body.duplicate().limit(20)));
     assertThrows(
-        RuntimeException.class, () -> FrameFormat.hello(ByteBuffer.wrap("GET / H".getBytes())));
+        RuntimeException.class, () -> FrameFormat.decodeHello(ByteBuffer.wrap("GET / H".getBytes())));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.PartitionId;
@@ -202,7 +203,7 @@ public final class ReaderCore {
   /** Drops the current request, because the caller no longer waits. */
   public void cancelRead() {
     pendingRead = null;
-    request.end(RetryState.NEVER);
+    request.end(NEVER);
   }
 
   private void settled() {
