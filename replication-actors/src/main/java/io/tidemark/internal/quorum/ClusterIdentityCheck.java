@@ -1,5 +1,7 @@
 package io.tidemark.internal.quorum;
 
+import java.util.UUID;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.IdentityCheck;
@@ -41,10 +43,12 @@ public record ClusterIdentityCheck(
 
   @Override
   public Optional<Rejection> check(NodeIdentity peer) {
-    return check(peer, false);
+    return check(peer, /* wasContacted= */ false);
   }
 
   /**
+   * Checks a client or another node, and returns the reason to reject it, if there is one.
+   *
    * @param wasAsked whether this node contacted the peer first. The check is then more lenient,
    *     because this node's metadata may be too old to know the peer
    */
@@ -73,24 +77,20 @@ public record ClusterIdentityCheck(
       return rejectAsForeign(peer);
     }
     if (!wasAsked && isUnknownSurvivor(peer)) {
-      return reject(
-          peer,
-          false,
-          "has had a forced recovery, and this node's tidemark.controller.voters lacks it");
+      return rejectTemporarily(peer, "has had a forced recovery, and this node's tidemark.controller.voters lacks it");
     }
     if (self.cluster() == null) {
       return checkAsNew(peer, wasAsked);
     }
-    if (self.directory().equals(peer.directory())) {
+    UUID ownDirectory = requireNonNull(self.directory(), "the cluster ID is stored in the directory");
+    if (ownDirectory.equals(peer.directory())) {
       return peer.address().equals(self.address())
           ? Optional.empty()
           : rejectAsClone(peer, self.address());
     }
     RegisteredBroker known = image.brokers().get(peer.id());
     if (known != null && hasRunInClonedCluster(peer, known)) {
-      return reject(
-          peer,
-          true,
+      return rejectPermanently(peer,
           "runs on a copy of its directory that was used in another cluster; give it the original or an empty directory, or "
               + FORK_ADVICE);
     }
@@ -103,11 +103,10 @@ public record ClusterIdentityCheck(
     if (known != null && known.directoryId().equals(peer.directory())) {
       return checkMove(peer, known);
     }
-    return wasAsked || isExpected(peer) || familiarVoters(peer) > 0
-        ? Optional.empty()
-        : reject(
-            peer,
-            true,
+    if (wasAsked || isExpected(peer) || familiarVoters(peer) > 0) {
+      return Optional.empty();
+    }
+    return rejectPermanently(peer,
             "has no node of %s in tidemark.controller.voters; correct that setting, or %s"
                 .formatted(self.history(), FORK_ADVICE));
   }
@@ -144,7 +143,7 @@ public record ClusterIdentityCheck(
         known.address().equals(peer.address()) && last.address() != peer.address().hashCode();
     boolean hasJustMoved =
         last.epoch() < known.epoch()
-            && peer.endOffset() >= image.nodes().seenOffset(peer.directory());
+            && peer.endOffset() >= image.nodes().seenOffset(known.directoryId());
     return contradicts || (comesFromElsewhere && !hasJustMoved);
   }
 
@@ -154,24 +153,25 @@ public record ClusterIdentityCheck(
    */
   private Optional<Rejection> checkAsNew(NodeIdentity peer, boolean wasAsked) {
     long shared = sharedVoters(peer);
-    boolean isMeant =
-        wasAsked
-            || self.names(peer.address())
-            || shared > (self.names(self.address()) && peer.names(self.address()) ? 1 : 0);
+    // That both nodes list this node's address proves nothing, because it may have been reused.
+    int sharedByAccident = self.names(self.address()) && peer.names(self.address()) ? 1 : 0;
+    boolean isMeant = wasAsked || self.names(peer.address()) || shared > sharedByAccident;
     boolean accepts =
         peer.cluster() == null ? isMeant || shared > 0 : isMeant && (isVouched || agreesWith(peer));
     return accepts
         ? Optional.empty()
-        : reject(peer, false, "has other voters in its settings than this new node");
+        : rejectTemporarily(peer, "has other voters in its settings than this new node");
   }
 
+  /** Checks whether a registered directory at a new address has really moved there, or is a clone. */
   private Optional<Rejection> checkMove(NodeIdentity peer, RegisteredBroker known) {
-    boolean originalWentOn = peer.endOffset() < image.nodes().seenOffset(peer.directory());
+    boolean originalWentOn = peer.endOffset() < image.nodes().seenOffset(known.directoryId());
     if (2 * familiarVoters(peer) < peer.voters().size() || (originalWentOn && !isExpected(peer))) {
       return rejectAsClone(peer, known.address());
     }
-    return works && !known.fenced() && !peer.address().equals(metAt.get(peer.id()))
-        ? reject(peer, false, "has a directory that still runs at " + known.address())
+    boolean originalStillRuns = works && !known.fenced() && !peer.address().equals(metAt.get(peer.id()));
+    return originalStillRuns
+        ? rejectTemporarily(peer, "has a directory that still runs at " + known.address())
         : Optional.empty();
   }
 
@@ -193,7 +193,7 @@ public record ClusterIdentityCheck(
         && image.brokers().values().stream().noneMatch(it -> it.address().equals(peer.address()));
   }
 
-  /** How many of the voters in the peer's settings this node knows. */
+  /** Counts the peer's configured voter addresses that this node knows from its own settings or from the registered brokers. */
   private long familiarVoters(NodeIdentity peer) {
     Set<Integer> known = new HashSet<>(self.voters());
     known.add(self.address().hashCode());
@@ -207,19 +207,23 @@ public record ClusterIdentityCheck(
   }
 
   private Optional<Rejection> rejectAsForeign(NodeIdentity peer) {
-    return reject(
-        peer,
-        true,
+    return rejectPermanently(peer,
         "belongs to %s, but the node at %s to %s; check the addresses and directories in their settings"
             .formatted(peer.history(), self.address(), self.history()));
   }
 
   private static Optional<Rejection> rejectAsClone(NodeIdentity peer, String original) {
-    return reject(
-        peer,
-        true,
+    return rejectPermanently(peer,
         "runs on a copy of the directory at %s; %s. If a voter has moved, name its new address in tidemark.controller.voters on all nodes"
             .formatted(original, FORK_ADVICE));
+  }
+
+  private static Optional<Rejection> rejectPermanently(NodeIdentity peer, String reason) {
+    return reject(peer, /* isPermanent= */ true, reason);
+  }
+
+  private static Optional<Rejection> rejectTemporarily(NodeIdentity peer, String reason) {
+    return reject(peer, /* isPermanent= */ false, reason);
   }
 
   private static Optional<Rejection> reject(NodeIdentity peer, boolean lasts, String reason) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.quorum;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.invariant.Invariant.LEADER_NEEDS_MAJORITY_OF_VOTES;
 import static io.tidemark.internal.invariant.Invariant.ONE_VOTE_PER_EPOCH;
 import static io.tidemark.internal.invariant.Invariant.QUORUM_EPOCH_NEVER_DECREASES;
@@ -36,13 +38,14 @@ final class ElectionInvariants {
   private QuorumVote previousVote = QuorumVote.NONE;
   private boolean wasLeader;
 
-  /** The latest request. Further requests are queued until the response to this one is sent. */
-  private Candidacy candidacy;
+  /** The latest vote request, or null before the first. Further requests are queued until the response to this one is sent. */
+  private @Nullable Candidacy candidacy;
 
   ElectionInvariants(QuorumMember me) {
     this.me = me;
   }
 
+  /** Records the vote requests and the granted votes among the inputs, for the later checks. */
   void observe(QuorumInput input, LogState log) {
     if (input instanceof QuorumInput.LogRecovered) {
       // A failed write may have lost the latest vote, so only the disk counts.
@@ -61,6 +64,7 @@ final class ElectionInvariants {
     }
   }
 
+  /** Checks that the epoch has not decreased, that the vote has not changed within an epoch, and that a new leader was elected by a majority. */
   void checkState(QuorumVote vote, boolean isLeader, LogState log) {
     QUORUM_EPOCH_NEVER_DECREASES.check(
         vote.epoch() >= previousVote.epoch(), "from %s to %s", previousVote, vote);
@@ -86,9 +90,10 @@ final class ElectionInvariants {
     wasLeader = isLeader;
   }
 
+  /** Checks an outgoing vote or vote request against the durable log. Other effects are ignored. */
   void checkEffect(QuorumEffect effect, LogState log) {
     if (effect instanceof QuorumEffect.AnswerVote answer && answer.response().granted()) {
-      checkGrant(candidacy.request(), answer.response(), log);
+      checkGrant(requireNonNull(candidacy, "a vote is granted only on request"), answer.response(), log);
     }
     if (effect instanceof QuorumEffect.SendVote send && !send.request().preVote()) {
       VoteRequest request = send.request();
@@ -102,7 +107,8 @@ final class ElectionInvariants {
     }
   }
 
-  private void checkGrant(VoteRequest request, VoteResponse response, LogState log) {
+  private void checkGrant(Candidacy candidacy, VoteResponse response, LogState log) {
+    VoteRequest request = candidacy.request();
     boolean isBehind =
         request.lastEpoch() == candidacy.lastEpoch()
             ? request.endOffset() < candidacy.endOffset()
@@ -146,7 +152,7 @@ final class ElectionInvariants {
     return isMe || supporters.contains(voter.id());
   }
 
-  private static boolean isFor(QuorumVote vote, int candidate, UUID directory) {
+  private static boolean isFor(QuorumVote vote, int candidate, @Nullable UUID directory) {
     return vote.votedFor() == candidate && Objects.equals(vote.votedDirectory(), directory);
   }
 }

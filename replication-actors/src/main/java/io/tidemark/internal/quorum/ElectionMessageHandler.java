@@ -58,15 +58,17 @@ final class ElectionMessageHandler {
    */
   void voteArrived(long token, VoteRequest request, QuorumStep step) {
     if (!isAddressedToMe(request)) {
-      answer(token, request, ErrorCode.INCONSISTENT_VOTER_SET, false, step);
+      reject(token, request, ErrorCode.INCONSISTENT_VOTER_SET, step);
     } else if (!roles.isReachable(request.epoch(), step)
-        || EpochLimits.isDamaged(roles.voteStore.writer().log())) {
-      answer(token, request, ErrorCode.INVALID_REQUEST, false, step);
+        || EpochLimits.isDamaged(roles.log())) {
+      reject(token, request, ErrorCode.INVALID_REQUEST, step);
     } else if (request.epoch() < roles.epoch()) {
-      answer(token, request, ErrorCode.FENCED_LEADER_EPOCH, false, step);
+      reject(token, request, ErrorCode.FENCED_LEADER_EPOCH, step);
     } else if (request.preVote()) {
+      // Deny the pre-vote while the leader works, so that one member with a bad connection cannot
+      // force an election.
       boolean hasLiveLeader =
-          roles.state == LEADER || (roles.state == FOLLOWER && roles.following.trustsLeader());
+          roles.state() == LEADER || (roles.state() == FOLLOWER && roles.requireFollowerRole().trustsLeader());
       answer(token, request, ErrorCode.NONE, !hasLiveLeader && isUpToDate(request), step);
     } else {
       vote(token, request, step);
@@ -80,11 +82,12 @@ final class ElectionMessageHandler {
    * have voted before it was emptied.
    */
   private boolean isAddressedToMe(VoteRequest request) {
-    return roles.state != FORMING
+    return roles.state() != FORMING
         && request.voter() == me.self()
         && me.directoryId().equals(request.voterDirectory());
   }
 
+  /** Grants or denies a binding vote. If that changes this member's epoch or vote, the response is sent only when the change is durable. */
   private void vote(long token, VoteRequest request, QuorumStep step) {
     QuorumVote own = roles.voteStore.vote();
     boolean isNewerEpoch = request.epoch() > own.epoch();
@@ -99,16 +102,17 @@ final class ElectionMessageHandler {
       answer(token, request, ErrorCode.NONE, granted, step);
       return;
     }
-    QuorumVote promise =
-        granted
-            ? new QuorumVote(
-                request.epoch(), NO_NODE, request.candidateId(), request.candidateDirectory())
-            : RoleTransitions.inEpoch(request.epoch());
+    QuorumVote promise;
+    if (granted) {
+      promise = new QuorumVote(request.epoch(), NO_NODE, request.candidateId(), request.candidateDirectory());
+    } else {
+      promise = RoleTransitions.inEpoch(request.epoch());
+    }
     long standAt = roles.electionDeadline(step);
-    if (!granted && roles.state == UNATTACHED) {
+    if (!granted && roles.state() == UNATTACHED) {
       // Keep the earlier election deadline. Otherwise a candidate whose log is too short could keep
       // postponing the candidacy of a member that can win.
-      standAt = Math.min(standAt, roles.deadline);
+      standAt = Math.min(standAt, roles.deadlineNanos());
     }
     roles.unattached(
         promise, standAt, step, then -> answer(token, request, ErrorCode.NONE, granted, then));
@@ -119,9 +123,13 @@ final class ElectionMessageHandler {
    * that a leader has all committed records (Raft §5.4.1).
    */
   private boolean isUpToDate(VoteRequest request) {
-    LogState log = roles.voteStore.writer().log();
+    LogState log = roles.log();
     return request.lastEpoch() > log.lastEpoch()
         || (request.lastEpoch() == log.lastEpoch() && request.endOffset() >= log.endOffset());
+  }
+
+  private void reject(long token, VoteRequest request, ErrorCode error, QuorumStep step) {
+    answer(token, request, error, /* granted= */ false, step);
   }
 
   private void answer(
@@ -141,40 +149,41 @@ final class ElectionMessageHandler {
   void voteAnswered(VoteResponse response, QuorumStep step) {
     boolean asked =
         response.preVote()
-            ? roles.state == PROSPECTIVE
-            : roles.state == CANDIDATE && response.epoch() >= roles.epoch();
-    boolean stands = roles.state == PROSPECTIVE || roles.state == CANDIDATE;
+            ? roles.state() == PROSPECTIVE
+            : roles.state() == CANDIDATE && response.epoch() >= roles.epoch();
+    boolean stands = roles.state() == PROSPECTIVE || roles.state() == CANDIDATE;
     if (!asked && stands && response.granted() && !response.preVote()) {
       roles.voteWasLate();
     }
-    if (!asked
-        || response.error() == ErrorCode.INCONSISTENT_VOTER_SET
-        || !roles.ballot.answered(response.voter())
-        || (!response.granted() && observeEpoch(response.epoch(), response.leaderId(), step))) {
+    if (!asked || response.error() == ErrorCode.INCONSISTENT_VOTER_SET) {
+      return;
+    }
+    VoteTally tally = roles.requireTally();
+    if (!tally.answered(response.voter())) {
+      return;
+    }
+    if (!response.granted() && observeEpoch(response.epoch(), response.leaderId(), step)) {
+      // The voter knows a leader or a newer epoch, so this election is over.
       return;
     }
     if (response.granted() && response.epoch() <= roles.epoch()) {
-      roles.ballot.grant(response.voter());
+      tally.grant(response.voter());
     }
     // This member has a higher epoch than the live leader, so it cannot follow that leader. It
     // must force the quorum into a newer epoch.
     boolean stranded =
         !response.granted() && response.leaderId() != NO_NODE && response.epoch() < roles.epoch();
-    if (roles.state == PROSPECTIVE && (stranded || roles.ballot.isWon())) {
+    if (roles.state() == PROSPECTIVE && (stranded || tally.isWon())) {
       roles.candidate(step);
-    } else if (roles.state == CANDIDATE && roles.ballot.isWon()) {
+    } else if (roles.state() == CANDIDATE && tally.isWon()) {
       roles.lead(step);
     }
   }
 
-  /**
-   * Records an epoch and its leader from a message, and returns whether they are new. An observer
-   * ignores epochs without a leader. Such an epoch may belong to a single voter that never gets a
-   * majority, and would separate the observer from the real leader.
-   */
+  /** Adopts the epoch and leader that a message names if they are new to this member, and returns whether it did so. An observer ignores epochs without a leader. Such an epoch may belong to a single voter that never gets a majority, and would separate the observer from the real leader. */
   boolean observeEpoch(int epoch, int leader, QuorumStep step) {
     boolean known = leader != NO_NODE && leader != me.self();
-    if (roles.state == FORMING || epoch < roles.epoch() || !roles.isReachable(epoch, step)) {
+    if (roles.state() == FORMING || epoch < roles.epoch() || !roles.isReachable(epoch, step)) {
       return false;
     }
     if (epoch > roles.epoch()) {
@@ -188,7 +197,7 @@ final class ElectionMessageHandler {
       return known || stands;
     }
     boolean seeking =
-        roles.state == UNATTACHED || roles.state == PROSPECTIVE || roles.state == CANDIDATE;
+        roles.state() == UNATTACHED || roles.state() == PROSPECTIVE || roles.state() == CANDIDATE;
     if (known && seeking) {
       roles.follow(epoch, leader, step);
       return true;
@@ -203,7 +212,7 @@ final class ElectionMessageHandler {
   void endOlderEpoch(HelloResponse response, QuorumStep step) {
     if (response.epoch() >= roles.epoch()
         || roles.leaderId() != NO_NODE
-        || EpochLimits.isDamaged(roles.voteStore.writer().log())) {
+        || EpochLimits.isDamaged(roles.log())) {
       return;
     }
     for (Voter voter : response.voters()) {
@@ -221,6 +230,7 @@ final class ElectionMessageHandler {
     }
   }
 
+  /** Follows a newly elected leader, unless its announcement is outdated or is addressed to an earlier data directory of this node. */
   void beginArrived(BeginQuorumEpoch message, QuorumStep step) {
     if (me.directoryId().equals(message.voterDirectory())) {
       observeEpoch(message.epoch(), message.leaderId(), step);
@@ -232,7 +242,7 @@ final class ElectionMessageHandler {
    * further successor waits longer, to avoid a split vote.
    */
   void endArrived(EndQuorumEpoch message, QuorumStep step) {
-    if (roles.state == FORMING
+    if (roles.state() == FORMING
         || !me.directoryId().equals(message.voterDirectory())
         || message.epoch() < roles.epoch()
         || !roles.isReachable(message.epoch(), step)) {
@@ -240,7 +250,7 @@ final class ElectionMessageHandler {
     }
     // A member that ends an outdated epoch sends this message to the leader, and names no leader.
     int resigned = message.leaderId() == NO_NODE ? me.self() : message.leaderId();
-    if (roles.state != LEADER || message.epoch() > roles.epoch()) {
+    if (roles.state() != LEADER || message.epoch() > roles.epoch()) {
       roles.reasons.leaderResigned(resigned, message.cause());
     }
     int turn = message.successors().indexOf(me.self());
@@ -250,8 +260,8 @@ final class ElectionMessageHandler {
             : step.now() + turn * settings.electionTimeoutNanos() / 2;
     if (message.epoch() > roles.epoch() && roles.mayBeElected()) {
       roles.unattached(RoleTransitions.inEpoch(message.epoch()), standAt, step, then -> {});
-    } else if (roles.state == FOLLOWER && roles.following.leader() == message.leaderId()) {
-      roles.following.suspect(standAt);
+    } else if (roles.state() == FOLLOWER && roles.requireFollowerRole().leader() == message.leaderId()) {
+      roles.requireFollowerRole().suspect(standAt);
     }
   }
 
@@ -260,12 +270,12 @@ final class ElectionMessageHandler {
    * starts a pre-vote early, which also guards against a false report.
    */
   void suspected(int voter, QuorumStep step) {
-    if (roles.leading != null) {
-      roles.leading.suspected(voter);
-    } else if (roles.state == FOLLOWER && roles.following.leader() == voter) {
+    if (roles.leaderRole() != null) {
+      roles.leaderRole().suspected(voter);
+    } else if (roles.state() == FOLLOWER && roles.requireFollowerRole().leader() == voter) {
       roles.reasons.leaderLost(new ElectionReason.ConnectionRefused(voter));
       long spread = settings.electionTimeoutNanos() / SUSPICION_SPREAD;
-      roles.following.suspect(step.now() + roles.voters.turnOf(me.self(), spread, step));
+      roles.requireFollowerRole().suspect(step.now() + roles.voters().turnOf(me.self(), spread, step));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.quorum.model.ElectionReason;
 
@@ -9,8 +10,8 @@ import io.tidemark.internal.quorum.model.ElectionReason;
  * A resignation replaces that sign, because the leader knows the cause best.
  */
 final class ElectionReasonTracker {
-  /** Null while nothing is known against the leader. */
-  private ElectionReason reason = new ElectionReason.Startup();
+  /** Why the last leader was lost, or null while this member has no sign that it is lost. */
+  private @Nullable ElectionReason reason = new ElectionReason.Startup();
 
   void leaderLost(ElectionReason sign) {
     if (reason == null) {

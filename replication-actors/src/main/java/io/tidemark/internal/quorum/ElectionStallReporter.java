@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
@@ -16,9 +19,9 @@ import java.util.stream.Collectors;
  * partition can get a new leader. The first warning comes after 5 s, and is repeated every minute.
  */
 final class ElectionStallReporter {
-  private static final long NANOS_PER_SECOND = 1_000_000_000;
-  private static final long FIRST_REPORT = 5 * NANOS_PER_SECOND;
-  private static final long NEXT_REPORT = 60 * NANOS_PER_SECOND;
+  
+  private static final long FIRST_REPORT = SECONDS.toNanos(5);
+  private static final long NEXT_REPORT = MINUTES.toNanos(1);
   private static final long NONE = -1;
 
   private final QuorumMember me;
@@ -29,16 +32,17 @@ final class ElectionStallReporter {
     this.me = me;
   }
 
+  /** Stops the warnings, because the quorum has a leader again. */
   void ends() {
     since = NONE;
   }
 
-  /** The quorum is still forming, which needs all voters. */
+  /** Warns, if a warning is due, that a new quorum is still waiting for its initial voters. */
   void bootstrapStalled(QuorumBootstrap bootstrap, QuorumStep step) {
     stalled(() -> forming(bootstrap.missing()), step);
   }
 
-  /** An election has ended without a majority. */
+  /** Warns, if a warning is due, that an election has timed out without a majority. */
   void electionStalled(VoteTally lost, QuorumStep step) {
     stalled(
         () ->
@@ -47,7 +51,7 @@ final class ElectionStallReporter {
         step);
   }
 
-  /** This member cannot be elected, and is looking for the leader. */
+  /** Warns, if a warning is due, that this member finds no leader and cannot be elected itself. */
   void leaderSearchStalled(VoterSet voters, QuorumStep step) {
     stalled(
         () ->
@@ -65,8 +69,8 @@ final class ElectionStallReporter {
       String message =
           "no controller for %s s: %s. This node's address is %s%s"
               .formatted(
-                  (step.now() - since) / NANOS_PER_SECOND, reason.get(), me.address(), hint());
-      step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
+                  NANOSECONDS.toSeconds(step.now() - since), reason.get(), me.address(), hint());
+      step.replicate(out -> out.add(ReplicaEffect.Report.warning( message)));
     }
   }
 
@@ -78,9 +82,10 @@ final class ElectionStallReporter {
     if (me.namesOnlyItself()) {
       return "this node has an empty directory, and waits for the nodes of an existing cluster";
     }
-    return missing.isEmpty()
-        ? "all voters answered, but two of them have the same broker id"
-        : "the first start needs all voters, but these did not answer: "
+    if (missing.isEmpty()) {
+      return "all voters answered, but two of them have the same broker id";
+    }
+    return "the first start needs all voters, but these did not answer: "
             + String.join(", ", missing);
   }
 
@@ -95,9 +100,10 @@ final class ElectionStallReporter {
    * spelling difference, because a node responds only at the exact address that it uses for itself.
    */
   private String hint() {
-    return me.voterAddresses().contains(me.address())
-        ? ""
-        : ", which is not in its list of voters: %s. List each voter with the address that it uses for itself; localhost is not the same as 127.0.0.1"
+    if (me.voterAddresses().contains(me.address())) {
+      return "";
+    }
+    return ", which is not in its list of voters: %s. List each voter with the address that it uses for itself; localhost is not the same as 127.0.0.1"
             .formatted(String.join(", ", me.voterAddresses()));
   }
 }

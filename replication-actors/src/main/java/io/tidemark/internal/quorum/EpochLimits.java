@@ -31,6 +31,7 @@ public final class EpochLimits {
 
   private EpochLimits() {}
 
+  /** Returns whether elections can have raised the epoch from {@code from} to {@code epoch}. */
   static boolean isReachable(int from, int epoch) {
     return (long) epoch - from <= MAX_LEAP;
   }
@@ -43,11 +44,7 @@ public final class EpochLimits {
     return (long) log.vote().epoch() - lastOf(log) > MAX_ABOVE_LOG;
   }
 
-  /**
-   * The epoch with which a member continues after the repair of a damaged one. It is above every
-   * epoch in which this member has voted, so that it never votes twice in an epoch. The other
-   * voters accept it.
-   */
+  /** Returns the epoch that replaces a member's corrupt stored epoch. It is above every epoch in which the member has voted, so that the member never votes twice in an epoch, but low enough for the other voters to accept it. */
   public static int repaired(LogState log) {
     return lastOf(log) + REPAIRED_ABOVE_LOG;
   }

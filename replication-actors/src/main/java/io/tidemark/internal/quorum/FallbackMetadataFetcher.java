@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.QuorumLogSnapshot;
@@ -53,7 +56,7 @@ final class FallbackMetadataFetcher {
   private final QuorumSettings settings;
   private final RoleTransitions roles;
 
-  /** The node has all committed records below this offset. Nothing is fetched while it is 0. */
+  /** The offset below which the node has all committed records. Nothing is fetched while it is 0. */
   private long offset;
 
   /**
@@ -71,7 +74,7 @@ final class FallbackMetadataFetcher {
   private final RetryState fetching = new RetryState(ids);
 
   /**
-   * When the current fetch was first sent. An answer to any of its retries is accepted, because
+   * When the current fetch was first sent. A response to any of its retries is accepted, because
    * committed records are the same on all voters.
    */
   private long askedAt;
@@ -83,7 +86,7 @@ final class FallbackMetadataFetcher {
   private int timeoutFactor = 1;
 
   /** The snapshot download in progress; null unless the leader has deleted the next records. */
-  private SnapshotFetcher snapshot;
+  private @Nullable SnapshotFetcher snapshot;
 
   FallbackMetadataFetcher(int self, QuorumSettings settings, RoleTransitions roles) {
     this.self = self;
@@ -95,13 +98,12 @@ final class FallbackMetadataFetcher {
     return requestId >= FIRST_REQUEST_ID;
   }
 
+  /** Records that the node has applied the metadata below this offset, so that it is not fetched again. */
   void applied(long endOffset) {
     offset = Math.max(offset, endOffset);
   }
 
-  /**
-   * The leader from which metadata is fetched; −1 while the fallback is inactive or looking for it.
-   */
+  /** Returns the leader from which metadata is being fetched, or −1 while the fallback is inactive or is looking for the leader. */
   int leader() {
     return leader;
   }
@@ -117,14 +119,18 @@ final class FallbackMetadataFetcher {
    * @param knownLeader the leader that the node knows, in {@code knownEpoch}
    */
   void step(int knownLeader, int knownEpoch, QuorumStep step) {
-    accepted |= roles.following == null ? roles.leading != null : roles.following.trustsLeader();
+    QuorumFollower follower = roles.followerRole();
+    if (roles.leaderRole() != null || (follower != null && follower.trustsLeader())) {
+      accepted = true;
+    }
     boolean isBehind =
         roles.voteStore.isPending() || roles.highWatermark() < offset || roles.epoch() < epoch;
-    if (!mayRead() || !(step.now() >= neededAt() || (active && isBehind))) {
+    boolean isNeeded = mayRead() && (step.now() >= neededAt() || (active && isBehind));
+    if (!isNeeded) {
       active = false;
       leader = RoleTransitions.NO_NODE;
       snapshot = null;
-      fetching.end(RetryState.NEVER);
+      fetching.end(NEVER);
     } else if (!active) {
       active = true;
       timeoutFactor = 1;
@@ -134,6 +140,7 @@ final class FallbackMetadataFetcher {
       fetch(step);
     } else if (fetching.isDue(step.now())) {
       if (!backingOff) {
+        // The request has timed out, so try the next voter.
         leader = RoleTransitions.NO_NODE;
         targetVoter = nextVoter();
       }
@@ -144,21 +151,22 @@ final class FallbackMetadataFetcher {
   private boolean mayRead() {
     return accepted
         && offset > 0
-        && roles.leading == null
-        && roles.state != QuorumState.STOPPED
-        && !roles.voters.without(self).isEmpty();
+        && roles.leaderRole() == null
+        && roles.state() != QuorumState.STOPPED
+        && !roles.voters().without(self).isEmpty();
   }
 
+  /** Returns when the fallback must start: at once if the log has failed, and otherwise when the current write has lasted a quarter of the fetch timeout. */
   private long neededAt() {
     LogWriter writer = roles.voteStore.writer();
-    if (roles.state == QuorumState.FAILED) {
+    if (roles.state() == QuorumState.FAILED) {
       return 0;
     }
-    return writer.isBusy() ? writer.startedAt() + settings.fetchTimeoutNanos() / 4 : Long.MAX_VALUE;
+    return writer.isBusy() ? writer.startedAt() + settings.fetchTimeoutNanos() / 4 : NEVER;
   }
 
   private int nextVoter() {
-    List<Integer> others = roles.voters.without(self).stream().map(Voter::id).toList();
+    List<Integer> others = roles.voters().without(self).stream().map(Voter::id).toList();
     return others.isEmpty()
         ? targetVoter
         : others.get((others.indexOf(targetVoter) + 1) % others.size());
@@ -172,19 +180,22 @@ final class FallbackMetadataFetcher {
     step.replicate(out -> out.add(new Send(id, targetVoter, request)));
   }
 
+  /** Starts the timeout of the request that is being sent, and returns the ID for a fetch. */
   private long await(QuorumStep step) {
-    askedAt = fetching.isOpen() ? askedAt : step.now();
+    if (!fetching.isOpen()) {
+      askedAt = step.now();
+    }
     backingOff = false;
     return fetching.send(step.now() + timeoutFactor * timeoutNanos());
   }
 
   private long timeoutNanos() {
-    return settings.fetchMaxWaitMs() * 1_000_000L + settings.requestTimeoutNanos();
+    return MILLISECONDS.toNanos(settings.fetchMaxWaitMs()) + settings.requestTimeoutNanos();
   }
 
   void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
     if (snapshot != null && snapshot.isAnswerTo(answeredId)) {
-      snapshotAnswered((FetchSnapshotResponse) response, step);
+      snapshotAnswered(snapshot, (FetchSnapshotResponse) response, step);
     } else if (fetching.awaits(answeredId)) {
       fetchAnswered((FetchResponse) response, step);
     }
@@ -195,10 +206,8 @@ final class FallbackMetadataFetcher {
     if (error != ErrorCode.NONE && error != ErrorCode.SNAPSHOT_NEEDED) {
       int named = response.currentLeader().leaderId();
       leader = RoleTransitions.NO_NODE;
-      targetVoter =
-          named == RoleTransitions.NO_NODE || named == self || named == targetVoter
-              ? nextVoter()
-              : named;
+      boolean isUsefulHint = named != RoleTransitions.NO_NODE && named != self && named != targetVoter;
+      targetVoter = isUsefulHint ? named : nextVoter();
       backOff(step);
       return;
     }
@@ -221,6 +230,7 @@ final class FallbackMetadataFetcher {
     }
   }
 
+  /** Completes the outstanding request, remembers the leader that responded, and adapts the timeout to the response time. */
   private void heardFrom(FetchResponse.CurrentLeader current, QuorumStep step) {
     long missed = (step.now() - askedAt) / timeoutNanos();
     if (missed == 0) {
@@ -258,14 +268,14 @@ final class FallbackMetadataFetcher {
   /**
    * Handles a part of the snapshot. After an error, the download starts again from the beginning.
    */
-  private void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
+  private void snapshotAnswered(SnapshotFetcher download,FetchSnapshotResponse response, QuorumStep step) {
     if (response.error() != ErrorCode.NONE) {
       snapshot = null;
       backOff(step);
       return;
     }
     heardFrom(response.currentLeader(), step);
-    QuorumLogSnapshot whole = snapshot.answered(response, step);
+    QuorumLogSnapshot whole = download.answered(response, step);
     if (whole == null) {
       await(step);
     } else {
@@ -285,6 +295,6 @@ final class FallbackMetadataFetcher {
     if (active) {
       return fetching.dueAt();
     }
-    return mayRead() ? neededAt() : Long.MAX_VALUE;
+    return mayRead() ? neededAt() : NEVER;
   }
 }

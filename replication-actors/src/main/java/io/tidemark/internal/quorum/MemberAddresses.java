@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.VoterSet;
 import java.util.HashMap;
@@ -25,7 +26,7 @@ final class MemberAddresses {
    * Records the address that a member has advertised for itself. A member with a voter's broker ID
    * but another directory is ignored, so that it cannot divert that voter's messages.
    */
-  void advertisedBy(int id, UUID directory, String address) {
+  void advertisedBy(int id, @Nullable UUID directory, String address) {
     if (!voters.get().contains(id) || voters.get().contains(id, directory)) {
       advertised.put(id, address);
     }
@@ -42,21 +43,23 @@ final class MemberAddresses {
     }
   }
 
-  /** Returns null when the address is unknown. */
-  String of(int id) {
+  /** Returns a member's current address, or null if it is unknown. */
+  @Nullable String of(int id) {
     String last = advertised.get(id);
-    return last != null
-        ? last
-        : voters.get().list().stream()
+    if (last != null) {
+      return last;
+    }
+    return voters.get().list().stream()
             .filter(voter -> voter.id() == id)
             .map(Voter::address)
             .findFirst()
             .orElse(null);
   }
 
+  /** Returns the voters, each with its current address instead of the one in the log. */
   List<Voter> ofVoters() {
     return voters.get().list().stream()
-        .map(voter -> new Voter(voter.id(), voter.directoryId(), of(voter.id())))
+        .map(voter -> new Voter(voter.id(), voter.directoryId(), advertised.getOrDefault(voter.id(), voter.address())))
         .toList();
   }
 }

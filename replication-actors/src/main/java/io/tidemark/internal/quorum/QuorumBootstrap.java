@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
 import io.tidemark.internal.quorum.model.QuorumMember;
@@ -26,10 +27,11 @@ import java.util.Map;
  */
 final class QuorumBootstrap {
   private final QuorumMember me;
+  /** The configured voters that have reported an empty data directory, by address. */
   private final Map<String, Voter> emptyVoters = new HashMap<>();
 
   /** When this member forms the quorum alone, unless another member reports an existing one. */
-  private long aloneAt = Long.MAX_VALUE;
+  private long aloneAt = NEVER;
 
   QuorumBootstrap(QuorumMember me) {
     this.me = me;
@@ -43,7 +45,7 @@ final class QuorumBootstrap {
   }
 
   void neverFormAlone() {
-    aloneAt = Long.MAX_VALUE;
+    aloneAt = NEVER;
   }
 
   /**
@@ -54,11 +56,12 @@ final class QuorumBootstrap {
     aloneAt = Math.min(aloneAt, nanos);
   }
 
+  /** Returns this member as the only voter if the time has come to form the quorum alone, and otherwise an empty list. */
   List<Voter> ifAloneAndDue(long now) {
     return now >= aloneAt ? List.of(own()) : List.of();
   }
 
-  /** Returns the voters if this answer decides them; otherwise an empty list. */
+  /** Records what another member knows of the quorum. Returns the voters if they are now decided, and otherwise an empty list. */
   List<Voter> answered(HelloResponse response) {
     if (!response.voters().isEmpty()) {
       return response.voters();
@@ -70,7 +73,7 @@ final class QuorumBootstrap {
     return ifAllBlank();
   }
 
-  /** The voters that have not answered yet. */
+  /** Returns the addresses of the configured voters that have not yet reported an empty directory. */
   List<String> missing() {
     return me.voterAddresses().stream()
         .filter(address -> !emptyVoters.containsKey(address))

@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
@@ -34,8 +37,7 @@ import java.util.function.Consumer;
 final class QuorumFollower {
   /**
    * For how many fetch timeouts a newly elected leader is safe from being timed out. A process that
-   * becomes the controller for the first time loads and links the controller's code, and answers
-   * nothing meanwhile. With little CPU time that can take a second, and its successor would need
+   * becomes the controller for the first time loads and links the controller's code, and sends no responses meanwhile. With little CPU time that can take a second, and its successor would need
    * just as long.
    */
   private static final int NEW_LEADER_TIMEOUTS = 3;
@@ -49,16 +51,17 @@ final class QuorumFollower {
   private long fetchDeadline;
   private long heardAt;
 
-  /** The fetch timeout does not expire before this time. */
+  /** The end of a new leader's grace period, before which the fetch timeout does not expire. */
   private long graceEndsAt;
 
   private boolean fetched;
+  /** Whether the leader has resigned or was reported dead. */
   private boolean suspected;
 
   /** The current fetch of the leader's snapshot, or null. The log does not change meanwhile. */
-  private SnapshotFetcher snapshot;
+  private @Nullable SnapshotFetcher snapshot;
 
-  private String fatalError;
+  private @Nullable String fatalError;
 
   QuorumFollower(FollowerIdentity who, VoterSet voters, QuorumSettings settings, Start from) {
     this.core =
@@ -71,11 +74,15 @@ final class QuorumFollower {
   }
 
   /**
+   * The state that a new follower inherits from the member's earlier roles.
+   *
    * @param committed the highest high watermark that this member has ever known
    */
   record Start(LogWriter writer, long committed, RequestIdGenerator ids) {}
 
   /**
+   * Starts the fetch timeout and sends the first fetch.
+   *
    * @param isNewLeader whether this member has just seen the leader's election
    */
   void start(boolean isNewLeader, QuorumStep step) {
@@ -102,15 +109,12 @@ final class QuorumFollower {
     return fetched && !suspected;
   }
 
-  /** Why this member must stop; null while it works. */
-  String broken() {
+  /** Returns why this member must stop taking part in the quorum, or null if it can continue. */
+  @Nullable String broken() {
     return fatalError;
   }
 
-  /**
-   * Returns whether the request is outstanding. Answers to unknown or abandoned requests are
-   * ignored.
-   */
+  /** Returns whether this fetch is outstanding. Responses to unknown or abandoned fetches must be ignored. */
   boolean awaitsFetch(long requestId) {
     return snapshot == null && core.awaits(requestId);
   }
@@ -119,6 +123,7 @@ final class QuorumFollower {
     return snapshot != null && snapshot.isAnswerTo(requestId);
   }
 
+  /** Replicates the leader's response, or starts to download a snapshot if the leader no longer has the requested records. */
   void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
     if (core.isAnswerTo(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
       renewFetchDeadline(step);
@@ -151,12 +156,16 @@ final class QuorumFollower {
         response.records());
   }
 
+  /** Adds a part to the snapshot download, and replaces the log by the snapshot once it is complete. Call this only if {@link #awaitsSnapshot} is true. */
   void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
     if (writer.isBusy()) {
       return;
     }
     if (response.error() == ErrorCode.NONE) {
       renewFetchDeadline(step);
+    }
+    if (snapshot == null) {
+      throw new IllegalStateException("no snapshot is being fetched");
     }
     QuorumLogSnapshot whole = snapshot.answered(response, step);
     if (whole == null) {
@@ -212,23 +221,20 @@ final class QuorumFollower {
     return now >= fetchDeadline && !writer.isBusy();
   }
 
-  /** Postpones the fetch timeout by a time in which this member could not read any response. */
+  /** Postpones the fetch timeout by the duration of a process pause, during which this member could not receive responses. */
   void paused(long nanos) {
     if (!suspected) {
       fetchDeadline += nanos;
     }
   }
 
-  /** Describes for how long the leader has not answered. */
+  /** Returns an election reason that states for how long the leader has not responded. */
   ElectionReason silence(long now) {
     return new ElectionReason.LeaderSilent(
-        leader(), (now - heardAt) / 1_000_000, settings.fetchTimeoutMs());
+        leader(), NANOSECONDS.toMillis(now - heardAt), settings.fetchTimeoutMs());
   }
 
-  /**
-   * Keeps trying a silent leader, but no longer trusts it. This member may be a new voter whose log
-   * does not say so yet, and the others may need its vote.
-   */
+  /** Sets a new fetch deadline, and stops treating the silent leader as alive, so that this member grants pre-votes. It may be a new voter whose log does not say so yet, and the others may need its vote. */
   void resetFetchTimeout(long at) {
     fetched = false;
     fetchDeadline = at;
@@ -250,7 +256,7 @@ final class QuorumFollower {
 
   long nextDeadline() {
     if (writer.isBusy()) {
-      return Long.MAX_VALUE;
+      return NEVER;
     }
     return Math.min(
         fetchDeadline, snapshot == null ? core.nextDeadline() : snapshot.nextDeadline());
@@ -274,6 +280,7 @@ final class QuorumFollower {
     out.effects().forEach(effect -> step.add(new QuorumEffect.Replicate(effect)));
   }
 
+  /** Returns whether writing the event would discard committed records, and if so, records a fatal error. */
   private boolean discardsCommittedRecords(LogEvent event) {
     long known = Math.max(committed, core.highWatermark());
     if (event instanceof LogTruncated truncation && truncation.endOffset() < known) {

@@ -10,23 +10,23 @@ import java.util.Set;
  * legal transitions, so that a bug causes an exception instead of an unsafe change of role.
  */
 enum QuorumState {
-  /** Reading its log. */
+  /** The member is reading its log from disk. */
   RECOVERING,
-  /** Looking for the voters. */
+  /** The member's directory is empty, and it is finding out who the voters are. */
   FORMING,
-  /** In an epoch without a known leader; it may have voted. */
+  /** The member knows no leader in its epoch. It may have voted. */
   UNATTACHED,
-  /** Asking for pre-votes, before it disturbs the other members with an election. */
+  /** The member requests pre-votes before it disturbs the other members with an election. */
   PROSPECTIVE,
-  /** Standing for election. */
+  /** The member has started a new epoch and requests votes. */
   CANDIDATE,
   LEADER,
   FOLLOWER,
-  /** Was the leader of this epoch, and cannot lead it again. */
+  /** The member was the leader of this epoch, and cannot lead it again. */
   RESIGNED,
-  /** Its log has failed; it takes no part until the log is recovered. */
+  /** The member's log has failed, so it takes no part until the log is recovered. */
   FAILED,
-  /** Stopped permanently, because following the leader would have discarded committed records. */
+  /** The member has stopped permanently, because following the leader would have discarded committed records. */
   STOPPED;
 
   private static final Map<QuorumState, Set<QuorumState>> LEGAL =
@@ -43,10 +43,12 @@ enum QuorumState {
           STOPPED, EnumSet.noneOf(QuorumState.class));
 
   /**
+   * Checks that this state may be followed by {@code next}, and returns {@code next}.
+   *
    * @throws IllegalStateException when the protocol does not allow this transition
    */
   QuorumState to(QuorumState next) {
-    if (!LEGAL.get(this).contains(next)) {
+    if (!LEGAL.getOrDefault(this, Set.of()).contains(next)) {
       throw new IllegalStateException(
           "illegal state change of a quorum member from " + this + " to " + next);
     }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.quorum;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.quorum.leader.QuorumLeader;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
@@ -25,14 +27,14 @@ final class QuorumTimeoutHandler {
   private final ElectionStallReporter stallReporter;
   private boolean retiring;
 
-  /** Number of members that have not answered the last Hello. */
+  /** The number of members that have not responded to the last Hello request. */
   private int awaitedHellos;
 
   /**
    * The address of the last node that invited this member to its cluster, or null. It receives
    * Hello requests in addition to the voters.
    */
-  private String inviter;
+  private @Nullable String inviter;
 
   QuorumTimeoutHandler(QuorumMember me, QuorumSettings settings, RoleTransitions roles) {
     this.me = me;
@@ -41,10 +43,10 @@ final class QuorumTimeoutHandler {
     this.stallReporter = new ElectionStallReporter(me);
   }
 
-  /** This member is about to stop: it hands over the leadership and does not stand again. */
+  /** Resigns if this member leads, and keeps it from standing for election again, because the node is about to shut down. */
   void retire(QuorumStep step) {
     retiring = true;
-    if (roles.leading != null) {
+    if (roles.leaderRole() != null) {
       roles.resign(ResignationCause.SHUTDOWN, step);
     }
   }
@@ -54,8 +56,8 @@ final class QuorumTimeoutHandler {
    * can report an existing quorum.
    */
   void createQuorum(QuorumStep step) {
-    if (roles.bootstrap != null && me.bootstrap() == Bootstrap.MANUAL && me.isAmongFirstVoters()) {
-      roles.bootstrap.formAloneAt(step.now() + 2 * settings.helloIntervalNanos());
+    if (roles.bootstrap() != null && me.bootstrap() == Bootstrap.MANUAL && me.isAmongFirstVoters()) {
+      roles.bootstrap().formAloneAt(step.now() + 2 * settings.helloIntervalNanos());
     }
   }
 
@@ -63,44 +65,46 @@ final class QuorumTimeoutHandler {
     if (roles.leaderId() != RoleTransitions.NO_NODE) {
       stallReporter.ends();
     }
-    switch (roles.state) {
-      case LEADER -> leaderTime(step);
-      case FOLLOWER -> followerTime(step);
+    switch (roles.state()) {
+      case LEADER -> leaderTime(roles.requireLeaderRole(), step);
+      case FOLLOWER -> followerTime(roles.requireFollowerRole(), step);
       case RECOVERING, FAILED, STOPPED -> {}
       default -> {
-        if (step.now() >= roles.deadline) {
+        if (step.now() >= roles.deadlineNanos()) {
           deadlineExpired(step);
         }
       }
     }
   }
 
+  /** Handles the timeout of a member that neither leads nor follows. */
   private void deadlineExpired(QuorumStep step) {
-    switch (roles.state) {
+    switch (roles.state()) {
       case FORMING -> {
-        stallReporter.bootstrapStalled(roles.bootstrap, step);
-        sendHello(true, step);
-        roles.deadline = step.now() + settings.helloIntervalNanos();
-        roles.form(roles.bootstrap.ifAloneAndDue(step.now()), step);
+        QuorumBootstrap bootstrap = roles.requireBootstrap();
+        stallReporter.bootstrapStalled(bootstrap, step);
+        sendHello(/* blank= */ true, step);
+        roles.scheduleNextHello(step);
+        roles.form(bootstrap.ifAloneAndDue(step.now()), step);
       }
       case UNATTACHED -> {
         if (mayBecomeCandidate()) {
           roles.prospective(step);
         } else {
           if (!retiring) {
-            stallReporter.leaderSearchStalled(roles.voters, step);
+            stallReporter.leaderSearchStalled(roles.voters(), step);
           }
-          sendHello(false, step);
-          roles.deadline = step.now() + settings.helloIntervalNanos();
+          sendHello(/* blank= */ false, step);
+          roles.scheduleNextHello(step);
         }
       }
       case RESIGNED -> roles.afterResigning(step);
       default -> {
         // The election has timed out. Ask for the leader before standing again, because a new voter
         // may be leading whose address only other members know.
-        sendHello(false, step);
+        sendHello(/* blank= */ false, step);
         if (mayBecomeCandidate()) {
-          stallReporter.electionStalled(roles.ballot, step);
+          stallReporter.electionStalled(roles.requireTally(), step);
           roles.prospective(step);
         } else {
           roles.withdrawFromElection(step);
@@ -109,9 +113,9 @@ final class QuorumTimeoutHandler {
     }
   }
 
-  private void leaderTime(QuorumStep step) {
-    roles.leading.timePassed(step);
-    if (roles.leading.hasLostMajority(step.now())) {
+  private void leaderTime(QuorumLeader leader, QuorumStep step) {
+    leader.timePassed(step);
+    if (leader.hasLostMajority(step.now())) {
       roles.resignWithoutMajority(step);
     }
   }
@@ -120,47 +124,46 @@ final class QuorumTimeoutHandler {
    * Starts a pre-vote when the fetch timeout expires. A member that cannot be elected asks for the
    * new leader instead, and keeps trying the known leader too.
    */
-  private void followerTime(QuorumStep step) {
-    boolean fetchTimedOut = roles.following.isFetchTimedOut(step.now());
+  private void followerTime(QuorumFollower follower,QuorumStep step) {
+    boolean fetchTimedOut = follower.isFetchTimedOut(step.now());
     if (fetchTimedOut && mayBecomeCandidate()) {
-      roles.reasons.leaderLost(roles.following.silence(step.now()));
+      roles.reasons.leaderLost(follower.silence(step.now()));
       roles.prospective(step);
       return;
     }
     if (fetchTimedOut) {
-      sendHello(false, step);
-      roles.following.resetFetchTimeout(step.now() + settings.helloIntervalNanos());
+      sendHello(/* blank= */ false, step);
+      follower.resetFetchTimeout(step.now() + settings.helloIntervalNanos());
     }
-    roles.following.timePassed(step);
+    follower.timePassed(step);
   }
 
   private boolean mayBecomeCandidate() {
     return roles.mayBeElected() && !retiring;
   }
 
-  /**
-   * An existing cluster lists this node as its voter. The directory is therefore empty because it
-   * was lost, and the node must not form a second cluster.
-   */
+  /** Cancels forming a quorum alone, because the node at this address belongs to an existing cluster that lists this node as its voter. The local directory is therefore empty because it was lost, and this node must not form a second cluster. */
   void claimedBy(String address) {
-    if (roles.bootstrap != null) {
-      roles.bootstrap.neverFormAlone();
+    if (roles.bootstrap() != null) {
+      roles.bootstrap().neverFormAlone();
       invitedBy(address);
     }
   }
 
+  /** Remembers a node that has invited this member to its cluster, so that it also receives the Hello requests. */
   void invitedBy(String address) {
     inviter = address;
   }
 
   /**
-   * Sends a Hello to all known voters, including those that answered before, because they may know
-   * a leader by now.
+   * Sends a Hello request to all known voters, including those that have responded before, because they may know a leader by now.
+   *
+   * @param blank whether this directory has never been part of a quorum
    */
   void sendHello(boolean blank, QuorumStep step) {
     HelloRequest hello = roles.hello(blank);
     Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());
-    roles.voters.list().stream().map(Voter::address).forEach(addresses::add);
+    roles.voters().list().stream().map(Voter::address).forEach(addresses::add);
     if (inviter != null) {
       addresses.add(inviter);
     }
@@ -169,17 +172,20 @@ final class QuorumTimeoutHandler {
     addresses.forEach(address -> step.add(new QuorumEffect.SendHello(address, hello)));
   }
 
-  /** Returns whether an answer to a Hello was still expected. */
+  /** Counts a response to a Hello request, and returns whether a response was still expected. */
   boolean helloAnswered() {
-    boolean awaited = awaitedHellos > 0;
-    awaitedHellos -= awaited ? 1 : 0;
-    return awaited;
+    if (awaitedHellos == 0) {
+      return false;
+    }
+    awaitedHellos--;
+    return true;
   }
 
   long nextDeadline(long now) {
-    if (roles.leading != null) {
-      return roles.leading.nextDeadline(now);
+    if (roles.leaderRole() != null) {
+      return roles.leaderRole().nextDeadline(now);
     }
-    return roles.following != null ? roles.following.nextDeadline() : roles.deadline;
+    QuorumFollower follower = roles.followerRole();
+    return follower != null ? follower.nextDeadline() : roles.deadlineNanos();
   }
 }

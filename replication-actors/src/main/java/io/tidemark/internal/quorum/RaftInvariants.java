@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.COMMIT_NEEDS_MAJORITY;
 import static io.tidemark.internal.invariant.Invariant.COMMIT_NEEDS_RECORD_OF_OWN_EPOCH;
 import static io.tidemark.internal.invariant.Invariant.NEW_ROLE_COMMITS_NOTHING;
@@ -28,8 +29,8 @@ final class RaftInvariants {
   private final int self;
   private final RoleTransitions roles;
   private final ElectionInvariants elections;
-  private QuorumLeader leader;
-  private QuorumFollower follower;
+  private @Nullable QuorumLeader leader;
+  private @Nullable QuorumFollower follower;
   private long epochStart;
   private long leaderHighWatermark;
   private long committedBeforeFollowing;
@@ -45,12 +46,12 @@ final class RaftInvariants {
 
   /** Checks the state after an input, and the effects from the index {@code firstEffect} on. */
   void checkInput(QuorumInput input, List<QuorumEffect> effects, int firstEffect) {
-    LogState log = roles.voteStore.writer().log();
+    LogState log = roles.log();
     elections.observe(input, log);
-    elections.checkState(roles.voteStore.vote(), roles.state == QuorumState.LEADER, log);
+    elections.checkState(roles.voteStore.vote(), roles.state() == QuorumState.LEADER, log);
     observeRole(log);
     if (leader != null) {
-      checkLeader(log);
+      checkLeader(leader, log);
     }
     for (int i = firstEffect; i < effects.size(); i++) {
       elections.checkEffect(effects.get(i), log);
@@ -61,19 +62,20 @@ final class RaftInvariants {
     }
   }
 
+  /** Records the member's current role, and checks the high watermark with which a new role starts. */
   private void observeRole(LogState log) {
     highestCommitted = Math.max(highestCommitted, log.highWatermark());
-    if (roles.leading != null && roles.leading != leader) {
+    if (roles.leaderRole() != null && roles.leaderRole() != leader) {
       epochStart = log.endOffset();
-      leaderHighWatermark = roles.leading.highWatermark();
+      leaderHighWatermark = roles.leaderRole().highWatermark();
       checkInherited(leaderHighWatermark);
     }
-    if (roles.following != null && roles.following != follower) {
-      committedBeforeFollowing = roles.following.highWatermark();
+    if (roles.followerRole() != null && roles.followerRole() != follower) {
+      committedBeforeFollowing = roles.followerRole().highWatermark();
       checkInherited(committedBeforeFollowing);
     }
-    leader = roles.leading;
-    follower = roles.following;
+    leader = roles.leaderRole();
+    follower = roles.followerRole();
     if (follower != null) {
       highestCommitted = Math.max(highestCommitted, follower.highWatermark());
     }
@@ -87,12 +89,13 @@ final class RaftInvariants {
         highestCommitted);
   }
 
-  private void checkLeader(LogState log) {
+  /** Checks that the leader commits only what a majority has flushed, together with the first record of its epoch. */
+  private void checkLeader(QuorumLeader leader,LogState log) {
     long highWatermark = leader.highWatermark();
     LeaderInvariants.checkHighWatermark(leaderHighWatermark, highWatermark, log);
     if (highWatermark > leaderHighWatermark) {
       List<Voter> voters = leader.voters().list();
-      int copies = countCopies(voters, highWatermark, log);
+      int copies = countCopies(leader, voters, highWatermark, log);
       COMMIT_NEEDS_MAJORITY.check(
           2 * copies > voters.size(),
           "high watermark %s, which %s of %s voters have reached",
@@ -101,7 +104,7 @@ final class RaftInvariants {
           voters.size());
       // The high watermark itself may stop before that record, if the followers have flushed it
       // while this leader is still writing it.
-      int copiesOfFirstRecord = countCopies(voters, epochStart + 1, log);
+      int copiesOfFirstRecord = countCopies(leader, voters, epochStart + 1, log);
       COMMIT_NEEDS_RECORD_OF_OWN_EPOCH.check(
           2 * copiesOfFirstRecord > voters.size(),
           "%s of %s voters have the epoch's first record at offset %s",
@@ -113,7 +116,8 @@ final class RaftInvariants {
     highestCommitted = Math.max(highestCommitted, highWatermark);
   }
 
-  private int countCopies(List<Voter> voters, long endOffset, LogState log) {
+  /** Counts the voters that have flushed all records below {@code endOffset}. */
+  private int countCopies(QuorumLeader leader,List<Voter> voters, long endOffset, LogState log) {
     int copies = 0;
     for (Voter voter : voters) {
       long flushed = voter.id() == self ? log.endOffset() : leader.flushed(voter);
@@ -135,7 +139,7 @@ final class RaftInvariants {
 
   private void checkNewEnd(long endOffset) {
     ONLY_FOLLOWERS_TRUNCATE.check(
-        follower != null, "truncating to offset %s as %s", endOffset, roles.state);
+        follower != null, "truncating to offset %s as %s", endOffset, roles.state());
     if (follower != null) {
       long committed = Math.max(committedBeforeFollowing, follower.highWatermark());
       TRUNCATION_KEEPS_COMMITTED_RECORDS.check(

@@ -183,7 +183,7 @@ final class RoleTransitions {
   }
 
   private static void warn(String message, QuorumStep step) {
-    step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
+    step.replicate(out -> out.add(ReplicaEffect.Report.warning( message)));
   }
 
   /** Returns the current leader's broker ID, or −1 unless this member is leading or following. */
@@ -462,7 +462,7 @@ final class RoleTransitions {
     String message =
         "broker %s resigns as the controller, because no majority of the voters has fetched from it for %s ms. The voters elect a controller when a majority of them is connected again";
     String line = message.formatted(me.self(), requireLeaderRole().majoritySilenceMs(step.now()));
-    step.replicate(out -> out.add(new ReplicaEffect.Report(false, line)));
+    step.replicate(out -> out.add(ReplicaEffect.Report.info( line)));
     resign(ResignationCause.LOST_MAJORITY, step);
   }
 

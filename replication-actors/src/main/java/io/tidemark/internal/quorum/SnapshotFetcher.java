@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static java.util.Objects.requireNonNull;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
@@ -35,8 +38,8 @@ final class SnapshotFetcher {
   private final QuorumSettings settings;
   private final RetryState part;
 
-  /** The first answer, which identifies the snapshot; null before it. */
-  private FetchSnapshotResponse firstResponse;
+  /** The first response, which identifies the snapshot, or null until it has arrived. */
+  private @Nullable FetchSnapshotResponse firstResponse;
 
   private ByteBuffer received = ByteBuffer.allocate(0);
 
@@ -51,7 +54,7 @@ final class SnapshotFetcher {
     FetchSnapshotRequest request =
         new FetchSnapshotRequest(
             who.self(),
-            who.directoryId(),
+            requireNonNull(who.directoryId(), "every quorum member has a directory ID"),
             who.leaderEpoch(),
             firstResponse == null ? FetchSnapshotRequest.LATEST : firstResponse.snapshotEnd(),
             firstResponse == null ? -1 : firstResponse.snapshotEpoch(),
@@ -64,8 +67,8 @@ final class SnapshotFetcher {
     return part.awaits(answeredId);
   }
 
-  /** Returns the complete snapshot, or null if parts are missing. */
-  QuorumLogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
+  /** Adds a part to the download and requests the next one. Returns the snapshot once it is complete and valid, and null until then. */
+  @Nullable QuorumLogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
     part.end(step.now() + settings.retryBackoffNanos());
     boolean isGone =
         response.error() == ErrorCode.SNAPSHOT_NOT_FOUND
@@ -73,7 +76,14 @@ final class SnapshotFetcher {
     if (isGone) {
       drop();
     }
-    if (response.error() != ErrorCode.NONE || !appendPart(response)) {
+    if (response.error() != ErrorCode.NONE) {
+      return null;
+    }
+    if (firstResponse == null && isPlausibleSnapshot(response)) {
+      firstResponse = response;
+      received = ByteBuffer.allocate((int) response.size());
+    }
+    if (firstResponse == null || !appendPart(response, firstResponse)) {
       return null;
     }
     if (received.hasRemaining()) {
@@ -83,11 +93,11 @@ final class SnapshotFetcher {
     received.flip();
     if (!isValidContent(received)) {
       String message = "rejected a damaged snapshot from broker %s; fetching it again";
-      step.replicate(out -> out.add(new Report(true, message.formatted(who.leader()))));
+      step.replicate(out -> out.add(Report.warning( message.formatted(who.leader()))));
       drop();
       return null;
     }
-    part.end(RetryState.NEVER);
+    part.end(NEVER);
     return new QuorumLogSnapshot(
         firstResponse.snapshotEnd(),
         firstResponse.snapshotEpoch(),
@@ -101,7 +111,7 @@ final class SnapshotFetcher {
   }
 
   /**
-   * Checks the whole content. A member that stored a damaged snapshot could never start again,
+   * Returns whether all batches of the snapshot are intact. A member that stored a damaged snapshot could never start again,
    * because it has no other records.
    */
   private static boolean isValidContent(ByteBuffer content) {
@@ -113,16 +123,12 @@ final class SnapshotFetcher {
     }
   }
 
-  private boolean appendPart(FetchSnapshotResponse response) {
-    if (firstResponse == null && isPlausibleSnapshot(response)) {
-      firstResponse = response;
-      received = ByteBuffer.allocate((int) response.size());
-    }
+  /** Appends the part if it continues the snapshot that began with {@code first}, and returns whether it does. */
+  private boolean appendPart(FetchSnapshotResponse response, FetchSnapshotResponse first) {
     boolean fits =
-        firstResponse != null
-            && response.snapshotEnd() == firstResponse.snapshotEnd()
-            && response.snapshotEpoch() == firstResponse.snapshotEpoch()
-            && response.size() == firstResponse.size()
+        response.snapshotEnd() == first.snapshotEnd()
+            && response.snapshotEpoch() == first.snapshotEpoch()
+            && response.size() == first.size()
             && response.position() == received.position()
             && response.bytes().hasRemaining()
             && response.bytes().remaining() <= received.remaining();

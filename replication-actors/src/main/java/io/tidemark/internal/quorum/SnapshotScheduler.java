@@ -19,9 +19,7 @@ final class SnapshotScheduler {
   private final long intervalBytes;
   private final RoleTransitions roles;
 
-  /**
-   * A snapshot is due when the log has received this many bytes; −1 before the log is recovered.
-   */
+  /** The total number of appended bytes at which the next snapshot is due, or −1 until the log is recovered. */
   private long dueBytes = -1;
 
   SnapshotScheduler(long intervalBytes, RoleTransitions roles) {
@@ -29,7 +27,7 @@ final class SnapshotScheduler {
     this.roles = roles;
   }
 
-  /** Call this after the log's recovery and after each change. */
+  /** Requests a snapshot of the metadata if the log has grown enough since the last one. Call this after the log's recovery and after each change. */
   void askWhenDue(QuorumStep step) {
     LogWriter writer = roles.voteStore.writer();
     LogState log = writer.log();
@@ -47,7 +45,7 @@ final class SnapshotScheduler {
    * replace its log.
    */
   private boolean mayWrite() {
-    return roles.leading != null || !roles.voteStore.writer().isBusy();
+    return roles.leaderRole() != null || !roles.voteStore.writer().isBusy();
   }
 
   /**

@@ -10,7 +10,7 @@ import java.util.Set;
  * Counts the votes or pre-votes that a candidate has received in one election of the controller
  * quorum.
  *
- * <p>Invariant: each voter is asked once, and only its first answer counts.
+ * <p>Invariant: each voter is asked once, and only its first response counts.
  */
 final class VoteTally {
   private final VoterSet voters;
@@ -22,12 +22,12 @@ final class VoteTally {
     voters.list().forEach(voter -> awaited.add(voter.id()));
   }
 
-  /** Returns whether this answer is the first from a voter that was asked. */
+  /** Records that a member has responded. Returns false for a duplicate response, or if the member is not a voter. */
   boolean answered(int voter) {
     return awaited.remove(voter);
   }
 
-  /** Ignores votes from members that are not voters. */
+  /** Counts a granted vote, unless it comes from a member that is not a voter. */
   void grant(int voter) {
     if (voters.contains(voter)) {
       granted.add(voter);
@@ -46,6 +46,7 @@ final class VoteTally {
     return voters.list().size();
   }
 
+  /** Returns the voters that have not granted their vote. */
   List<Voter> missing() {
     return voters.list().stream().filter(voter -> !granted.contains(voter.id())).toList();
   }

@@ -38,6 +38,7 @@ public final class MajorityCommitRule implements CommitRule {
     return committed > epochStart ? committed : NONE;
   }
 
+  /** Returns the offset up to which a voter has flushed the log, or −1 if it has not fetched with the data directory that the voter set names. */
   private long flushed(Voter voter, long endOffset, Map<Integer, FollowerProgress> followers) {
     if (voter.id() == self) {
       return endOffset;

@@ -17,6 +17,8 @@ final class QuorumAppendBuffer {
   private final PendingBatches gathered;
 
   /**
+   * Creates an empty buffer for the leader of this epoch.
+   *
    * @param endOffset offset of the first append, after everything that the writer already has
    */
   QuorumAppendBuffer(int epoch, LogWriter writer, long endOffset) {
@@ -24,7 +26,7 @@ final class QuorumAppendBuffer {
     this.gathered = new PendingBatches(epoch, endOffset);
   }
 
-  /** The log end offset including all appends, durable or not. */
+  /** Returns the log end offset, including the appends that are not durable yet. */
   long endOffset() {
     return gathered.endOffset();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum.leader;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumDescription.Replica;
@@ -14,8 +15,11 @@ import java.util.TreeMap;
  * voter and each observer (a node that does not vote) has replicated the metadata log (KIP-836).
  */
 final class QuorumDescriber {
-  /** An observer is listed for five minutes after its last fetch. */
-  private static final long OBSERVER_NANOS = 300_000_000_000L;
+  /** How long an observer is still listed after its last fetch. */
+  private static final long OBSERVER_NANOS = MINUTES.toNanos(5);
+
+  /** The offset and times of a voter that has not fetched from this leader. */
+  private static final int UNKNOWN = -1;
 
   private QuorumDescriber() {}
 
@@ -27,7 +31,7 @@ final class QuorumDescriber {
           voter.id(),
           voter.id() == self
               ? new Replica(self, voter.directoryId(), endOffset, 0, 0)
-              : new Replica(voter.id(), voter.directoryId(), -1, -1, -1));
+              : new Replica(voter.id(), voter.directoryId(), UNKNOWN, UNKNOWN, UNKNOWN));
     }
     Map<Integer, Replica> observing = new TreeMap<>();
     leader

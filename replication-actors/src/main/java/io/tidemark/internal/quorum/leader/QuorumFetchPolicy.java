@@ -10,13 +10,13 @@ import io.tidemark.internal.replication.leader.FetchPolicy;
  * log: any node may fetch, and fetches are never throttled or redirected to another replica.
  */
 final class QuorumFetchPolicy implements FetchPolicy {
-  /** Any node may follow the log, but only voters count for the majority. */
+  /** Allows any node to fetch the metadata log, although only voters count for the majority. */
   @Override
   public ErrorCode admit(PartitionId partition, Fetcher.Follower follower) {
     return partition.equals(PartitionId.METADATA) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_ID;
   }
 
-  /** Sends a new high watermark immediately, because the controller's answers wait for it. */
+  /** Returns 0, so that a new high watermark is sent immediately, because the controller's responses wait for it. */
   @Override
   public long highWatermarkIntervalNanos(Fetcher.Follower follower) {
     return 0;

@@ -1,5 +1,9 @@
 package io.tidemark.internal.quorum.leader;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.quorum.leader.VoterChangeHandler.ChangeDecision;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
@@ -65,7 +69,8 @@ public final class QuorumLeader {
   private final VoterLivenessTracker contact;
   private final HelloRequest hello;
   private final long slowVotersNanos;
-  private long beginAt = Long.MAX_VALUE;
+  /** When BeginQuorumEpoch is next sent to the voters that do not fetch. */
+  private long beginAt = NEVER;
 
   public QuorumLeader(int self, int epoch, VoterSet voters, QuorumSettings settings, Start from) {
     this.self = self;
@@ -86,10 +91,13 @@ public final class QuorumLeader {
     this.hello = from.hello();
     this.slowVotersNanos = from.slowVotersNanos();
     this.changes = new VoterChangeHandler(core, settings, contact, voters, votersAt);
+    // The epoch's first record, which start() writes, gets the current log end offset.
     this.appends = new QuorumAppendBuffer(epoch, writer, end + 1);
   }
 
   /**
+   * The state and the collaborators with which a newly elected leader starts.
+   *
    * @param hello contains this leader's address
    * @param slowVotersNanos how much longer the voters may be silent, because their votes were slow
    */
@@ -135,7 +143,7 @@ public final class QuorumLeader {
     return core.highWatermark() > core.epochStart();
   }
 
-  /** Handles a request to this leader. Every request gets an answer, immediately or later. */
+  /** Handles a request for the metadata log. Every request gets a response, immediately or later. */
   public void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
     if (request instanceof FetchRequest fetch) {
       fetch(token, fetch, step);
@@ -193,7 +201,7 @@ public final class QuorumLeader {
   }
 
   /**
-   * Returns whether the two logs cannot be compared, because the records before this log's start
+   * Returns whether the follower needs a snapshot. Its log then cannot be compared with the leader's, because the records before this log's start
    * are deleted together with their epochs (KIP-630).
    */
   private boolean needsSnapshot(FetchRequest request) {
@@ -253,17 +261,19 @@ public final class QuorumLeader {
             content.slice(content.position() + position, length)));
   }
 
-  private void recordContact(int replica, UUID directory, QuorumStep step) {
+  /** Records a request as a sign that its sender follows this leader, if the sender is a voter. */
+  private void recordContact(int replica, @Nullable UUID directory, QuorumStep step) {
     if (voters().contains(replica, directory)) {
       contact.fetched(replica, step.now());
     }
   }
 
-  /** Waits longer for fetches, by a time in which this member could not read any. */
+  /** Extends the wait for the voters' fetches by the duration of a process pause, during which this leader could not receive them. */
   public void paused(long nanos) {
     contact.paused(nanos);
   }
 
+  /** Treats a voter as silent until its next fetch, because its process was reported dead. */
   public void suspected(int voter) {
     contact.suspected(voter);
   }
@@ -282,30 +292,41 @@ public final class QuorumLeader {
 
   /** Changes the voters. The new set is valid immediately, before it is committed (KIP-853). */
   public void changeVoters(long token, VoterChange change, QuorumStep step) {
-    VoterSet next = changes.next(token, change, step);
-    if (next != null) {
-      long offset = appends.endOffset();
-      changes.appended(next, offset, token);
-      if (change instanceof VoterChange.Add add) {
-        // The new voter has so far fetched as an observer, which is not tracked. Record a fetch
-        // now, or it would count as silent since the start of the epoch.
-        contact.fetched(add.voter().id(), step.now());
-      }
-      step.add(new QuorumEffect.VotersAppended(offset));
-      appends.append(VotersRecord.batch(next.list()), core.highWatermark(), step);
+    ChangeDecision decision = changes.next(change, step.now());
+    if (decision instanceof VoterChangeHandler.Accepted accepted) {
+      appendVoters(token, change, accepted.voters(), step);
+    } else if (decision instanceof VoterChangeHandler.AlreadyApplied) {
+      step.add(QuorumEffect.AnswerVoterChange.success(token));
+    } else if (decision instanceof VoterChangeHandler.Rejection rejection) {
+      step.add(new QuorumEffect.AnswerVoterChange(token, rejection.error(), rejection.message()));
+    } else {
+      throw new IllegalArgumentException("unknown decision " + decision);
     }
   }
 
-  /**
-   * Completes the last voter change if it is committed.
-   *
-   * @return whether this leader was removed from the voters and has nothing left to do
-   */
-  public boolean isRemoved(QuorumStep step) {
+  private void appendVoters(long token, VoterChange change, VoterSet newVoters, QuorumStep step) {
+    long offset = appends.endOffset();
+    changes.appended(newVoters, offset, token);
+    if (change instanceof VoterChange.Add add) {
+      // The new voter has so far fetched as an observer, which is not tracked. Record a fetch
+      // now, or it would count as silent since the start of the epoch.
+      contact.fetched(add.voter().id(), step.now());
+    }
+    step.add(new QuorumEffect.VotersAppended(offset));
+    appends.append(VotersRecord.batch(newVoters.list()), core.highWatermark(), step);
+  }
+
+  /** Responds to the pending request to change the voters, if that change is now committed. */
+  public void maybeCompleteVoterChange(QuorumStep step) {
     changes.advanced(step);
+  }
+
+  /** Returns whether this leader's own removal from the voters is committed. */
+  public boolean isRemoved() {
     return changes.isCommitted() && !voters().contains(self);
   }
 
+  /** Handles a finished write: starts to write the buffered appends, and advances the high watermark. Once the start of the epoch is durable, the leader also announces itself. */
   public void persisted(LogEvent event, QuorumStep step) {
     ownDisk.persisted(event);
     if (event instanceof LeaderEpochStarted) {
@@ -345,16 +366,16 @@ public final class QuorumLeader {
 
   /** Returns for how long no majority of the voters has fetched. */
   public long majoritySilenceMs(long now) {
-    return (now - contact.majorityFetchedAt(voters())) / 1_000_000;
+    return NANOSECONDS.toMillis(now - contact.majorityFetchedAt(voters()));
   }
 
   /**
-   * When the leader must resign for lack of fetches. Slow disks extend the time, because a follower
+   * Returns when the leader must resign for lack of fetches. Slow disks extend the time, because a follower
    * does not fetch while it writes.
    */
   private long majorityLapsesAt() {
     long at = contact.majorityLapsesAt(voters());
-    return at == Long.MAX_VALUE ? at : at + store.slowDiskNanos() + slowVotersNanos;
+    return at == NEVER ? at : at + store.slowDiskNanos() + slowVotersNanos;
   }
 
   /**
@@ -370,15 +391,13 @@ public final class QuorumLeader {
     return ownDisk.lags(others.length < majority ? -1 : others[others.length - majority], now);
   }
 
-  /** Returns whether enough other voters are there to elect a leader without this one. */
+  /** Returns whether enough other voters are alive to elect a leader without this one. */
   public boolean canBeReplaced(long now) {
     return voters().without(self).stream().filter(it -> !contact.isSilent(it.id(), now)).count()
         >= voters().majority();
   }
 
-  /**
-   * Resigns. The voter with the longest log should stand first, because it is most likely to win.
-   */
+  /** Announces this leader's resignation to the other voters. It asks the voter with the longest log to stand for election first, because that voter is most likely to win. */
   public void sendEnd(ResignationCause cause, QuorumStep step) {
     List<Voter> successors =
         voters().without(self).stream()
@@ -400,6 +419,7 @@ public final class QuorumLeader {
         : FollowerProgress.UNKNOWN;
   }
 
+  /** Ends the leader role: fails the waiting requests, and tells the node that it no longer leads. */
   public void end(QuorumStep step) {
     step.replicate(out -> core.end(ErrorCode.NOT_LEADER_OR_FOLLOWER, out));
     changes.end(step);

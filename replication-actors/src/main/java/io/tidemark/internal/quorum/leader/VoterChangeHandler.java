@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Validates requests to add or remove a voter on the controller quorum's leader, and answers them
+ * Validates requests to add or remove a voter on the controller quorum's leader, and responds to them
  * once the change is committed (KIP-853). It rejects changes that would leave the quorum without a
  * live majority.
  *
@@ -31,7 +31,7 @@ final class VoterChangeHandler {
   /** Offset of the record with the current voters. */
   private long offset;
 
-  /** The request that waits until its record is committed; −1 for none. */
+  /** The token of the request that waits for that record's commit, or −1 if there is none. */
   private long token = -1;
 
   VoterChangeHandler(
@@ -47,9 +47,16 @@ final class VoterChangeHandler {
     this.offset = offset;
   }
 
-  private record Rejection(ErrorCode error, String message) {
-    private static final Rejection NONE = new Rejection(ErrorCode.NONE, "");
-  }
+  /** What the leader does about a request to change the voters. */
+  sealed interface ChangeDecision {}
+
+  /** The leader appends these voters to the log, and responds when they are committed. */
+  record Accepted(VoterSet voters) implements ChangeDecision {}
+
+  /** The request repeats a committed change, so it succeeds without a new record. */
+  record AlreadyApplied() implements ChangeDecision {}
+
+  record Rejection(ErrorCode error, String message) implements ChangeDecision {}
 
   VoterSet voters() {
     return voters;
@@ -60,46 +67,32 @@ final class VoterChangeHandler {
     return core.highWatermark() > offset;
   }
 
-  /**
-   * Returns the new voters if the change is allowed now. Otherwise answers the request and returns
-   * null.
-   */
-  VoterSet next(long requester, VoterChange change, QuorumStep step) {
-    List<Voter> next = new ArrayList<>(voters.list());
-    Rejection refusal;
+  /** Decides whether the voters can be changed now, without changing them. */
+  ChangeDecision next(VoterChange change, long now) {
+    // Until the epoch's first record is committed, an earlier leader's change may still compete
+    // with this one.
     if (core.highWatermark() <= core.epochStart() || !isCommitted()) {
-      refusal =
-          new Rejection(
+      return new Rejection(
               ErrorCode.REQUEST_TIMED_OUT,
               "the last voter change, or the leader's epoch, is not committed yet; try again");
-    } else if (change instanceof VoterChange.Add add) {
-      if (voters.contains(add.voter().id(), add.voter().directoryId())) {
-        answer(requester, Rejection.NONE, step);
-        return null;
-      }
-      next.add(add.voter());
-      refusal = checkNewcomer(add.voter(), step.now());
+    }
+    if (change instanceof VoterChange.Add add) {
+      return checkNewcomer(add.voter(), now);
     } else if (change instanceof VoterChange.Remove remove) {
-      next.removeIf(voter -> voter.id() == remove.id());
-      refusal = checkRemoval(remove.id(), next);
+      return checkRemoval(remove.id(), now);
     } else {
       throw new IllegalArgumentException("unknown change of the voters: " + change);
     }
-    if (refusal == Rejection.NONE) {
-      refusal = checkMajority(next, step.now());
-    }
-    if (refusal != Rejection.NONE) {
-      answer(requester, refusal, step);
-      return null;
-    }
-    return new VoterSet(next);
   }
 
   /**
-   * A new voter must have caught up first. Otherwise it would increase the required majority
+   * Decides whether an observer can become a voter. It must have caught up first. Otherwise it would increase the required majority
    * without contributing to it.
    */
-  private Rejection checkNewcomer(Voter newcomer, long now) {
+  private ChangeDecision checkNewcomer(Voter newcomer, long now) {
+    if (voters.contains(newcomer.id(), newcomer.directoryId())) {
+      return new AlreadyApplied();
+    }
     if (voters.contains(newcomer.id())) {
       return new Rejection(
           ErrorCode.DUPLICATE_VOTER,
@@ -112,31 +105,36 @@ final class VoterChangeHandler {
             && newcomer.directoryId().equals(progress.directoryId())
             && progress.endOffset() >= core.highWatermark()
             && progress.hasFetchedWithin(settings.fetchTimeoutNanos(), now);
-    return caughtUp
-        ? Rejection.NONE
-        : new Rejection(
+    if (!caughtUp) {
+      return new Rejection(
             ErrorCode.REQUEST_TIMED_OUT,
             "broker %s has not caught up with offset %s yet; try again"
                 .formatted(newcomer.id(), core.highWatermark()));
+    }
+    List<Voter> next = new ArrayList<>(voters.list());
+    next.add(newcomer);
+    return checkMajority(next, now);
   }
 
-  private Rejection checkRemoval(int id, List<Voter> next) {
+  private ChangeDecision checkRemoval(int id, long now) {
     if (!voters.contains(id)) {
       return new Rejection(ErrorCode.VOTER_NOT_FOUND, "broker %s is not a voter".formatted(id));
     }
-    return next.isEmpty()
-        ? new Rejection(
+    List<Voter> next = voters.without(id);
+    if (next.isEmpty()) {
+      return new Rejection(
             ErrorCode.INVALID_REQUEST,
-            "broker %s is the last voter and cannot be removed".formatted(id))
-        : Rejection.NONE;
+            "broker %s is the last voter and cannot be removed".formatted(id));
+    }
+    return checkMajority(next, now);
   }
 
   /**
-   * The new voters must commit the change themselves. Without a live majority of them, no record
+   * Accepts the new voters only if a majority of them is alive, because they must commit the change themselves. Otherwise no record
    * could be committed anymore, and no later change could repair that. etcd calls this check strict
    * reconfiguration.
    */
-  private Rejection checkMajority(List<Voter> next, long now) {
+  private ChangeDecision checkMajority(List<Voter> next, long now) {
     // Excludes the new voter, which has just fetched, and the leader itself.
     List<Voter> silent =
         next.stream()
@@ -145,7 +143,7 @@ final class VoterChangeHandler {
             .toList();
     int needed = new VoterSet(next).majority();
     if (next.size() - silent.size() >= needed) {
-      return Rejection.NONE;
+      return new Accepted(new VoterSet(next));
     }
     boolean gone = silent.stream().allMatch(voter -> liveness.isGone(voter.id(), now));
     String names =
@@ -159,32 +157,29 @@ final class VoterChangeHandler {
             .formatted(needed, next.size(), names));
   }
 
-  /** The change is in the log and is valid from now on. */
+  /** Switches to the voters that the leader appends at this offset, and remembers the request that waits for their commit. */
   void appended(VoterSet next, long at, long requester) {
     voters = next;
     offset = at;
     token = requester;
   }
 
+  /** Responds to the waiting request if its change is now committed. */
   void advanced(QuorumStep step) {
     if (token >= 0 && isCommitted()) {
-      answer(token, Rejection.NONE, step);
+      step.add(QuorumEffect.AnswerVoterChange.success(token));
       token = -1;
     }
   }
 
+  /** Tells the waiting request, if there is one, that its outcome is unknown because the leadership has ended. */
   void end(QuorumStep step) {
     if (token >= 0) {
-      answer(
-          token,
-          new Rejection(
+      step.add(new QuorumEffect.AnswerVoterChange(token,
               ErrorCode.NOT_CONTROLLER,
-              "this node lost the leadership, and it is unknown whether the voters have changed; check and try again"),
-          step);
+              "this node lost the leadership, and it is unknown whether the voters have changed; check and try again"));
     }
   }
 
-  private static void answer(long requester, Rejection refusal, QuorumStep step) {
-    step.add(new QuorumEffect.AnswerVoterChange(requester, refusal.error(), refusal.message()));
-  }
+  
 }

@@ -7,7 +7,7 @@ import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
  * controller logs the reason, so that an operator can tell a planned handover from a timeout.
  */
 public sealed interface ElectionReason {
-  /** Returns a clause that can follow "because". */
+  /** Describes the reason for a log line, as a clause that can follow "because". */
   String describe();
 
   /** The member has not reached any leader since it started. */
@@ -19,7 +19,9 @@ public sealed interface ElectionReason {
   }
 
   /**
-   * @param silenceMs for how long the leader had not answered when the member gave up on it
+   * The member's fetch timeout expired.
+   *
+   * @param silenceMs for how long the leader had not responded when the member gave up on it
    */
   record LeaderSilent(int leaderId, long silenceMs, int fetchTimeoutMs) implements ElectionReason {
     @Override

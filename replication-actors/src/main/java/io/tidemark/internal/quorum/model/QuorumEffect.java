@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
  */
 public sealed interface QuorumEffect {
 
-  /** An action for the log, for requests and for their answers: Persist, Send, Answer or Report. */
+  /** An effect of the replication code that the quorum shares with partitions: a write, a request, a response or a log line. */
   record Replicate(ReplicaEffect effect) implements QuorumEffect {}
 
   /** A message to another member. */
@@ -29,7 +29,7 @@ public sealed interface QuorumEffect {
   record AnswerVote(long token, VoteResponse response) implements QuorumEffect {}
 
   /**
-   * The log has grown. Create a snapshot and return it as {@code QuorumInput.SnapshotMade}, so that
+   * The log has grown. Create a snapshot and return it as {@code QuorumInput.SnapshotCreated}, so that
    * older records can be deleted.
    */
   record TakeSnapshot() implements QuorumEffect {}
@@ -61,9 +61,15 @@ public sealed interface QuorumEffect {
   record VotersAppended(long offset) implements QuorumEffect {}
 
   /**
+   * Responds to a request to add or remove a voter.
+   *
    * @param message why the change failed and what to do; empty on success
    */
-  record AnswerVoterChange(long token, ErrorCode error, String message) implements QuorumEffect {}
+  record AnswerVoterChange(long token, ErrorCode error, String message) implements QuorumEffect {
+    public static AnswerVoterChange success(long token) {
+      return new AnswerVoterChange(token, ErrorCode.NONE, "");
+    }
+  }
 
   record SendBegin(int to, BeginQuorumEpoch message) implements Message {}
 
@@ -74,7 +80,7 @@ public sealed interface QuorumEffect {
   record AnswerHello(long token, HelloResponse response) implements QuorumEffect {}
 
   /**
-   * This member is the leader and can be used: the first record of its epoch is committed, and so
+   * This member is the leader and can act as the controller: the first record of its epoch is committed, and so
    * are all older ones (Raft §8).
    *
    * @param firstOffset offset of the next append, after everything that was appended so far
@@ -87,14 +93,14 @@ public sealed interface QuorumEffect {
    */
   record LostLeadership(int epoch) implements QuorumEffect {}
 
-  /** The leader or its address has changed; −1 when there is no known leader. */
+  /** The leader or its address has changed. The ID is −1 if there is no known leader. */
   record LeaderKnown(int leaderId, int epoch) implements QuorumEffect {}
 
   /** All records below this offset are committed. The offset never decreases. */
   record HighWatermarkMoved(long highWatermark) implements QuorumEffect {}
 
   /**
-   * This member must stop, because continuing would discard committed records. It answers no
+   * This member must stop, because continuing would discard committed records. It responds to no
    * further requests.
    */
   record Fatal(String message) implements QuorumEffect {}

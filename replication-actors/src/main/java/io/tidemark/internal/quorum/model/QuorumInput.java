@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
@@ -27,10 +28,10 @@ public sealed interface QuorumInput {
   /** The log or its recovery has failed. It is unknown whether it contains the event in flight. */
   record LogFailed() implements QuorumInput {}
 
-  /** A request; its answer has the same token. */
+  /** A request for the metadata log, such as a fetch, has arrived. Its response carries the same token. */
   record Asked(long token, ReplicaRequest<?> request) implements QuorumInput {}
 
-  /** An answer with the ID of its request. */
+  /** The response to one of this member's replication requests has arrived. */
   record Answered(long requestId, ReplicaResponse response) implements QuorumInput {}
 
   /**
@@ -54,7 +55,7 @@ public sealed interface QuorumInput {
   record HelloAnswered(HelloResponse response) implements QuorumInput {}
 
   /**
-   * Records to append. They are dropped without an answer unless this member leads {@code epoch}.
+   * Records to append. They are dropped without a response unless this member leads {@code epoch}.
    * In that case {@link QuorumEffect.LostLeadership} was sent or will be.
    *
    * @param batches one or more v2 batches with base offset 0; must never be written to
@@ -62,7 +63,7 @@ public sealed interface QuorumInput {
   record AppendRequested(int epoch, ByteBuffer batches) implements QuorumInput {}
 
   /**
-   * A request to change the voters. The answer has the same token, and is sent after the change is
+   * A request to change the voters. The response has the same token, and is sent after the change is
    * committed.
    */
   record VoterChangeRequested(long token, VoterChange change) implements QuorumInput {}
@@ -79,7 +80,7 @@ public sealed interface QuorumInput {
   record Claimed(String address) implements QuorumInput {}
 
   /** The member with this ID has sent a message from a new address. */
-  record Moved(int id, UUID directory, String address) implements QuorumInput {}
+  record Moved(int id, @Nullable UUID directory, String address) implements QuorumInput {}
 
   /**
    * The process of the voter with this ID was reported dead. The report can be wrong, so a pre-vote

@@ -34,7 +34,7 @@ public record QuorumMember(
     voterAddresses = List.copyOf(voterAddresses);
   }
 
-  /** The addresses of the nodes that become voters when they first run. */
+  /** Returns the addresses of the nodes that the controller adds as voters when they first run. The list is empty unless the quorum is created manually. */
   public List<String> lateVoters() {
     return bootstrap == Bootstrap.MANUAL ? voterAddresses : List.of();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum.model;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.replication.ReplicaSettings;
 
 /**
@@ -10,7 +11,7 @@ import io.tidemark.internal.replication.ReplicaSettings;
  *
  * @param electionTimeoutMs a voter that knows no leader starts an election after a random time
  *     between this timeout and twice its value, in ms
- * @param fetchTimeoutMs how long a follower waits for an answer to its fetches before it considers
+ * @param fetchTimeoutMs how long a follower waits for a response to its fetches before it considers
  *     the leader dead, in ms. A leader resigns if no majority has fetched for 1.5 times this
  *     timeout, or longer if disks are slow
  * @param requestTimeoutMs how long to wait for a response, in addition to the time that a fetch may
@@ -37,37 +38,37 @@ public record QuorumSettings(
     long snapshotIntervalBytes,
     int singleNodeBootstrapDelayMs) {
 
-  private static final long NANOS_PER_MS = 1_000_000;
+  
   private static final int PENDING_MAX_BYTES = 16 << 20;
 
   public static final QuorumSettings DEFAULT =
-      new QuorumSettings(500, 1_000, 400, 250, 50, 200, 1 << 20, 4 << 20, 2_000);
+      new QuorumSettings(/* electionTimeoutMs= */ 500, /* fetchTimeoutMs= */ 1_000, /* requestTimeoutMs= */ 400, /* fetchMaxWaitMs= */ 250, /* retryBackoffMs= */ 50, /* helloIntervalMs= */ 200, /* fetchMaxBytes= */ 1 << 20, /* snapshotIntervalBytes= */ 4 << 20, /* singleNodeBootstrapDelayMs= */ 2_000);
 
   public long electionTimeoutNanos() {
-    return electionTimeoutMs * NANOS_PER_MS;
+    return MILLISECONDS.toNanos(electionTimeoutMs);
   }
 
   public long fetchTimeoutNanos() {
-    return fetchTimeoutMs * NANOS_PER_MS;
+    return MILLISECONDS.toNanos(fetchTimeoutMs);
   }
 
   public long requestTimeoutNanos() {
-    return requestTimeoutMs * NANOS_PER_MS;
+    return MILLISECONDS.toNanos(requestTimeoutMs);
   }
 
   public long retryBackoffNanos() {
-    return retryBackoffMs * NANOS_PER_MS;
+    return MILLISECONDS.toNanos(retryBackoffMs);
   }
 
   public long singleNodeBootstrapDelayNanos() {
-    return singleNodeBootstrapDelayMs * NANOS_PER_MS;
+    return MILLISECONDS.toNanos(singleNodeBootstrapDelayMs);
   }
 
   public long helloIntervalNanos() {
-    return helloIntervalMs * NANOS_PER_MS;
+    return MILLISECONDS.toNanos(helloIntervalMs);
   }
 
-  /** Uses the fetch timeout as the lag time, so that an idle fetch waits at most a third of it. */
+  /** Returns the settings for replicating the metadata log. The fetch timeout serves as the maximum lag time, so that an idle fetch waits at most a third of it. */
   public ReplicaSettings replication() {
     return new ReplicaSettings(
         fetchMaxBytes,

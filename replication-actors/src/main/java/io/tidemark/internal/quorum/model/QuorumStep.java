@@ -22,6 +22,7 @@ public final class QuorumStep {
     this.entropy = entropy;
   }
 
+  /** Returns the time of this step on the monotonic clock, in nanoseconds. */
   public long now() {
     return now;
   }
@@ -34,6 +35,7 @@ public final class QuorumStep {
     return effects;
   }
 
+  /** Runs replication code that the quorum shares with partitions, and adds its effects to this step. */
   public void replicate(Consumer<ReplicaStep> work) {
     ReplicaStep out = new ReplicaStep(now);
     work.accept(out);
@@ -44,10 +46,7 @@ public final class QuorumStep {
     add(new QuorumEffect.Replicate(new ReplicaEffect.Answer(token, response)));
   }
 
-  /**
-   * A number from 0 to {@code bound}, exclusive; each call in a step gives a different one
-   * (SplitMix64).
-   */
+  /** Returns the next pseudorandom number from 0 to {@code bound}, exclusive, derived from this step's seed with SplitMix64. */
   public long random(long bound) {
     entropy += 0x9E3779B97F4A7C15L;
     long mixed = (entropy ^ (entropy >>> 30)) * 0xBF58476D1CE4E5B9L;

@@ -1,5 +1,7 @@
 package io.tidemark.internal.quorum.model;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
@@ -9,12 +11,11 @@ import java.util.function.Consumer;
 
 /**
  * Writes a controller quorum member's election state (epoch, vote, leader and initial voters) to
- * disk, and delays dependent actions until the write is durable. This state is called a promise
- * here, because a member that announced it and then forgot it in a crash could help to elect two
+ * disk, and delays dependent actions until the write is durable. A member that announced this state and then forgot it in a crash could help to elect two
  * leaders.
  *
- * <p>Invariants: (1) An action that depends on a promise runs only when the promise is on disk
- * (Raft §5.2: persistent state before any answer). (2) A new role, such as follower or leader,
+ * <p>Invariants: (1) An action that depends on election state runs only when that state is on disk
+ * (Raft §5.2: persistent state before any response). (2) A new role, such as follower or leader,
  * begins only when no write of the previous role is in progress.
  */
 public final class VoteStore {
@@ -24,39 +25,50 @@ public final class VoteStore {
    */
   private static final int ELECTION_WRITES = 3;
 
-  private static final long SLOWEST_WRITE_NANOS = 5_000_000_000L;
+  private static final long SLOWEST_WRITE_NANOS = SECONDS.toNanos(5);
 
-  private LogWriter writer;
+  private @Nullable LogWriter writer;
   private QuorumVote vote = QuorumVote.NONE;
-  private Consumer<QuorumStep> continuation;
+  /** The action that runs when all writes have finished, or null if none is waiting. */
+  private @Nullable Consumer<QuorumStep> continuation;
 
   public void recovered(LogState log) {
     writer = new LogWriter(log);
     vote = log.vote();
   }
 
+  /** Returns whether the metadata log has been recovered at least once. */
+  public boolean isRecovered() {
+    return writer != null;
+  }
+
+  /** Returns the writer of the metadata log, which must have been recovered. */
   public LogWriter writer() {
+    if (writer == null) {
+      throw new IllegalStateException("the metadata log has not been recovered yet");
+    }
     return writer;
   }
 
   /**
-   * The time to add to a timeout that waits for other members' disks, estimated from the local
+   * Returns the time to add to a timeout that waits for other members' disks, estimated from the local
    * disk. With fixed timeouts, no election could finish while all disks are slow.
    */
   public long slowDiskNanos() {
-    return ELECTION_WRITES * Math.min(SLOWEST_WRITE_NANOS, writer.usualWriteNanos());
+    return ELECTION_WRITES * Math.min(SLOWEST_WRITE_NANOS, writer().usualWriteNanos());
   }
 
+  /** Returns the latest election state, which may still be on its way to the disk. */
   public QuorumVote vote() {
     return vote;
   }
 
-  /** Returns whether a promise is being written, so that all other inputs must wait. */
+  /** Returns whether other inputs must wait, because the log is not recovered yet or a change of role is waiting for the disk. */
   public boolean isPending() {
     return writer == null || continuation != null;
   }
 
-  /** Runs {@code then} when {@code next} is durable, or immediately if it already is. */
+  /** Writes the election state if it has changed, and runs {@code then} once it and all earlier writes are durable, which may be immediately. */
   public void keep(QuorumVote next, QuorumStep step, Consumer<QuorumStep> then) {
     if (next.equals(vote)) {
       whenWriterIdle(step, then);
@@ -73,19 +85,19 @@ public final class VoteStore {
     }
   }
 
-  /** The log has failed, so pending promises will never be durable. */
+  /** Discards the action that waits for the disk, because the log has failed or the member has stopped. */
   public void abandon() {
     continuation = null;
   }
 
   /** Writes the event, and runs {@code then} when it is durable. */
   public void record(LogEvent event, QuorumStep step, Consumer<QuorumStep> then) {
-    step.replicate(out -> writer.write(event, out));
+    step.replicate(out -> writer().write(event, out));
     whenWriterIdle(step, then);
   }
 
   private void whenWriterIdle(QuorumStep step, Consumer<QuorumStep> then) {
-    if (writer.isBusy()) {
+    if (writer().isBusy()) {
       continuation = then;
     } else {
       then.accept(step);
@@ -96,13 +108,13 @@ public final class VoteStore {
    * Handles a finished write. Returns its event for the current role to process, or null if a role
    * change was waiting for the write.
    */
-  public LogEvent persisted(LogState log, QuorumStep step) {
+  public @Nullable LogEvent persisted(LogState log, QuorumStep step) {
     LogEvent[] written = new LogEvent[1];
-    step.replicate(out -> written[0] = writer.persisted(log, out));
+    step.replicate(out -> written[0] = writer().persisted(log, out));
     if (continuation == null) {
       return written[0];
     }
-    if (!writer.isBusy()) {
+    if (!writer().isBusy()) {
       Consumer<QuorumStep> then = continuation;
       continuation = null;
       then.accept(step);

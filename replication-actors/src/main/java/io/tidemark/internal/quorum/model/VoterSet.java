@@ -1,5 +1,6 @@
 package io.tidemark.internal.quorum.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.Voter;
 import java.util.List;
 import java.util.UUID;
@@ -12,7 +13,7 @@ import java.util.UUID;
 public record VoterSet(List<Voter> list) {
   public static final VoterSet UNKNOWN = new VoterSet(List.of());
 
-  public boolean contains(int id, UUID directoryId) {
+  public boolean contains(int id, @Nullable UUID directoryId) {
     return list.stream()
         .anyMatch(voter -> voter.id() == id && voter.directoryId().equals(directoryId));
   }
