@@ -23,23 +23,23 @@ public sealed interface BrokerEffect {
   /** Sends a request to the leader of the quorum. */
   record AskController(long requestId, ControllerRequest request) implements BrokerEffect {}
 
-  /** Answers a {@code BrokerInput.Requested}. */
+  /** Responds to the {@code BrokerInput.ForwardRequested} that has this token. */
   record Answer(long token, ControllerResponse response) implements BrokerEffect {}
 
   /** Gives a replica its metadata, and starts the replica if necessary. */
   record TakeView(PartitionView view) implements BrokerEffect {}
 
-  /** Stops a replica for ever. Repeated until {@code ReplicaNotice.ReplicaRemoved} confirms it. */
+  /** Stops a replica that is no longer assigned to this broker. This effect is repeated until {@code ReplicaNotice.ReplicaRemoved} confirms it. */
   record Remove(PartitionId partition) implements BrokerEffect {}
 
   /**
-   * Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}.
+   * Deletes a removed replica's log. This effect is repeated until {@code BrokerInput.ReplicaErased} confirms it.
    *
    * @param keepsFiles whether the files move to the folder {@code kept}, for an operator to inspect
    */
   record EraseLog(PartitionId partition, boolean keepsFiles) implements LogFileEffect {}
 
-  /** Stops a replica normally. */
+  /** Stops a replica gracefully, and keeps its log. */
   record Stop(PartitionId partition) implements BrokerEffect {}
 
   /**
@@ -63,7 +63,7 @@ public sealed interface BrokerEffect {
   record FetchRange(PartitionId partition, RegisteredBroker from, MissingRange range)
       implements LogFileEffect {}
 
-  /** Answers a {@code BrokerInput.RangeRequested} with the intact batches on this disk. */
+  /** Responds to a {@code BrokerInput.RangeRequested} with the intact batches on this disk. */
   record SupplyRange(PartitionId partition, RegisteredBroker to, MissingRange range, int maxBytes)
       implements LogFileEffect {}
 
@@ -80,7 +80,7 @@ public sealed interface BrokerEffect {
   record Left() implements BrokerEffect {}
 
   /**
-   * This broker can never join: its directory is another cluster's, or its version does not fit.
+   * This broker can never join: its directory is another cluster's, or its version is incompatible.
    */
   record RegistrationRejected(ErrorCode error, String reason) implements BrokerEffect {}
 
@@ -91,12 +91,20 @@ public sealed interface BrokerEffect {
    */
   record Report(boolean error, String message, boolean inHistory) implements BrokerEffect {
     public Report(boolean error, String message) {
-      this(error, message, true);
+      this(error, message, /* inHistory= */ true);
     }
 
-    /** A message about a change that the cluster's events already show in more detail. */
+    public static Report error(String message) {
+      return new Report(/* isError= */ true, message);
+    }
+
+    public static Report info(String message) {
+      return new Report(/* isError= */ false, message);
+    }
+
+    /** Creates a log line that is left out of the cluster's recent events, because those already show the change in more detail. */
     static Report logOnly(String message) {
-      return new Report(false, message, false);
+      return new Report(/* isError= */ false, message, /* inHistory= */ false);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -22,12 +23,12 @@ public sealed interface BrokerInput {
   /**
    * The leader of the quorum has changed.
    *
-   * @param leader −1 when unknown
+   * @param leader the leader's broker ID, or −1 if it is unknown
    * @param reachable whether requests can be sent to it
    */
   record ControllerMoved(int leader, boolean reachable) implements BrokerInput {}
 
-  /** The answer to a {@link BrokerEffect.AskController}. */
+  /** The response to a {@link BrokerEffect.AskController}. */
   record ControllerAnswered(long requestId, ControllerResponse response) implements BrokerInput {}
 
   /**
@@ -37,8 +38,8 @@ public sealed interface BrokerInput {
    */
   record Requested(long token, ControllerRequest request) implements BrokerInput {}
 
-  /** A client has asked for a topic; {@code BrokerCore.describe} returns the answer. */
-  record TopicRequested(String topic) implements BrokerInput {}
+  /** A client needs this topic, which the broker creates if it is a missing internal topic. The topic is null if the client has asked only for the brokers. */
+  record TopicRequested(@Nullable String topic) implements BrokerInput {}
 
   /** The result of a {@link BrokerEffect.RepairLog}. */
   record RepairProgressed(PartitionId partition, RepairProgress progress) implements BrokerInput {}
@@ -48,7 +49,7 @@ public sealed interface BrokerInput {
       implements BrokerInput {}
 
   /**
-   * The answer to a {@link BrokerEffect.FetchRange}.
+   * The response to a {@link BrokerEffect.FetchRange}.
    *
    * @param from the first offset of the requested range
    * @param cleaned whether that broker's compaction may have removed the first batch
@@ -64,7 +65,7 @@ public sealed interface BrokerInput {
    * The state of the disk; expected before each {@link TimePassed}.
    *
    * @param busyNanos how long the oldest unfinished write or flush has lasted; 0 without one
-   * @param full whether the node rejects records
+   * @param full whether so little space is free that the node rejects new records
    */
   record DiskChecked(long busyNanos, boolean full, long freeBytes) implements BrokerInput {}
 
@@ -74,13 +75,13 @@ public sealed interface BrokerInput {
   /** The replica's log is deleted. */
   record ReplicaErased(PartitionId partition) implements BrokerInput {}
 
-  /** Another broker's process was seen to end. */
+  /** Another broker's process has been observed to exit. */
   record PeerDied(int brokerId, UUID incarnation) implements BrokerInput {}
 
-  /** This node is about to stop: hand over the leaderships. */
+  /** The node is about to shut down, so the broker must hand over its leaderships. */
   record LeaveRequested() implements BrokerInput {}
 
-  /** The periodic timer has fired. {@code BrokerCore.nanosToTick} gives the interval. */
+  /** The periodic timer has fired. {@code BrokerCore.nanosUntilNextTick} gives the interval. */
   record TimePassed() implements BrokerInput {}
 
   /**

@@ -1,5 +1,7 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedClock;
 import io.tidemark.internal.protocol.PartitionId;
@@ -28,18 +30,18 @@ import java.util.UUID;
  * response grants no time-limited right that could have expired in transit.
  */
 final class BrokerLifecycle {
-  static final long HEARTBEAT_NANOS = 400_000_000;
+  static final long HEARTBEAT_NANOS = MILLISECONDS.toNanos(400);
 
   /**
-   * The most partitions with loaded standbys that a heartbeat lists, so that it fits into any
+   * The maximum number of partitions with loaded standbys that a heartbeat lists, so that it fits into any
    * frame.
    */
   private static final int MAX_LOADED = 2_000;
 
   private static final int MAX_CALLING = 500;
 
-  private static final long ANSWER_NANOS = 1_000_000_000;
-  private static final long RETRY_NANOS = 100_000_000;
+  private static final long ANSWER_NANOS = SECONDS.toNanos(1);
+  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
 
   enum Phase {
     REGISTERING,
@@ -68,10 +70,10 @@ final class BrokerLifecycle {
     this.request = new RetryState(ids);
   }
 
-  /** A request with the ID that its answer must have. */
+  /** A request with the ID that its response must have. */
   record Ask(long requestId, ControllerRequest request) {}
 
-  /** The request to send now, if any. */
+  /** Returns the registration or heartbeat that is due now, if any, and starts its timeout. */
   Optional<Ask> due(long metadataOffset, long now) {
     if (phase == Phase.GONE || !request.isDue(now)) {
       return Optional.empty();
@@ -79,28 +81,25 @@ final class BrokerLifecycle {
     if (!request.isOpen()) {
       clock.asked(now);
     }
-    return Optional.of(
-        new Ask(
-            request.send(now + ANSWER_NANOS),
-            phase == Phase.REGISTERING
-                ? registration.at(metadataOffset)
-                : new Heartbeat(
-                    registration.brokerId(),
-                    brokerEpoch,
-                    metadataOffset,
-                    phase == Phase.LEAVING,
-                    loaded,
-                    clock.reading(now),
-                    calling)));
+    long attemptId = request.send(now + ANSWER_NANOS);
+    if (phase == Phase.REGISTERING) {
+      return Optional.of(new Ask(attemptId, registration.at(metadataOffset)));
+    }
+    Heartbeat heartbeat =
+        new Heartbeat(registration.brokerId(), brokerEpoch, metadataOffset, phase == Phase.LEAVING, loaded, clock.reading(now), calling);
+    return Optional.of(new Ask(attemptId, heartbeat));
   }
 
+  /** Sets the partitions that the next heartbeats list: those whose standbys are ready to lead, and those that may be running external calls. */
   void setLoaded(Collection<PartitionId> standbys, Collection<PartitionId> withCalls) {
     calling = withCalls.stream().limit(MAX_CALLING).toList();
     loaded = standbys.stream().limit(MAX_LOADED).toList();
   }
 
   /**
-   * @param freshIncarnation used when the controller no longer knows the current incarnation
+   * Handles the response to a registration or heartbeat, and schedules the next request.
+   *
+   * @param freshIncarnation the ID with which to register again if the controller no longer accepts the current registration
    */
   void answered(long answeredId, ControllerResponse response, UUID freshIncarnation, long now) {
     if (!awaits(answeredId)) {
@@ -114,9 +113,12 @@ final class BrokerLifecycle {
     } else if (response instanceof HeartbeatAnswered heartbeat
         && heartbeat.error() == ErrorCode.NONE) {
       clock.answered(heartbeat.time(), now);
-      phase = phase == Phase.LEAVING && heartbeat.mayShutdown() ? Phase.GONE : phase;
-      request.end(
-          now + (phase == Phase.LEAVING || heartbeat.fenced() ? RETRY_NANOS : HEARTBEAT_NANOS));
+      if (phase == Phase.LEAVING && heartbeat.mayShutdown()) {
+        phase = Phase.GONE;
+      }
+      // Each step towards unfencing or shutting down needs a heartbeat, so send them faster then.
+      boolean isInTransition = phase == Phase.LEAVING || heartbeat.fenced();
+      request.end(now + (isInTransition ? RETRY_NANOS : HEARTBEAT_NANOS));
     } else if (response.error() == ErrorCode.STALE_BROKER_EPOCH
         || response.error() == ErrorCode.BROKER_ID_NOT_REGISTERED) {
       if (phase == Phase.REGISTERING) {
@@ -124,7 +126,7 @@ final class BrokerLifecycle {
       } else {
         // Report no lost logs this time. The first registration reported them, and they may have
         // been restored since.
-        register(freshIncarnation, true, List.of(), now);
+        register(freshIncarnation, /* clean= */ true, List.of(), now);
       }
     }
   }
@@ -164,7 +166,7 @@ final class BrokerLifecycle {
     request.end(now);
   }
 
-  /** Starts a controlled shutdown. */
+  /** Starts a controlled shutdown. A broker that is not registered has nothing to hand over, and finishes at once. */
   void leave(long now) {
     leaveRequested = true;
     if (phase == Phase.ALIVE) {
@@ -176,7 +178,7 @@ final class BrokerLifecycle {
     }
   }
 
-  /** Repeats the request, because the controller has changed and may never answer the old one. */
+  /** Makes the outstanding request due again, because the controller has changed and the old controller may never respond. */
   void askAgain(long now) {
     if (request.isOpen()) {
       request.retryAt(now);
@@ -199,7 +201,7 @@ final class BrokerLifecycle {
     return registration.incarnation();
   }
 
-  /** The epoch of this broker's registration; −1 while it is not registered. */
+  /** Returns the epoch of this broker's registration, or −1 while it is not registered. */
   long brokerEpoch() {
     return brokerEpoch;
   }

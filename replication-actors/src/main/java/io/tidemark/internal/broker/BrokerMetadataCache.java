@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -15,7 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Answers clients' requests for topics, partition leaders and broker addresses from this broker's
+ * Responds to clients' requests for topics, partition leaders and broker addresses from this broker's
  * copy of the cluster metadata. After a restart, that copy may be stale, so clients get
  * BROKER_NOT_AVAILABLE until it contains this process's own registration.
  */
@@ -35,27 +36,28 @@ final class BrokerMetadataCache {
     isCurrent |= me != null && me.incarnation().equals(incarnation);
   }
 
-  /**
-   * @param leader −1 when unknown
-   */
   void controllerMoved(int leader) {
     controller = leader;
   }
 
-  /** The active controller's node ID; −1 when unknown. */
+  /** Returns the active controller's broker ID, or −1 if it is unknown. */
   int controller() {
     return controller;
   }
 
+  /** Returns whether the metadata has caught up with this process's registration. */
   boolean isCurrent() {
     return isCurrent;
   }
 
+  /** Returns whether the topic does not exist, or the metadata is too old to tell. */
   boolean lacks(String topic) {
     return !isCurrent || !image.topicsByName().containsKey(topic);
   }
 
   /**
+   * Returns the next page of topics, in the order of their names.
+   *
    * @param after the last name that the client already has
    */
   TopicsListed topics(String after) {
@@ -74,11 +76,8 @@ final class BrokerMetadataCache {
     return new TopicsListed(ErrorCode.NONE, topics);
   }
 
-  /**
-   * Returns BROKER_NOT_AVAILABLE until this broker has joined the cluster, so that the client asks
-   * another one.
-   */
-  TopicDescribed describe(String name) {
+  /** Describes the brokers and, unless the name is null, a topic's partitions. Until this broker has joined the cluster, the result is BROKER_NOT_AVAILABLE, so that the client asks another broker. */
+  TopicDescribed describe(@Nullable String name) {
     if (!isCurrent) {
       return TopicDescribed.notReady(name);
     }
@@ -88,7 +87,7 @@ final class BrokerMetadataCache {
     TopicImage topic = name == null ? null : image.topicsByName().get(name);
     List<PartitionState> partitions = new ArrayList<>();
     if (topic != null) {
-      image.partitionsOf(name).forEach(id -> partitions.add(image.partition(id)));
+      image.partitionsOf(name).forEach(id -> partitions.add(image.requirePartition(id)));
     }
     Map<Integer, String> brokers = new HashMap<>();
     image.brokers().values().forEach(broker -> brokers.put(broker.id(), broker.address()));

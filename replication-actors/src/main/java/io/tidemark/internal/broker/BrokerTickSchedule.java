@@ -1,5 +1,7 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
 import java.util.List;
@@ -10,12 +12,13 @@ import java.util.List;
  * fires only for each heartbeat and once in between.
  */
 final class BrokerTickSchedule {
-  static final long BUSY_NANOS = 50_000_000;
+  static final long BUSY_NANOS = MILLISECONDS.toNanos(50);
   private static final long IDLE_NANOS = BrokerLifecycle.HEARTBEAT_NANOS / 2;
-  private static final long IDLE_AFTER_NANOS = 3_000_000_000L;
+  private static final long IDLE_AFTER_NANOS = SECONDS.toNanos(3);
 
   private long busyUntil;
 
+  /** Switches to the short interval if the input or its effects show any activity other than heartbeats. */
   void ran(BrokerInput input, List<BrokerEffect> effects, long now) {
     if (!isRoutine(input)) {
       busy(now);

@@ -1,5 +1,7 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -19,16 +21,16 @@ import java.util.List;
  * seconds, the sender gets the last error, or a timeout if the outcome is unknown.
  */
 final class ControllerRequestForwarder {
-  /** Marks a request whose answer is not needed. */
+  /** The token of a request whose response nobody needs. */
   static final long NO_TOKEN = -1;
 
-  /** Marks the batch of {@link IsrProposalBatcher}. */
+  /** The token of the batch of ISR changes from {@link IsrProposalBatcher}. */
   private static final long PROPOSALS = -2;
 
   private static final int MAX_PENDING = 10_000;
-  private static final long TIMEOUT_NANOS = 30_000_000_000L;
-  private static final long RETRY_NANOS = 100_000_000;
-  private static final long ANSWER_NANOS = 2_000_000_000;
+  private static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
+  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
+  private static final long ANSWER_NANOS = SECONDS.toNanos(2);
 
   private static final ControllerResponse UNANSWERED =
       new ControllerResponse.Failed(
@@ -61,6 +63,7 @@ final class ControllerRequestForwarder {
     this.pending = new InFlightRequests<>(ids, MAX_PENDING + 1);
   }
 
+  /** Sends a request to the controller, or rejects it if too many are pending. ISR changes are sent in batches. The response is returned as an effect with the same token. */
   void ask(long token, ControllerRequest request, long now, List<BrokerEffect> out) {
     if (request instanceof ControllerRequest.AlterPartition proposal) {
       proposals.add(token, proposal, out);
@@ -95,6 +98,7 @@ final class ControllerRequestForwarder {
     }
   }
 
+  /** Passes the controller's response to the request's sender, or schedules a retry after a retriable error. */
   void answered(long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
     Entry<Pending> call = pending.get(requestId);
     if (call == null) {
@@ -114,7 +118,8 @@ final class ControllerRequestForwarder {
       call.value().last = error == ErrorCode.NOT_CONTROLLER ? UNANSWERED : response;
       return;
     }
-    answer(pending.remove(requestId).value(), response, out);
+    pending.remove(requestId);
+    answer(call.value(), response, out);
     sendProposals(now, out);
   }
 
@@ -134,6 +139,7 @@ final class ControllerRequestForwarder {
     }
   }
 
+  /** Resends the requests that are due for a retry, and fails those that have timed out. */
   void timePassed(long now, List<BrokerEffect> out) {
     pending.timePassed(now, call -> send(call, now, out), it -> answer(it, it.last, out));
     sendProposals(now, out);

@@ -1,5 +1,7 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -31,10 +33,10 @@ import java.util.function.Predicate;
  * whose records the new log already has are deleted earlier.
  */
 final class DamagedLogRepairer {
-  /** Interval for retries, because the replica may have to stop first, and the disk may fail. */
-  static final long AGAIN_NANOS = 1_000_000_000;
+  /** The interval at which file operations are repeated, because the replica may have to stop first, and the disk may fail. */
+  static final long AGAIN_NANOS = SECONDS.toNanos(1);
 
-  /** Bounds memory and disk space when a disk damages many logs. */
+  /** The maximum number of concurrent repairs, which bounds memory and disk space when a disk damages many logs. */
   static final int MAX_RUNNING_REPAIRS = 4;
 
   /**
@@ -85,18 +87,19 @@ final class DamagedLogRepairer {
     this.quarantined = new HashSet<>(quarantined);
   }
 
-  /** Returns whether the damage was unknown before. */
+  /** Records that a log is damaged, and returns whether that was not known before. */
   boolean found(PartitionId partition) {
     return damaged.putIfAbsent(partition, new Repair(new LogRepairAttempts(self, partition)))
         == null;
   }
 
-  /** The replica has stopped because of damage. */
+  /** Records that a replica has stopped because its log is damaged. */
   void failed(PartitionId partition) {
-    found(partition);
-    Repair repair = damaged.get(partition);
+    Repair repair =
+        damaged.computeIfAbsent(partition, id -> new Repair(new LogRepairAttempts(self, id)));
     repair.stopped = true;
     repair.tolerated = false;
+    // If a repaired log still cannot be recovered, repairing it again would loop forever.
     repair.replaceable |= awaitingRecovery.contains(partition);
   }
 
@@ -129,6 +132,7 @@ final class DamagedLogRepairer {
     return is(partition, it -> !it.tolerated);
   }
 
+  /** Returns whether the log cannot be repaired in place, and must be replaced as a whole. */
   boolean isReplaceable(PartitionId partition) {
     return is(partition, it -> it.replaceable);
   }
@@ -138,14 +142,14 @@ final class DamagedLogRepairer {
     return is(partition, it -> it.begun);
   }
 
-  /** Returns whether the replica must not start now. */
+  /** Returns whether the replica must not start now, because its log's files are being repaired or moved. */
   boolean holdsBack(PartitionId partition) {
     return is(
         partition,
         repair ->
             repair.begun
                 || repair.attempts.stopsReplica()
-                || repair.stopped && repair.attempts.isRunning());
+                || (repair.stopped && repair.attempts.isRunning()));
   }
 
   /** Returns whether the replica must stop, so that its log can be repaired. */
@@ -196,21 +200,29 @@ final class DamagedLogRepairer {
         }
       } else if (!repair.begun && runningRepairs < MAX_RUNNING_REPAIRS && hasReplica(state, self)) {
         repair.attempts.startIfDue(now, out);
-        runningRepairs += repair.attempts.isRunning() ? 1 : 0;
+        if (repair.attempts.isRunning()) {
+          runningRepairs++;
+        }
       }
     }
+    disposeOfQuarantinedLogs(image, out);
+    return beginning;
+  }
+
+  /** Deletes the quarantined logs that are no longer needed, unless they may hold lost records. */
+  private void disposeOfQuarantinedLogs(MetadataImage image, List<BrokerEffect> out) {
     for (PartitionId partition : List.copyOf(quarantined)) {
       PartitionState state = image.partition(partition);
+      boolean isReassigned = state != null && !hasReplica(state, self);
       boolean isWhole = state != null && state.isr().contains(self) && !isDamaged(partition);
       if (state != null && hasReplica(state, self) && mayBeElectedUncleanly(state)) {
         keep(partition, image, out);
       } else if (isWhole
-          || state != null && !hasReplica(state, self)
+          || isReassigned
           || image.isDeleted(partition)) {
         deleteQuarantined(partition, out);
       }
     }
-    return beginning;
   }
 
   /**
@@ -218,7 +230,7 @@ final class DamagedLogRepairer {
    * in-sync replica also counts, because this broker may have missed the election's recovery phase.
    */
   private boolean mayBeElectedUncleanly(PartitionState state) {
-    return state.recovering() || state.leader() == self && state.isr().size() == 1;
+    return state.recovering() || (state.leader() == self && state.isr().size() == 1);
   }
 
   /**
@@ -230,14 +242,14 @@ final class DamagedLogRepairer {
     out.add(new BrokerEffect.KeepQuarantined(partition));
     String message =
         "The old log of %s on broker %s may have records that an unclean election has lost. The broker moves it to the folder 'kept' in its storage directory, and never deletes it";
-    out.add(new BrokerEffect.Report(true, message.formatted(image.nameOf(partition), self)));
+    out.add(BrokerEffect.Report.error( message.formatted(image.nameOf(partition), self)));
   }
 
-  private static boolean hasReplica(PartitionState state, int broker) {
+  static boolean hasReplica(@Nullable PartitionState state, int broker) {
     return state != null && state.replicas().contains(broker);
   }
 
-  /** Returns whether an attempt has ended. */
+  /** Handles the result of a repair step, and returns whether it has ended the attempt. If so, this decides whether the log is repaired, is tried again later, or must be replaced. */
   boolean onProgress(
       BrokerInput.RepairProgressed step, MetadataImage image, long now, List<BrokerEffect> out) {
     PartitionId partition = step.partition();
@@ -263,7 +275,7 @@ final class DamagedLogRepairer {
       // committed, so waiting for them could take forever.
       repair.replaceable =
           repair.attempts.leaderCleanedSkipped()
-              || repair.stopped && repair.attempts.leaderLacksSkipped();
+              || (repair.stopped && repair.attempts.leaderLacksSkipped());
       repair.tolerated = !repair.stopped && !repair.replaceable;
       result =
           repair.replaceable
@@ -284,6 +296,7 @@ final class DamagedLogRepairer {
     return true;
   }
 
+  /** Passes another broker's response with lost batches to the repair that has requested them. */
   void fetched(
       BrokerInput.RangeFetched answer, MetadataImage image, long now, List<BrokerEffect> out) {
     Repair repair = damaged.get(answer.partition());
@@ -327,7 +340,7 @@ final class DamagedLogRepairer {
     quarantined.add(partition);
   }
 
-  /** The replica is being deleted, so no further step may touch its log. */
+  /** Cancels the repair of a replica that is being removed, and deletes its quarantined log. */
   void removed(PartitionId partition, List<BrokerEffect> out) {
     damaged.remove(partition);
     awaitingRecovery.remove(partition);

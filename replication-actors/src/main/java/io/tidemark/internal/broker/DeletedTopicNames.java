@@ -30,7 +30,7 @@ final class DeletedTopicNames {
     }
   }
 
-  /** Like {@link MetadataImage#nameOf}, but also for the partitions of deleted topics. */
+  /** Returns a partition's name like {@link MetadataImage#nameOf}, even if its topic has been deleted. */
   String nameOf(PartitionId partition, MetadataImage image) {
     String deleted = names.get(partition.topicId());
     return deleted == null ? image.nameOf(partition) : partition.describe(deleted);

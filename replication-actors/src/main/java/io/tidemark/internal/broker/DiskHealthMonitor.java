@@ -1,5 +1,9 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.controller.partition.OfflineReplicas;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -19,16 +23,13 @@ import java.util.Optional;
  * keeps leading the partitions whose ISR would fall below {@code min.insync.replicas} without it.
  */
 final class DiskHealthMonitor {
-  /** Failed logs are retried when this many bytes have been freed on a full disk. */
+  /** How many bytes must be freed on a full disk before the failed logs are retried. */
   private static final long NEW_SPACE_BYTES = 1 << 20;
 
-  /**
-   * After a write or flush that lasts this long, leaders' reports of a slow disk are believed for
-   * {@link #SUSPECT_NANOS}.
-   */
-  private static final long SLOW_STEP_NANOS = 100_000_000;
+  /** The duration from which a write or flush counts as slow. After such an operation, leaders' reports of a slow disk are believed for {@link #SUSPECT_NANOS}. */
+  private static final long SLOW_STEP_NANOS = MILLISECONDS.toNanos(100);
 
-  private static final long SUSPECT_NANOS = 1_000_000_000;
+  private static final long SUSPECT_NANOS = SECONDS.toNanos(1);
 
   private enum State {
     HEALTHY,
@@ -44,11 +45,11 @@ final class DiskHealthMonitor {
   private long suspectUntil = Long.MIN_VALUE;
   private long slowUntil = Long.MIN_VALUE;
 
-  /** The least free space since the last retry; the maximum while the disk is not full. */
+  /** The minimum free space since the failed logs were last retried, or {@link Long#MAX_VALUE} while the disk is not full. */
   private long leastFreeBytes = Long.MAX_VALUE;
 
   /** The last metadata in which no leadership could be moved, so that it is not searched again. */
-  private MetadataImage settled;
+  private @Nullable MetadataImage settled;
 
   DiskHealthMonitor(int self, long limitNanos) {
     this.self = self;
@@ -66,7 +67,7 @@ final class DiskHealthMonitor {
     }
   }
 
-  /** Returns whether the disk's state has changed. */
+  /** Classifies the disk as healthy, full, slow or hanging, and returns whether that has changed. A change is also logged. */
   boolean checked(BrokerInput.DiskChecked disk, long now, List<BrokerEffect> out) {
     // Require two checks in a row. If the previous one saw no slow write, the whole process was
     // paused, and the disk is not to blame.
@@ -91,7 +92,7 @@ final class DiskHealthMonitor {
   }
 
   private String describe() {
-    long limitMs = limitNanos / 1_000_000;
+    long limitMs = NANOSECONDS.toMillis(limitNanos);
     String limit = limitMs + " ms (tidemark.replication.flush-time-max)";
     String handsOver = "The broker hands over its leaderships";
     String keepsMin = handsOver + " where enough other replicas are in sync";
@@ -132,7 +133,7 @@ final class DiskHealthMonitor {
     return busyNanos >= limitNanos / 5 * 4 || state == State.SLOW;
   }
 
-  /** The request that hands over leaderships, if there are any that can move. */
+  /** Returns a request that the controller move this broker's leaderships, if the disk is degraded and at least one leadership can move. */
   Optional<StepAside> handOver(MetadataImage image, long brokerEpoch) {
     if (state == State.HEALTHY || image == settled) {
       return Optional.empty();
@@ -147,9 +148,9 @@ final class DiskHealthMonitor {
     return Optional.empty();
   }
 
-  /** Returns whether an offline replica whose log works may go online. */
+  /** Returns whether an offline replica whose log works may go online. On a slow or full disk, it may do so only if its ISR is below the minimum. */
   boolean mayReturn(MetadataImage image, PartitionId partition) {
-    PartitionState now = image.partition(partition);
+    PartitionState now = image.requirePartition(partition);
     boolean isNeeded = now.isr().size() < OfflineReplicas.minInsync(image, partition);
     return state == State.HEALTHY || (state != State.HANGING && isNeeded);
   }

@@ -1,5 +1,9 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.controller.partition.OfflineReplicas;
 import io.tidemark.internal.metadata.MatchingPartitions;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -30,16 +34,17 @@ import java.util.stream.Stream;
  * offsets.
  */
 final class LogFailureTracker {
-  /** Pause before the first restart; it doubles with each further failure, up to one minute. */
-  static final long FIRST_RETRY_NANOS = 1_000_000_000;
+  /** The delay before the first restart. It doubles with each further failure, up to one minute. */
+  static final long FIRST_RETRY_NANOS = SECONDS.toNanos(1);
 
-  static final long LAST_RETRY_NANOS = 60_000_000_000L;
+  static final long LAST_RETRY_NANOS = MINUTES.toNanos(1);
 
   private static final class Log {
-    private String failure;
+    private @Nullable String failure;
+    /** The highest leader epoch in which the log failed while this replica led, or −1. */
     private int ledEpoch = -1;
     private final Backoff delay = new Backoff(FIRST_RETRY_NANOS, LAST_RETRY_NANOS);
-    private long retryAt = Long.MAX_VALUE;
+    private long retryAt = NEVER;
     private long worksSince;
   }
 
@@ -58,7 +63,7 @@ final class LogFailureTracker {
    * The last metadata that needed no report, so that it is not checked again; null after a local
    * change.
    */
-  private MetadataImage reported;
+  private @Nullable MetadataImage reported;
 
   LogFailureTracker(int self) {
     this.self = self;
@@ -71,7 +76,7 @@ final class LogFailureTracker {
     boolean wasOffline = log.failure != null;
     failed.remove(partition);
     log.failure = null;
-    log.retryAt = Long.MAX_VALUE;
+    log.retryAt = NEVER;
     log.worksSince = now;
     reported = null;
     return wasOffline;
@@ -86,6 +91,7 @@ final class LogFailureTracker {
   boolean failed(PartitionId partition, int ledEpoch, String failure, long now) {
     Log log = logs.computeIfAbsent(partition, id -> new Log());
     boolean isNews = log.failure == null;
+    // Keep the backoff of a log that fails again soon after each recovery.
     if (isNews && now - log.worksSince > LAST_RETRY_NANOS) {
       log.delay.reset();
     }
@@ -114,19 +120,19 @@ final class LogFailureTracker {
     failed.remove(partition);
   }
 
-  /** Why the replica is offline; null when it is online. */
-  String failureOf(PartitionId partition) {
+  /** Returns why the replica's log has failed, or null if it has not failed since its last recovery. */
+  @Nullable String failureOf(PartitionId partition) {
     Log log = logs.get(partition);
     return log == null ? null : log.failure;
   }
 
-  /** The replicas to restart now. */
+  /** Returns the failed replicas whose backoff has expired. Each is returned once per failure. */
   List<PartitionId> dueForRestart(long now) {
     List<PartitionId> due = new ArrayList<>();
     failed.forEach(
         (partition, log) -> {
           if (now >= log.retryAt) {
-            log.retryAt = Long.MAX_VALUE;
+            log.retryAt = NEVER;
             due.add(partition);
           }
         });
@@ -141,20 +147,22 @@ final class LogFailureTracker {
     Log log = logs.get(view.partition());
     boolean leadsAgain =
         log != null && view.state().leader() == self && view.state().leaderEpoch() <= log.ledEpoch;
-    return log == null || (log.retryAt == Long.MAX_VALUE && !leadsAgain);
+    return log == null || (log.retryAt == NEVER && !leadsAgain);
   }
 
-  /** Ends the pauses of all failed logs, because the disk has space again. */
+  /** Ends the backoff of all failed logs, because the disk has space again. */
   void retryAll(long now) {
     for (Log log : logs.values()) {
       log.delay.reset();
-      log.retryAt = log.retryAt == Long.MAX_VALUE ? log.retryAt : now;
+      if (log.retryAt != NEVER) {
+        log.retryAt = now;
+      }
     }
   }
 
   /** Allows the replica to start immediately. */
   void startNow(PartitionId partition) {
-    logs.computeIfAbsent(partition, id -> new Log()).retryAt = Long.MAX_VALUE;
+    logs.computeIfAbsent(partition, id -> new Log()).retryAt = NEVER;
   }
 
   /**
@@ -172,7 +180,7 @@ final class LogFailureTracker {
     List<PartitionId> online = new ArrayList<>();
     for (PartitionId partition : suspects(image, repairs)) {
       Log log = logs.get(partition);
-      PartitionState state = image.partition(partition);
+      PartitionState state = image.requirePartition(partition);
       boolean isOffline = state.offline().contains(self);
       boolean isAbandoned = repairs.isAbandoned(partition, image);
       if (repairs.isDamaged(partition) && DamagedLogRepairer.isFilled(partition, image)) {
@@ -206,14 +214,14 @@ final class LogFailureTracker {
   }
 
   /**
-   * The replicas whose status may need reporting: those that have failed, are damaged, or are
+   * Returns the replicas whose status may need reporting: those that have failed, are damaged, or are
    * offline in the metadata.
    */
   private List<PartitionId> suspects(MetadataImage image, DamagedLogRepairer repairs) {
     return Stream.of(failed.keySet(), repairs.damaged(), reportedOffline.all())
         .flatMap(Set::stream)
         .distinct()
-        .filter(it -> image.partition(it) != null && image.partition(it).replicas().contains(self))
+        .filter(it -> DamagedLogRepairer.hasReplica(image.partition(it), self))
         .toList();
   }
 
@@ -223,7 +231,7 @@ final class LogFailureTracker {
    * consumers cannot read past the damage.
    */
   private boolean mayLeave(MetadataImage image, PartitionId partition) {
-    PartitionState state = image.partition(partition);
+    PartitionState state = image.requirePartition(partition);
     return state.leader() == self
         || state.isr().size() > OfflineReplicas.minInsync(image, partition);
   }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
@@ -25,12 +28,12 @@ final class LogRepairAttempts {
    * The base timeout for another broker's response. The current backoff is added, so that a broker
    * with a slow disk eventually gets enough time.
    */
-  static final long ANSWER_NANOS = 3_000_000_000L;
+  static final long ANSWER_NANOS = SECONDS.toNanos(3);
 
-  /** The pause between attempts doubles from the first value to the last. */
-  static final long FIRST_PAUSE_NANOS = 1_000_000_000;
+  /** The initial delay between attempts, which doubles up to {@link #LAST_PAUSE_NANOS}. */
+  static final long FIRST_PAUSE_NANOS = SECONDS.toNanos(1);
 
-  static final long LAST_PAUSE_NANOS = 60_000_000_000L;
+  static final long LAST_PAUSE_NANOS = MINUTES.toNanos(1);
 
   /**
    * The minimum pause after an attempt, as a multiple of its disk time, because each attempt reads
@@ -53,12 +56,14 @@ final class LogRepairAttempts {
   private final int self;
   private final PartitionId partition;
   private Phase phase = Phase.PAUSED;
+  /** When the next attempt starts or, during a fetch, when that fetch times out. */
   private long dueAt;
   private final Backoff pause = new Backoff(FIRST_PAUSE_NANOS, LAST_PAUSE_NANOS);
   private long diskSince;
   private long diskNanos;
   private long restsUntil;
-  private MissingRange range;
+  /** The lost range that the scan has found last, or null before the first. */
+  private @Nullable MissingRange range;
 
   private List<Peer> peers = List.of();
 
@@ -67,8 +72,8 @@ final class LogRepairAttempts {
 
   private int lastSupplier = -1;
 
-  /** The leader's answer that it lacks the range; null when there is none. */
-  private BrokerInput.RangeFetched refusal;
+  /** The leader's response that it lacks the range, or null if it has not sent one. */
+  private BrokerInput.@Nullable RangeFetched refusal;
 
   private boolean leaderCleanedSkipped;
   private boolean skipped;
@@ -97,7 +102,7 @@ final class LogRepairAttempts {
     return skipped;
   }
 
-  /** Returns whether the leader has answered that it has no copy of a skipped range. */
+  /** Returns whether the leader has responded that it has no copy of a skipped range. */
   boolean leaderLacksSkipped() {
     return leaderLacksSkipped;
   }
@@ -113,6 +118,10 @@ final class LogRepairAttempts {
    */
   void notePeers(MetadataImage image, long now) {
     PartitionState state = image.partition(partition);
+    if (state == null) {
+      peers = List.of();
+      return;
+    }
     List<Peer> before = peers;
     peers =
         sourcesIn(image).stream()
@@ -146,7 +155,7 @@ final class LogRepairAttempts {
     out.add(new BrokerEffect.RepairLog(partition, batches, stopsReplica));
   }
 
-  /** Returns whether the attempt has ended. */
+  /** Continues the attempt after a step on the local disk, by running the next step or fetching a lost range. Returns whether the attempt has ended instead. */
   boolean onProgress(
       RepairProgress progress, MetadataImage image, long now, List<BrokerEffect> out) {
     if (phase != Phase.AT_DISK) {
@@ -196,6 +205,7 @@ final class LogRepairAttempts {
             .toList();
   }
 
+  /** Requests the lost range from the next broker, or skips the range if no broker is left. */
   private void askNext(long now, List<BrokerEffect> out) {
     if (sources.isEmpty()) {
       skipped = true;
@@ -205,7 +215,7 @@ final class LogRepairAttempts {
     } else {
       phase = Phase.FETCHING;
       dueAt = now + ANSWER_NANOS + pause.last();
-      out.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), range));
+      out.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), requireRange()));
     }
   }
 
@@ -214,10 +224,10 @@ final class LogRepairAttempts {
    * whose request has timed out.
    */
   void fetched(BrokerInput.RangeFetched answer, int leader, long now, List<BrokerEffect> out) {
-    if (phase != Phase.FETCHING || answer.from() != range.from()) {
+    if (phase != Phase.FETCHING || answer.from() != requireRange().from()) {
       return;
     }
-    ReplacementBatches batches = range.batchesIn(answer.batches());
+    ReplacementBatches batches = requireRange().batchesIn(answer.batches());
     if (!batches.isEmpty()) {
       lastSupplier = answer.brokerId();
       continueRepair(batches, now, out);
@@ -230,10 +240,18 @@ final class LogRepairAttempts {
     }
   }
 
+  /** Moves on to the next broker if the current one has not responded in time. */
   void timePassed(long now, List<BrokerEffect> out) {
     if (phase == Phase.FETCHING && now >= dueAt) {
       sources.removeFirst();
       askNext(now, out);
     }
+  }
+
+private MissingRange requireRange() {
+    if (range == null) {
+      throw new IllegalStateException("batches are fetched only after a lost range has been found");
+    }
+    return range;
   }
 }

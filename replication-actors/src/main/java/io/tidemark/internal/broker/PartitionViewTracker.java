@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -34,8 +35,8 @@ import java.util.function.Predicate;
  * broker's registration or the state of a restore has changed.
  */
 final class PartitionViewTracker {
-  /** Unconfirmed metadata is sent again after this time. */
-  static final long RESEND_NANOS = 1_000_000_000;
+  /** The interval at which an unconfirmed view or removal is sent again. */
+  static final long RESEND_NANOS = SECONDS.toNanos(1);
 
   /**
    * The limit on unconfirmed views. It keeps thousands of replicas from starting or changing roles
@@ -81,6 +82,8 @@ final class PartitionViewTracker {
   private long newestOffset;
 
   /**
+   * Creates the tracker for a broker that has not started any replica yet.
+   *
    * @param stored replicas with data on this broker's disk
    * @param mayTake whether the state of a replica's log allows it to apply a view
    */
@@ -113,7 +116,7 @@ final class PartitionViewTracker {
           removing.remove(partition);
         }
       } else if (started.contains(partition)
-          || stored.contains(partition) && isOfThisCluster(image, partition)) {
+          || (stored.contains(partition) && isOfThisCluster(image, partition))) {
         remove(partition);
       }
     }
@@ -125,11 +128,7 @@ final class PartitionViewTracker {
     return image.topicsById().containsKey(partition.topicId()) || image.isDeleted(partition);
   }
 
-  /**
-   * Returns the metadata to send now, new or unconfirmed. Returns nothing until the image contains
-   * this broker's incarnation: an older image may show this broker as a leader in an epoch of an
-   * earlier incarnation.
-   */
+  /** Returns the new and the overdue views, and records them as sent. Nothing is returned until the metadata contains this broker's current registration, because older metadata may still name this broker as the leader of an epoch from before its restart. */
   Map<PartitionId, PartitionView> due(MetadataImage image, long brokerEpoch, long now) {
     if (!isCurrent(image, brokerEpoch)) {
       return Map.of();
@@ -168,15 +167,16 @@ final class PartitionViewTracker {
     }
   }
 
+  /** Returns whether the view differs from the last one sent, or its confirmation is overdue. */
   private boolean isNeeded(PartitionView view) {
     PartitionId partition = view.partition();
     SentView before = sentViews.get(partition);
     boolean isPending = unconfirmed.containsKey(partition) || heldBack.containsKey(partition);
-    return before == null || !before.view().equals(view) || !before.confirmed() && !isPending;
+    return before == null || !before.view().equals(view) || (!before.confirmed() && !isPending);
   }
 
   /**
-   * The replicas that are no longer assigned to this broker and must be deleted. Data of topics
+   * Returns the replicas that are no longer assigned to this broker. Each is returned once a second until its log is deleted. Data of topics
    * that this cluster has never had is kept, because the disk may come from another cluster by
    * mistake.
    */
@@ -223,7 +223,7 @@ final class PartitionViewTracker {
     return state != null && state.replicas().contains(self);
   }
 
-  /** The replica has stopped. Returns whether the deletion of its log begins now. */
+  /** Marks the log of a stopped replica as being deleted. Returns false if the replica is not being removed, or the deletion has already begun. */
   boolean stopped(PartitionId partition) {
     return removing.containsKey(partition) && erasing.add(partition);
   }
@@ -238,8 +238,8 @@ final class PartitionViewTracker {
   }
 
   private PartitionView viewOf(MetadataImage image, PartitionId partition, long brokerEpoch) {
-    PartitionState state = image.partition(partition);
-    TopicImage topic = image.topicsById().get(partition.topicId());
+    PartitionState state = image.requirePartition(partition);
+    TopicImage topic = image.requireTopic(partition.topicId());
     TopicConfig config = topic.config();
     Map<Integer, Peer> peers = new HashMap<>();
     for (int replica : state.replicas()) {
@@ -254,7 +254,7 @@ final class PartitionViewTracker {
         partition,
         state,
         brokerEpoch,
-        image.brokers().get(self).rack(),
+        image.requireBroker(self).rack(),
         new ReplicaTopicConfig(
             config.minInsyncReplicas(),
             maxBatchBytes(image, config),
@@ -269,13 +269,13 @@ final class PartitionViewTracker {
   }
 
   /**
-   * Limits the size of batches to what the transport of every broker accepts, because larger ones
-   * could not be replicated.
+   * Returns a topic's maximum batch size, limited to what the transport of every broker accepts, because larger batches could not be replicated.
    */
   static int maxBatchBytes(MetadataImage image, TopicConfig config) {
     return Math.min(config.maxMessageBytes(), image.maxBatchBytes());
   }
 
+  /** Stops resending a view that the replica has applied. The confirmation of an older view is ignored. */
   void confirmed(PartitionId partition, PartitionView view) {
     SentView before = sentViews.get(partition);
     if (before != null && before.view().equals(view)) {

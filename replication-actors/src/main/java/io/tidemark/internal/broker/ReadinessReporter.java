@@ -1,5 +1,7 @@
 package io.tidemark.internal.broker;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.metadata.MatchingPartitions;
 import io.tidemark.internal.metadata.MetadataChange;
@@ -21,7 +23,7 @@ final class ReadinessReporter {
    * How long the ready message waits for other nodes, so that nodes that start together are all
    * counted.
    */
-  private static final long OTHERS_NANOS = 5_000_000_000L;
+  private static final long OTHERS_NANOS = SECONDS.toNanos(5);
 
   private static final long NEVER = -1;
 
@@ -34,10 +36,12 @@ final class ReadinessReporter {
   private boolean reported;
   private long readyAt = NEVER;
   private List<Integer> running = List.of();
-  private MetadataImage seen;
+  private @Nullable MetadataImage seen;
   private long seenEpoch;
 
   /**
+   * Creates the reporter for a node that is not ready yet.
+   *
    * @param voters number of voters in the controller quorum, which is the minimum number of nodes
    */
   ReadinessReporter(int self, int voters) {
@@ -55,7 +59,7 @@ final class ReadinessReporter {
     behind.changed(change);
   }
 
-  /** Returns a message when the state has changed. */
+  /** Returns a log line if this node has become ready or been fenced, or if another node has stopped or returned. */
   Optional<Report> report(MetadataImage image, long brokerEpoch, long now) {
     boolean waitsForOthers = readyAt != NEVER && !reported;
     if (image == seen && brokerEpoch == seenEpoch && !waitsForOthers) {
@@ -66,26 +70,28 @@ final class ReadinessReporter {
     RegisteredBroker me = image.brokers().get(self);
     boolean serves = isInService(me, brokerEpoch);
     if (reported) {
-      return serves ? othersChanged(image) : Optional.of(new Report(false, outOfService()));
+      return serves ? othersChanged(image) : Optional.of(Report.info( outOfService()));
     }
-    boolean hasJoined = serves && image.nodes().recognized().hasMember(me.uid());
+    boolean hasJoined = serves && image.nodes().recognized().hasMember(image.requireBroker(self).uid());
     if (!hasJoined || !behind.all().isEmpty() || image.backups().isClosed()) {
       readyAt = NEVER;
       return Optional.empty();
     }
-    readyAt = readyAt == NEVER ? now : readyAt;
+    if (readyAt == NEVER) {
+      readyAt = now;
+    }
     running = running(image);
     if (all(image) > up(image) && now - readyAt < OTHERS_NANOS) {
       return Optional.empty();
     }
     reported = true;
     return Optional.of(
-        new Report(
-            false,
+        Report.info(
             "Node %s ready: %s of %s nodes, %s"
                 .formatted(self, up(image), all(image), replicas(image))));
   }
 
+  /** Marks this node as no longer ready, and returns the log line that says so. */
   private String outOfService() {
     reported = false;
     readyAt = NEVER;
@@ -99,13 +105,11 @@ final class ReadinessReporter {
     running = running(image);
     // Compare only the running nodes, so that a new node, which is briefly fenced after it
     // registers, is not reported as down.
-    return running.equals(before)
-        ? Optional.empty()
-        : Optional.of(
-            Report.logOnly(
-                "%s of %s nodes are running%s"
-                    .formatted(
-                        up(image), all(image), down.isEmpty() ? "" : ", not running: " + down)));
+    if (running.equals(before)) {
+      return Optional.empty();
+    }
+    String suffix = down.isEmpty() ? "" : ", not running: " + down;
+    return Optional.of(Report.logOnly("%s of %s nodes are running%s".formatted(up(image), all(image), suffix)));
   }
 
   private static List<Integer> down(MetadataImage image) {
@@ -130,7 +134,7 @@ final class ReadinessReporter {
     return Math.max(voters, image.brokers().size());
   }
 
-  private static boolean isInService(RegisteredBroker me, long brokerEpoch) {
+  private static boolean isInService(@Nullable RegisteredBroker me, long brokerEpoch) {
     return me != null && me.epoch() == brokerEpoch && !me.fenced();
   }
 
@@ -140,7 +144,7 @@ final class ReadinessReporter {
 
   private String replicas(MetadataImage image) {
     List<PartitionId> mine = image.partitionsOn(self);
-    long inSync = mine.stream().map(image::partition).filter(this::isInSync).count();
+    long inSync = mine.stream().map(image::requirePartition).filter(this::isInSync).count();
     return "%s of its %s replicas in sync".formatted(inSync, mine.size());
   }
 }

@@ -428,7 +428,7 @@ class BrokerCoreTest {
 
     assertThat(joining.on(new BrokerInput.ControllerAnswered(ask.requestId(), refusal), now))
         .contains(
-            new BrokerEffect.Report(true, "the controller rejects this broker: it cannot grow yet"))
+            BrokerEffect.Report.error( "the controller rejects this broker: it cannot grow yet"))
         .noneMatch(BrokerEffect.RegistrationRejected.class::isInstance);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.access;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -32,11 +33,11 @@ import java.util.function.Consumer;
  */
 public interface BrokerApi {
 
-  /** The metadata that this broker knows: brokers, topics and the leaders of partitions. */
+  /** Returns the metadata that this broker knows: brokers, topics and the leaders of partitions. */
   MetadataImage image();
 
   /**
-   * The last epoch in which this broker's replica has served as the leader; −1 for none. The {@link
+   * Returns the last epoch in which this broker's replica has served as the leader, or −1 if it has never led. The {@link
    * #image} names a leader earlier, while its replica is still starting.
    */
   int ledEpoch(PartitionId partition);
@@ -44,16 +45,16 @@ public interface BrokerApi {
   /**
    * Sends a request to this broker's replica of a partition.
    *
-   * @param answer receives exactly one answer. It is NOT_LEADER_OR_FOLLOWER when this broker has no
+   * @param answer receives exactly one response. It is NOT_LEADER_OR_FOLLOWER when this broker has no
    *     such replica, or when the replica stops; in that case a record may or may not have been
-   *     written. The request or the replication settings limit the time
+   *     written. The request or the replication settings determine the timeout
    * @param <A> type of the response
    */
   <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer);
 
   /**
-   * Like {@link #ask}, but decompresses and validates the batch on the calling network listener's
+   * Sends a produce request like {@link #ask}, but decompresses and validates the batch on the calling network listener's
    * thread, so that this work does not delay the replica.
    *
    * @return the number of bytes that were decompressed
@@ -82,10 +83,10 @@ public interface BrokerApi {
 
   /**
    * Sends a request to a group's coordinator on this broker. The coordinator is the leader of the
-   * group's partition of the internal topic. If it is on another broker, the answer is
+   * group's partition of the internal topic. If it is on another broker, the response is
    * NOT_COORDINATOR.
    *
-   * @param answer receives at most one answer. It receives none when the coordinator fails, so use
+   * @param answer receives at most one response. It receives none when the coordinator fails, so use
    *     a timeout
    */
   void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer);
@@ -93,12 +94,12 @@ public interface BrokerApi {
   /**
    * Sends a request to the active controller, on whichever node it runs.
    *
-   * @param answer receives exactly one answer, within 30 s
+   * @param answer receives exactly one response, within 30 s
    */
   void control(Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer);
 
   /**
-   * Returns whether a caller may do something. Ask before you show a client parts of {@link
+   * Returns whether a caller has the given permission. Check this before you show a client parts of {@link
    * #image}.
    */
   boolean allows(Caller caller, RequiredPermission access);
@@ -106,26 +107,23 @@ public interface BrokerApi {
   /**
    * Describes a topic and the brokers, with the addresses of their actor systems.
    *
-   * @param topic null for only the brokers
-   * @param answer receives exactly one answer
+   * @param topic the topic's name, or null to describe only the brokers
+   * @param answer receives exactly one response
    */
-  void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer);
+  void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> answer);
 
   /**
    * Describes this broker's replica of a partition, and starts it if it does not run.
    *
-   * @param answer receives exactly one answer; an empty one when the replica does not answer, or is
-   *     hidden from the caller
+   * @param answer receives exactly one response; an empty one when the replica does not respond, or the caller may not describe its topic
    */
   void describeReplica(
       Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer);
 
-  /** The state of this broker and its replicas. Authorize each caller that sees it. */
+  /** Requests the status of this broker and its replicas. This checks no permissions, so authorize each client that is shown the result. */
   void status(Consumer<BrokerStatus> answer);
 
-  /**
-   * The size of the records in this broker's replica; 0 when {@link #describeReplica} finds none.
-   */
+  /** Requests the total size of the records in this broker's replica. The result is 0 if {@link #describeReplica} finds no replica. */
   default void replicaBytes(Caller caller, PartitionId partition, Consumer<Long> answer) {
     describeReplica(
         caller,

@@ -28,10 +28,10 @@ public interface ClientPort extends AutoCloseable {
     Optional<ClientPort> open(Config config);
   }
 
-  /** The {@code host:port} by which clients reach it. */
+  /** Returns the {@code host:port} at which clients reach this listener. */
   String address();
 
-  /** Returns when its certificate expires, or nothing without TLS. This may read files. */
+  /** Returns when the listener's certificate expires, or nothing without TLS. This may read files. */
   Optional<CertificateExpiry> certificateExpiry();
 
   /**
@@ -50,7 +50,7 @@ public interface ClientPort extends AutoCloseable {
       BiConsumer<String, Runnable> threads,
       Consumer<String> keysFailed);
 
-  /** Ends all connections. */
+  /** Closes the port and all its connections. */
   @Override
   void close();
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.access;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -87,7 +88,7 @@ public record ResponseDispatchingBroker(Consumer<Runnable> thread, BrokerApi bro
   }
 
   @Override
-  public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
+  public void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> answer) {
     broker.describeTopic(caller, topic, onListenerThread(answer));
   }
 

@@ -1,5 +1,8 @@
 package io.tidemark.internal.broker.actor;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
@@ -69,7 +72,7 @@ import java.util.function.Consumer;
  */
 public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 
-  /** Another broker's process was seen to end. */
+  /** Another broker's process has been observed to exit. */
   public record PeerDied(int brokerId, UUID incarnation) implements BrokerMessage.Local {}
 
   /** Starts a controlled shutdown: the broker hands over its leaderships and leaves all ISRs. */
@@ -110,6 +113,8 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   }
 
   /**
+   * The broker's settings, and the other parts of the node with which it works.
+   *
    * @param registration describes this broker
    * @param running the replicas that run on this node
    * @param stored replicas with data on this node's disk
@@ -130,7 +135,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
       LogFileOperations disk,
       long flushTimeMaxMs,
       Consumer<MetadataImage> imageObserver,
-      Consumer<String> controllerObserver,
+      Consumer<@Nullable String> controllerObserver,
       int voters,
       List<CoordinatorKind<?, ?, ?>> coordinators,
       RemoteReplicas remote,
@@ -141,7 +146,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private final BackgroundLogger logger = new BackgroundLogger(getContext());
   private final int self;
   private final Consumer<MetadataImage> imageObserver;
-  private final Consumer<String> controllerObserver;
+  private final Consumer<@Nullable String> controllerObserver;
   private final Consumer<BrokerEffect.RegistrationRejected> refused;
   private final LocalReplicas running;
   private final LogFileOperations disk;
@@ -157,8 +162,9 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
 
-  private Consumer<ReplicaMessage.ControllerAsk> controller;
-  private long tickAt = Long.MAX_VALUE;
+  /** The transport to the active controller, or null while none is reachable. */
+  private @Nullable Consumer<ReplicaMessage.ControllerAsk> controller;
+  private long tickAt = NEVER;
   private long nextToken;
 
   private BrokerActor(
@@ -348,7 +354,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   private Behavior<BrokerMessage> onTruncated(TruncationRecorder.Truncated truncated) {
     statusCollector.truncated(truncated.records());
     if (truncations.add(truncated.records())) {
-      report(new BrokerEffect.Report(false, truncated.description()));
+      report(BrokerEffect.Report.info( truncated.description()));
     }
     if (!timers.isTimerActive(new SummarizeTruncations())) {
       timers.startSingleTimer(
@@ -358,7 +364,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> summarizeTruncations() {
-    truncations.endInterval(self).ifPresent(it -> report(new BrokerEffect.Report(false, it)));
+    truncations.endInterval(self).ifPresent(it -> report(BrokerEffect.Report.info( it)));
     return this;
   }
 
@@ -373,6 +379,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     return this;
   }
 
+  /** Passes an input to the core, and executes the resulting effects. */
   private Behavior<BrokerMessage> run(BrokerInput input) {
     core.on(input, clock.nanos()).forEach(this::perform);
     clock.set(core.clock());
@@ -380,6 +387,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     return this;
   }
 
+  /** Starts the timer for the core's next tick, unless an earlier tick is already scheduled. */
   private void scheduleTick() {
     long now = clock.nanos();
     long wait = core.nanosToTick(now);
@@ -391,9 +399,9 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
 
   private void perform(BrokerEffect effect) {
     if (effect instanceof BrokerEffect.AskController ask) {
-      controller.accept(new ReplicaMessage.ControllerAsk(ask.requestId(), ask.request(), answers));
+      requireNonNull(controller, "the core sends only to a reachable controller").accept(new ReplicaMessage.ControllerAsk(ask.requestId(), ask.request(), answers));
     } else if (effect instanceof BrokerEffect.Answer answer) {
-      pendingRequests.remove(answer.token()).accept(answer.response());
+      requireNonNull(pendingRequests.remove(answer.token()), "the core responds once to each request").accept(answer.response());
     } else if (effect instanceof BrokerEffect.TakeView take) {
       replicas.tell(take.view().partition(), new PartitionReplica.TakeView(take.view()));
     } else if (effect instanceof BrokerEffect.Remove remove) {
@@ -419,7 +427,7 @@ public final class BrokerActor extends AbstractBehavior<BrokerMessage> {
     run(new BrokerInput.StandbysLoaded(running.loaded(), running.calling()));
     run(disk.check());
     run(new BrokerInput.ClockRead(System.currentTimeMillis()));
-    tickAt = Long.MAX_VALUE;
+    tickAt = NEVER;
     return run(new BrokerInput.TimePassed());
   }
 

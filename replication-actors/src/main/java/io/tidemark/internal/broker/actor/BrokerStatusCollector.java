@@ -33,6 +33,7 @@ final class BrokerStatusCollector {
     voters = known;
   }
 
+  /** Adds a log line to the broker's recent events, unless it is meant only for the log. */
   void reported(BrokerEffect.Report report, long timeMs) {
     if (!report.inHistory()) {
       return;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -61,7 +62,7 @@ public final class LocalBroker implements BrokerApi {
   private final ActorSystem<?> system;
 
   /**
-   * Runs timeouts and callbacks. The default dispatcher is avoided because the application may
+   * The dispatcher for timeouts and callbacks. The default dispatcher is avoided because the application may
    * block it.
    */
   private final ExecutionContextExecutor threads;
@@ -140,7 +141,7 @@ public final class LocalBroker implements BrokerApi {
                   once(
                       isOver,
                       () -> {
-                        // Otherwise the timer keeps the caller's answer in memory until it fires.
+                        // Otherwise the timer keeps the caller's callback in memory until it fires.
                         timer.cancel();
                         woken.accept(Optional.of(partition));
                       });
@@ -154,7 +155,7 @@ public final class LocalBroker implements BrokerApi {
   }
 
   /**
-   * Catches exceptions from the caller's callback, which would otherwise stop the responding actor.
+   * Wraps a callback so that its exceptions are logged, because they would otherwise stop the responding actor.
    */
   private static <T> Consumer<T> guarded(Consumer<T> answer) {
     return response -> {
@@ -218,7 +219,7 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
-  public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
+  public void describeTopic(Caller caller, @Nullable String topic, Consumer<TopicDescribed> answer) {
     // Tidemark's coordinator topics need no permission, because consumers find their group's
     // coordinator by looking up the partition leaders.
     if (topic != null && image().backups().isClosed()) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.broker.BrokerEffect;
@@ -65,9 +66,12 @@ final class LogFileEffectExecutor {
   private final Map<BrokerEffect, String> failing = new HashMap<>();
 
   /**
-   * An effect of {@link #inProgress} has ended; {@code result} is null when the core needs none.
+   * Tells the broker's actor that a background file operation has finished.
+   *
+   * @param result the input for the core if the operation has succeeded, or null if the core needs none
+   * @param failure why the operation has failed, or null
    */
-  record Ended(BrokerEffect.LogFileEffect effect, BrokerInput result, Throwable failure)
+  record Ended(BrokerEffect.LogFileEffect effect, @Nullable BrokerInput result, @Nullable Throwable failure)
       implements BrokerMessage.Local {}
 
   LogFileEffectExecutor(
@@ -137,8 +141,9 @@ final class LogFileEffectExecutor {
     return disk.repair(repair.partition(), repair.supplied(), repair.stopsReplica());
   }
 
+  /** Reads the batches that another broker has lost, and sends them to that broker. */
   private void supply(BrokerEffect.SupplyRange supply) {
-    // A retry needs no read of its own, because its sender accepts the answer to the first request.
+    // A retry needs no read of its own, because its sender accepts the response to the first request.
     if (supplies.size() >= MAX_SUPPLIES || !supplies.add(supply)) {
       return;
     }
@@ -168,6 +173,7 @@ final class LogFileEffectExecutor {
             });
   }
 
+  /** Starts a file operation if the replica is not running. Otherwise this tells the replica to stop, and relies on the core to repeat the effect. */
   private void whenStopped(
       BrokerEffect.LogFileEffect effect,
       Function<PartitionId, CompletionStage<Void>> work,
@@ -180,17 +186,18 @@ final class LogFileEffectExecutor {
     }
   }
 
+  /** Starts a file operation in the background, unless the same operation is still running. */
   private void once(
       BrokerEffect.LogFileEffect effect,
       Function<PartitionId, CompletionStage<Void>> work,
-      BrokerInput result) {
+      @Nullable BrokerInput result) {
     if (inProgress.add(effect)) {
       context.pipeToSelf(
           work.apply(effect.partition()), (none, failure) -> new Ended(effect, result, failure));
     }
   }
 
-  /** Returns the input for the core, if there is one. */
+  /** Finishes a file operation, and reports it if it failed. Returns the core's next input, if any. */
   Optional<BrokerInput> ended(Ended ended) {
     inProgress.remove(ended.effect());
     String log =
