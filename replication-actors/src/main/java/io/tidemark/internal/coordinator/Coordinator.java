@@ -1,5 +1,10 @@
 package io.tidemark.internal.coordinator;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorEffect.Append;
 import io.tidemark.internal.coordinator.CoordinatorEffect.DeleteBefore;
@@ -37,11 +42,11 @@ import java.util.function.Supplier;
  * <p>Invariant: a response is sent only after all state changes that it reflects are committed.
  *
  * @param <Q> type of requests
- * @param <A> type of answers
+ * @param <A> type of responses
  * @param <R> type of records
  */
 public final class Coordinator<Q, A, R extends CoordinatorRecord> {
-  private static final long NANOS_PER_MS = 1_000_000;
+  private static final long MEMORY_ESTIMATE_INTERVAL_NANOS = SECONDS.toNanos(1);
   private static final int MAX_RECORDS = 1_000;
 
   private static final long NO_REQUEST = -1;
@@ -61,17 +66,23 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   public record StoredRecord<R>(long offset, int batchEpoch, R record) {}
 
   /**
+   * An action, such as sending a response, that waits until earlier writes are committed.
+   *
    * @param after how many queued writes, counted from the coordinator's start, must be committed
    *     before the action runs
    */
   private record Deferred(long after, Runnable action) {}
 
   /**
+   * Records that the shard has added, and that are not part of an append yet.
+   *
    * @param cause the token of the request that has added the records
    */
   private record Unwritten<R>(long cause, Supplier<List<R>> records) {}
 
   /**
+   * An append that has been issued, but is not committed yet.
+   *
    * @param written how many queued writes are committed in total once this append is committed
    */
   private record InFlight<R>(List<R> records, long written) {}
@@ -104,7 +115,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     }
 
     @Override
-    public String reserve(long heapBytes) {
+    public @Nullable String reserve(long heapBytes) {
       if (memory == null || heapBytes <= 0) {
         return null;
       }
@@ -134,15 +145,16 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private long nextRequestId;
   private final Deque<NodeTag> fenced = new ArrayDeque<>();
   private Phase phase = Phase.STARTING;
+  /** The offset of this coordinator's first record, or −1 until that record is committed. */
   private long firstOffset = -1;
   private final Deque<InFlight<R>> inFlight = new ArrayDeque<>();
-  private long retryAt = Long.MAX_VALUE;
+  private long retryAt = NEVER;
 
   /**
    * The account that is charged for the shard's heap usage; null if the shard does its own
    * accounting.
    */
-  private MemoryAccount memory;
+  private @Nullable MemoryAccount memory;
 
   private long countAt = Long.MIN_VALUE;
 
@@ -165,6 +177,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private long committed;
 
   /**
+   * Creates a coordinator with an empty shard. It does nothing until {@link #start} is called.
+   *
    * @param epoch the partition's leader epoch
    */
   public Coordinator(
@@ -178,6 +192,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     this.rewriter = new CoordinatorLogRewriter<>(settings.rewriteBytes());
   }
 
+  /** Appends this coordinator's first record. The replay of the log begins when that record is committed. */
   public List<CoordinatorEffect<A, R>> start() {
     inFlight.add(new InFlight<>(List.of(shard.started()), 0));
     return List.of(new Append<>(inFlight.peek().records()));
@@ -222,16 +237,13 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return finish();
   }
 
-  /**
-   * The leader wrote nothing, because too few replicas are in sync. The append is repeated after a
-   * pause.
-   */
+  /** Schedules a retry of the append in flight, which the leader has rejected, usually because too few replicas are in sync. */
   public void appendRefused(long now) {
-    retryAt = now + settings.retryBackoffMs() * NANOS_PER_MS;
+    retryAt = now + MILLISECONDS.toNanos(settings.retryBackoffMs());
   }
 
   /**
-   * Handles committed records, in order.
+   * Replays committed records into the shard, and requests the next ones. When the replay has reached this coordinator's own first record, the coordinator starts to accept requests.
    *
    * @param nextOffset the next offset to read
    */
@@ -257,7 +269,9 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
-   * @param token returned in the {@link Reply}
+   * Passes a request to the shard, or rejects it if the coordinator is loading, overloaded or stopped.
+   *
+   * @param token identifies the request, and is returned in its {@link Reply}
    */
   public List<CoordinatorEffect<A, R>> on(long token, Q request, long now) {
     if (phase == Phase.STOPPED) {
@@ -280,14 +294,15 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return finish();
   }
 
-  /** Handles the answer to a {@link CoordinatorEffect.Ask}. */
+  /** Handles the response to a {@link CoordinatorEffect.Ask}. */
   public List<CoordinatorEffect<A, R>> answered(long requestId, Response response) {
     if (phase == Phase.ACTIVE) {
-      responseHandlers.remove(requestId).accept(response);
+      requireNonNull(responseHandlers.remove(requestId), "each request gets exactly one response").accept(response);
     }
     return finish();
   }
 
+  /** Runs work on behalf of a request, so that an exception from the work or from its records fails that request. */
   private void decide(long token, Runnable work) {
     long outer = currentToken;
     currentToken = token;
@@ -354,17 +369,19 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
+   * Updates the estimate of the heap usage, retries a rejected append, and runs the shard's timeouts, as far as each is due.
+   *
    * @param wallClockMs the wall-clock time on which the nodes agree, in ms since 1970; −1 while it
    *     is unknown
    */
   public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
     if (memory != null && now >= countAt) {
-      countAt = now + 1_000 * NANOS_PER_MS;
+      countAt = now + MEMORY_ESTIMATE_INTERVAL_NANOS;
       memory.set(shard.heapBytes());
       shard.usedRatios().forEach(memory::report);
     }
     if (retryAt <= now && !inFlight.isEmpty()) {
-      retryAt = Long.MAX_VALUE;
+      retryAt = NEVER;
       effects.add(new Append<>(inFlight.peek().records()));
     }
     if (phase == Phase.ACTIVE) {
@@ -388,7 +405,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return finish();
   }
 
-  /** Ends the handling of an input, and returns its effects. */
+  /** Releases the responses whose writes are committed, starts the next append if possible, and returns the effects of the current input. */
   private List<CoordinatorEffect<A, R>> finish() {
     if (phase == Phase.ACTIVE) {
       while (!fenced.isEmpty()) {
@@ -432,6 +449,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     }
   }
 
+  /** Adds records of an ongoing rewrite of the state to the batch, and returns their estimated size in bytes. */
   private int rewriteUpTo(int maxBytes, List<R> records) {
     int bytes = 0;
     while (rewriter.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.Request;
@@ -26,10 +27,13 @@ public interface CoordinatorCore {
   List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image);
 
   /**
+   * Handles a request from a client or another node, and returns the effects to execute.
+   *
    * @param answer called exactly once, with the response
    */
   List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer);
 
+  /** Handles the response to a request, or the result of background work, that an earlier effect has started. */
   List<CoordinatorRuntimeEffect> answered(long requestId, Response response);
 
   List<CoordinatorRuntimeEffect> timePassed();
@@ -42,10 +46,10 @@ public interface CoordinatorCore {
 
   /**
    * Returns when {@link #deadlineReached} must be called, for work that needs more precise timing
-   * than ticks provide. {@code Long.MAX_VALUE} means that there is no deadline.
+   * than ticks provide. {@code NEVER} means that there is no deadline.
    */
   default long nextDeadline() {
-    return Long.MAX_VALUE;
+    return NEVER;
   }
 
   /** Does the work that is due by {@link #nextDeadline}. Calling it too early is harmless. */

@@ -18,10 +18,11 @@ import java.util.function.Function;
  * topic's partitions, and encodes the records, so that the runtime can treat all kinds alike.
  *
  * @param <Q> type of requests
- * @param <A> type of answers
+ * @param <A> type of responses
  * @param <R> type of records
  */
 public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
+  /** Returns the name of the internal topic that stores these coordinators' state. */
   String topic();
 
   /**
@@ -34,18 +35,20 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
 
   /**
    * Returns a function that wraps the request for the leader of the responsible partition of {@link
-   * #topic}, so that it can reach a coordinator on any broker. Empty if this kind does not forward
+   * #topic}, so that it can reach a coordinator on any broker. The result is empty if this kind does not forward
    * such requests.
    */
   default Optional<Function<TopicImage, ReplicaRequest<?>>> addressing(Request<?> request) {
     return Optional.empty();
   }
 
-  /** The partition whose leader handles the request. */
+  /** Returns the partition of the internal topic whose leader handles the request. */
   int partitionOf(Q request, int partitions);
 
   /**
-   * @param maxBatchBytes the largest batch that the log takes. Each record must fit into one
+   * Creates the coordinator for one partition and leader epoch.
+   *
+   * @param maxBatchBytes the size of the largest batch that the log accepts. Each record must fit into one batch
    */
   Coordinator<Q, A, R> create(PartitionId partition, int leaderEpoch, int maxBatchBytes);
 
@@ -62,6 +65,8 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
   byte[] encode(R record);
 
   /**
+   * Deserializes a record that {@link #encode} has written.
+   *
    * @throws IllegalArgumentException when the bytes are not such a record
    */
   R decode(byte[] bytes);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import java.util.List;
@@ -16,23 +17,22 @@ import java.util.function.Supplier;
  */
 public interface CoordinatorLog<R> {
   /**
+   * Queues a record for the next write to the log.
+   *
    * @param record called when the record is written, so that it contains all changes until then
    */
   default void append(Supplier<R> record) {
     appendAll(() -> List.of(record.get()));
   }
 
-  /**
-   * Like {@link #append}, for one or more consecutive records. A crash may keep only the first
-   * ones.
-   */
+  /** Queues one or more consecutive records, like {@link #append}. They are not written atomically, so a crash may keep only the first of them. */
   void appendAll(Supplier<List<R>> records);
 
   /**
    * Sends a request to the controller, a leader or another coordinator, when all records appended
    * so far are committed.
    *
-   * @param answer gets exactly one answer, perhaps a timeout, unless this coordinator stops first
+   * @param answer gets exactly one response, perhaps a timeout, unless this coordinator stops first
    * @param <T> type of the response
    */
   <T extends Response> void ask(Request<T> request, Consumer<T> answer);
@@ -52,7 +52,7 @@ public interface CoordinatorLog<R> {
    * Reserves heap before the state grows. Returns null on success, or the reason why the node has
    * no memory left.
    */
-  default String reserve(long heapBytes) {
+  default @Nullable String reserve(long heapBytes) {
     return null;
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator;
 
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -28,7 +29,7 @@ final class CoordinatorLogRewriter<R> {
    */
   private final Deque<R> remainingRecordsOfKey = new ArrayDeque<>();
 
-  /** Number of bytes since the last rewrite's cut-off. */
+  /** The number of bytes that have been written since the last rewrite began. */
   private long written;
 
   private long threshold;
@@ -38,6 +39,8 @@ final class CoordinatorLogRewriter<R> {
   private long cutOff = -1;
 
   /**
+   * Creates a rewriter that starts its first rewrite when the log has reached the minimum size.
+   *
    * @param minBytes minimum number of bytes between two rewrites
    */
   CoordinatorLogRewriter(long minBytes) {
@@ -75,8 +78,8 @@ final class CoordinatorLogRewriter<R> {
     return !remainingRecordsOfKey.isEmpty();
   }
 
-  /** The next record to write; null for a key without state. */
-  R next(Function<String, List<R>> stateOf) {
+  /** Returns the next record to rewrite, or null if the next key has been deleted since the rewrite began. */
+  @Nullable R next(Function<String, List<R>> stateOf) {
     if (remainingRecordsOfKey.isEmpty()) {
       remainingRecordsOfKey.addAll(stateOf.apply(remainingKeys.poll()));
     }
@@ -84,7 +87,7 @@ final class CoordinatorLogRewriter<R> {
   }
 
   /**
-   * A batch is committed.
+   * Records that a batch is committed, and ends the rewrite if that was its last batch.
    *
    * @return the offset before which the log can be deleted, if it has just become known
    */

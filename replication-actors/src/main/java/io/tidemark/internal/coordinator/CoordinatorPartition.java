@@ -1,5 +1,9 @@
 package io.tidemark.internal.coordinator;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
@@ -49,14 +53,14 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   /** An upper bound on the bytes that a record needs in a batch in addition to its value. */
   private static final int RECORD_OVERHEAD_BYTES = 32;
 
-  private static final long RETRY_NANOS = 100_000_000;
-  private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
+  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
+  private static final long UNREADABLE_RETRY_NANOS = SECONDS.toNanos(5);
 
   /**
    * The delay before a restart after an exception that no request caused, and that may therefore
    * recur at once.
    */
-  private static final long FAULT_PAUSE_NANOS = 1_000_000_000;
+  private static final long FAULT_PAUSE_NANOS = SECONDS.toNanos(1);
 
   private final PartitionId id;
   private final CoordinatorRequestSender sender;
@@ -67,7 +71,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private long nextToken;
 
   private long readFrom;
-  private long readAgainAt = Long.MAX_VALUE;
+  private long readAgainAt = NEVER;
   private boolean unreadable;
   private boolean stopped;
   private long restartAt = Long.MIN_VALUE;
@@ -89,7 +93,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   void restoreChanged() {
-    core.restoreChanged(sender.image.backups().of(id.topicId()));
+    core.restoreChanged(sender.image().backups().of(id.topicId()));
   }
 
   void nodesFenced(List<NodeTag> nodes) {
@@ -105,7 +109,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   boolean isDueForRestart() {
-    return stopped && sender.now >= restartAt;
+    return stopped && sender.nowNanos() >= restartAt;
   }
 
   void stop() {
@@ -120,20 +124,21 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   void asked(Q request, Consumer<A> answer) {
     long token = nextToken++;
     responseHandlers.put(token, answer);
-    run(() -> core.on(token, request, sender.now));
+    run(() -> core.on(token, request, sender.nowNanos()));
   }
 
   void timePassed() {
-    if (sender.now >= readAgainAt) {
-      readAgainAt = Long.MAX_VALUE;
+    if (sender.nowNanos() >= readAgainAt) {
+      readAgainAt = NEVER;
       read(readFrom);
     }
     run(
         () ->
             core.timePassed(
-                sender.now, kind.believes(sender.time) ? sender.time.earliestMs() : -1));
+                sender.nowNanos(), kind.believes(sender.agreedTime()) ? sender.agreedTime().earliestMs() : -1));
   }
 
+  /** Continues an append after the leader's response to one of its batches. After an error, the append is retried if that is safe, and otherwise the coordinator stops. */
   private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
     if (response.error() == ErrorCode.NONE) {
       long first = firstOffset < 0 ? response.baseOffset() : firstOffset;
@@ -146,11 +151,10 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
         || core.isStarting()) {
       // Retrying is safe: either nothing was written, or this is the coordinator's first record,
       // which changes no state.
-      core.appendRefused(sender.now);
+      core.appendRefused(sender.nowNanos());
     } else {
       if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
-        sender.report(
-            true,
+        sender.warn(
             "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
                 + " akka.remote.artery.advanced.maximum-frame-size to 2 MiB",
             kind.topic(),
@@ -165,7 +169,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     if (response.error() == ErrorCode.NONE) {
       read(response.offset());
     } else {
-      readAgainAt = sender.now + RETRY_NANOS;
+      readAgainAt = sender.nowNanos() + RETRY_NANOS;
     }
   }
 
@@ -174,7 +178,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     if (error == ErrorCode.NONE) {
       loadBatches(response.records(), response.highWatermark());
     } else if (error.isRetriable()) {
-      readAgainAt = sender.now + RETRY_NANOS;
+      readAgainAt = sender.nowNanos() + RETRY_NANOS;
     } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       stop();
     } else {
@@ -183,13 +187,12 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
-   * Retries until the log is readable. Unreadable records are not skipped, because they may contain
+   * Schedules another attempt to read the log, and warns at the first failure. Unreadable records are not skipped, because they may contain
    * committed state. Only the requests for this partition have to wait.
    */
   private void waitUnreadable(Object reason) {
     if (!unreadable) {
-      sender.report(
-          true,
+      sender.warn(
           "Coordinator for %s-%s cannot start in epoch %s, and retries every 5 s: its"
               + " log cannot be read: %s",
           kind.topic(),
@@ -198,9 +201,10 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
           reason);
     }
     unreadable = true;
-    readAgainAt = sender.now + UNREADABLE_RETRY_NANOS;
+    readAgainAt = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
   }
 
+  /** Validates and decodes the committed batches, and passes their records to the coordinator for replay. */
   private void loadBatches(ByteBuffer batches, long highWatermark) {
     List<StoredRecord<R>> records = new ArrayList<>();
     long next = readFrom;
@@ -226,7 +230,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     }
     unreadable = false;
     long end = next;
-    run(() -> core.read(records, end, sender.now));
+    run(() -> core.read(records, end, sender.nowNanos()));
   }
 
   private StoredRecord<R> stored(Record record, int batchEpoch) {
@@ -238,6 +242,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     return new StoredRecord<>(record.offset(), batchEpoch, kind.decode(bytes));
   }
 
+  /** Passes an input to the coordinator and executes the effects. An exception stops the coordinator. */
   private void run(Supplier<List<CoordinatorEffect<A, R>>> input) {
     try {
       perform(input.get());
@@ -257,7 +262,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     core.stop();
     Consumer<A> culprit = responseHandlers.remove(core.failedToken());
     if (culprit == null) {
-      restartAt = sender.now + FAULT_PAUSE_NANOS;
+      restartAt = sender.nowNanos() + FAULT_PAUSE_NANOS;
     } else {
       culprit.accept(
           kind.refused(UnexpectedServerError.ERROR, UnexpectedServerError.reasonOf(cause)));
@@ -274,13 +279,13 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
-        responseHandlers.remove(reply.token()).accept(reply.response());
+        requireNonNull(responseHandlers.remove(reply.token()), "each request gets exactly one response").accept(reply.response());
       } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
         ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
       } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
         sender.ask(ask.request(), response -> run(() -> core.answered(ask.requestId(), response)));
       } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
-        sender.report(true, "%s", warn.message());
+        sender.warn( "%s", warn.message());
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
@@ -290,19 +295,20 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   /**
    * Writes the records in as many batches as the transport needs, one after the other.
    *
-   * @param firstOffset of the first of these batches; −1 before it is written
+   * @param firstOffset the offset of the first of these batches, or −1 before it is written
    */
   private void append(Deque<byte[]> records, long firstOffset) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     int room = sender.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
     do {
-      batch.append(sender.time.earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
+      batch.append(sender.agreedTime().earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
     } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= room);
     ask(
         new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)),
         response -> produced(response, records, firstOffset));
   }
 
+  /** Fetches records from this offset on. For a negative offset, it first looks up the log start offset. */
   private void read(long offset) {
     readFrom = offset;
     if (offset < 0) {
@@ -314,6 +320,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     }
   }
 
+  /** Sends a request to the local replica, and ignores the response if the coordinator has stopped by then. */
   private <T extends ReplicaResponse> void ask(ReplicaRequest<T> request, Consumer<T> answer) {
     sender.askLog(
         request,

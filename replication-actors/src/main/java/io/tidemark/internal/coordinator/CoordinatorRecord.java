@@ -5,11 +5,9 @@ package io.tidemark.internal.coordinator;
  * partition of an internal topic, so that its successor can rebuild the state after a failover.
  */
 public interface CoordinatorRecord {
-  /**
-   * The leader epoch for which the record was created. It is ignored in a batch of another epoch.
-   */
+  /** Returns the leader epoch in which the record was created. A record that was appended in another epoch is based on outdated state, and is skipped during replay. */
   int epoch();
 
-  /** An upper estimate of its size in the log, in bytes. */
+  /** Returns an upper bound on the record's size in the log. */
   int estimatedBytes();
 }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.coordinator;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import io.tidemark.common.ErrorCode;
@@ -36,26 +39,38 @@ import java.util.function.Supplier;
  * a receiver whose disk is slower than the retry interval would always respond too late.
  */
 public final class CoordinatorRequestSender {
-  private static final long REPEAT_NANOS = 1_000_000_000;
-  private static final long TIMEOUT_NANOS = 25_000_000_000L;
+  private static final long REPEAT_NANOS = SECONDS.toNanos(1);
+  private static final long TIMEOUT_NANOS = SECONDS.toNanos(25);
 
   /**
-   * @param leader the partition's state when the request was sent to its leader; null if the
-   *     request is not addressed to a leader
+   * A request or a local task whose callback has not been called yet.
+   *
+   * @param request the request, or null for a local task, which is never retried and never times out
+   * @param leader the partition's state when the request was sent to its leader, or null if the request is not addressed to a leader
    */
   private record PendingRequest(
-      Request<?> request, Consumer<Response> answer, PartitionState leader) {}
+      @Nullable Request<?> request, Consumer<Response> answer, @Nullable PartitionState leader) {
+    static PendingRequest localTask(Consumer<Response> callback) {
+      return new PendingRequest(/* request= */ null, callback, /* partitionState= */ null);
+    }
+
+    Request<?> requireRequest() {
+      if (request == null) {
+        throw new IllegalStateException("a local task is never sent and never times out");
+      }
+      return request;
+    }
+  }
 
   /** The request ID for work from {@link #launch}, which may never finish and so is not tracked. */
   private static final long LAUNCHED = Long.MIN_VALUE;
 
   public final int self;
-  public MetadataImage image = MetadataImage.EMPTY;
-  public long now;
-  public AgreedTime time = AgreedTime.exactly(0);
+  private MetadataImage image = MetadataImage.EMPTY;
+  private long now;
+  private AgreedTime time = AgreedTime.exactly(0);
 
-  /** How long the handling of this input has taken so far, in nanoseconds. */
-  public LongSupplier sinceInput = () -> 0;
+  private LongSupplier sinceInput = () -> 0;
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final InFlightRequests<PendingRequest> inFlight;
@@ -69,6 +84,40 @@ public final class CoordinatorRequestSender {
     // callers bound the client requests that cause them.
     this.inFlight =
         new InFlightRequests<>(new RequestIdGenerator(firstRequestId), Integer.MAX_VALUE);
+  }
+
+  /** Sets the monotonic time and the cluster's wall-clock time for the next input. */
+  public void beginInput(long now, AgreedTime time) {
+    this.now = now;
+    this.time = time;
+  }
+
+  public void updateImage(MetadataImage image) {
+    this.image = image;
+  }
+
+  /** Sets the source of {@link #nanosSinceInput}, which is otherwise always 0. */
+  public void measureInputsWith(LongSupplier sinceInput) {
+    this.sinceInput = sinceInput;
+  }
+
+  public MetadataImage image() {
+    return image;
+  }
+
+  /** Returns the monotonic time at which the handling of the current input began. */
+  public long nowNanos() {
+    return now;
+  }
+
+  /** Returns the median of the nodes' wall clocks when the handling of the current input began. */
+  public AgreedTime agreedTime() {
+    return time;
+  }
+
+  /** Returns how long the handling of the current input has taken so far. */
+  public long nanosSinceInput() {
+    return sinceInput.getAsLong();
   }
 
   /**
@@ -104,6 +153,8 @@ public final class CoordinatorRequestSender {
         request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
     PartitionState state = addressed == null ? null : image.partition(addressed.partition());
     if (state == null || state.leader() == PartitionState.NO_LEADER) {
+      // There is nobody to send to. Let the request time out at the next tick instead of failing it
+      // here, because its callback must not run before this method returns.
       inFlight.add(new PendingRequest(request, ofAny(answer), null), now);
     } else {
       send(inFlight.add(new PendingRequest(addressed, ofAny(answer), state), now + TIMEOUT_NANOS));
@@ -112,19 +163,20 @@ public final class CoordinatorRequestSender {
 
   private void send(Entry<PendingRequest> call) {
     long id = call.state().send(now + REPEAT_NANOS);
-    Request<?> request = call.value().request();
-    effects.add(
-        request instanceof ControllerRequest control
-            ? new CoordinatorRuntimeEffect.AskController(id, control)
-            : new CoordinatorRuntimeEffect.Send(
-                id, call.value().leader().leader(), (ReplicaRequest<?>) request));
+    Request<?> request = call.value().requireRequest();
+    if (request instanceof ControllerRequest controllerRequest) {
+      effects.add(new CoordinatorRuntimeEffect.AskController(id, controllerRequest));
+    } else {
+      PartitionState state = requireNonNull(call.value().leader(), "other retried requests go to a leader");
+      effects.add(new CoordinatorRuntimeEffect.Send(id, state.leader(), (ReplicaRequest<?>) request));
+    }
   }
 
   /**
    * Wraps a request for the partition of its coordinator. Returns null if the coordinator's
    * internal topic does not exist yet.
    */
-  private ReplicaRequest<?> toCoordinator(Request<?> request) {
+  private @Nullable ReplicaRequest<?> toCoordinator(Request<?> request) {
     for (CoordinatorKind<?, ?, ?> kind : kinds) {
       Optional<Function<TopicImage, ReplicaRequest<?>>> addressing = kind.addressing(request);
       if (addressing.isPresent()) {
@@ -140,6 +192,7 @@ public final class CoordinatorRequestSender {
     return (Consumer<Response>) answer;
   }
 
+  /** Passes a response, or the result of background work, to its callback. A response to a request that has already completed is ignored. */
   public void answered(long requestId, Response response) {
     if (requestId == LAUNCHED) {
       ((Runnable) ((Offloaded) response).result()).run();
@@ -170,13 +223,13 @@ public final class CoordinatorRequestSender {
     if (asked.leader() == null) {
       return false;
     }
-    PartitionState state = image.partition(((ReplicaRequest<?>) asked.request()).partition());
+    PartitionState state = image.partition(((ReplicaRequest<?>) asked.requireRequest()).partition());
     return state == null || state.leaderEpoch() != asked.leader().leaderEpoch();
   }
 
   private void fail(Entry<PendingRequest> call) {
     String reason = "the coordinator or the leader does not answer";
-    answered(call.id(), call.value().request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+    answered(call.id(), call.value().requireRequest().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
   }
 
   void failAll() {
@@ -190,7 +243,7 @@ public final class CoordinatorRequestSender {
   @SuppressWarnings("unchecked")
   public <T> void offload(Supplier<T> work, Consumer<T> then) {
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
-    long id = inFlight.add(new PendingRequest(null, answer, null), NEVER).id();
+    long id = inFlight.add(PendingRequest.localTask(answer), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
   }
 
@@ -206,32 +259,45 @@ public final class CoordinatorRequestSender {
 
   /** Runs the action after the messages that are already in the actor's mailbox. */
   public void yieldThen(Runnable then) {
-    long id = inFlight.add(new PendingRequest(null, done -> then.run(), null), NEVER).id();
-    effects.add(new CoordinatorRuntimeEffect.Yield(id, new Offloaded(null)));
+    long id = inFlight.add(PendingRequest.localTask(done -> then.run()), NEVER).id();
+    effects.add(new CoordinatorRuntimeEffect.Yield(id, Offloaded.DONE));
   }
 
+  /** Wraps the result of a local task, so that it returns to the core like a response. */
   private record Offloaded(Object result) implements Response {
+    static final Offloaded DONE = new Offloaded(new Object());
     @Override
     public ErrorCode error() {
       return ErrorCode.NONE;
     }
   }
 
+  /**
+   * Keeps the local replica from compacting any record from this offset on.
+   *
+   * @param noLagBytes the total size so far of the records that replace older records without waiting for the minimum compaction lag
+   */
   public void limitCompaction(PartitionId log, long offset, long noLagBytes) {
     effects.add(new CoordinatorRuntimeEffect.LimitCompaction(log, offset, noLagBytes));
   }
 
-  /** The largest batch that a coordinator's log takes. */
+  /** Returns the size of the largest batch that can be written to the partition. */
   public int maxBatchBytes(PartitionId log) {
     return Math.min(
-        image.topicsById().get(log.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
+        image.requireTopic(log.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
   }
 
-  public void report(boolean warning, String format, Object... values) {
-    effects.add(new CoordinatorRuntimeEffect.Report(warning, format.formatted(values)));
+  public void warn(String format, Object... values) {
+    effects.add(new CoordinatorRuntimeEffect.Report(/* warning= */ true, format.formatted(values)));
+  }
+
+  public void info(String format, Object... values) {
+    effects.add(new CoordinatorRuntimeEffect.Report(/* warning= */ false, format.formatted(values)));
   }
 
   /**
+   * Reports an unexpected exception that the caller has caught, without stopping the actor.
+   *
    * @param topic the topic that stores the state of the failed coordinator or standby
    */
   public void fault(String topic, RuntimeException cause) {

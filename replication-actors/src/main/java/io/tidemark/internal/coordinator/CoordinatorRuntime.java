@@ -24,6 +24,8 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
 
   /**
+   * Creates a runtime whose coordinators have no memory limit.
+   *
    * @param kinds the kinds of coordinators to run, each of which needs its own topic
    * @param firstRequestId must be higher than all earlier request IDs of this process
    */
@@ -45,8 +47,7 @@ public final class CoordinatorRuntime implements CoordinatorCore {
 
   @Override
   public CoordinatorRuntime at(long now, AgreedTime time) {
-    sender.now = now;
-    sender.time = time;
+    sender.beginInput(now, time);
     return this;
   }
 
@@ -56,9 +57,9 @@ public final class CoordinatorRuntime implements CoordinatorCore {
    */
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
-    MetadataImage before = sender.image;
+    MetadataImage before = sender.image();
     if (image.nextOffset() >= before.nextOffset()) {
-      sender.image = image;
+      sender.updateImage(image);
       sets.forEach(set -> set.imageChanged(before));
       sender.failLostCalls();
     }
@@ -67,7 +68,7 @@ public final class CoordinatorRuntime implements CoordinatorCore {
 
   /**
    * Handles a request for a coordinator of this broker, or forwards it to the responsible broker if
-   * its kind provides an {@link CoordinatorKind#addressing}.
+   * its kind provides a {@link CoordinatorKind#addressing}.
    *
    * @param answer called exactly once, with the response
    * @throws IllegalArgumentException if no kind of coordinator handles the request

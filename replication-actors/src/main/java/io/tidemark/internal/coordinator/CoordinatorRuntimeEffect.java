@@ -24,11 +24,11 @@ public sealed interface CoordinatorRuntimeEffect {
   record AskController(long requestId, ControllerRequest request)
       implements CoordinatorRuntimeEffect {}
 
-  /** Runs work on a thread that may block, and reports its result as the request's answer. */
+  /** Runs work on a thread that may block, and reports its result as the response with this request ID. */
   record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
 
   /**
-   * Runs work at once on the actor's thread. The work may report any number of answers, later and
+   * Runs work at once on the actor's thread. The work may report any number of responses, later and
    * from any thread.
    */
   record Launch(long requestId, Consumer<Consumer<Response>> work)
@@ -40,7 +40,7 @@ public sealed interface CoordinatorRuntimeEffect {
    */
   record Yield(long requestId, Response answer) implements CoordinatorRuntimeEffect {}
 
-  /** The cleaner of this broker's replica must keep all records from this offset on. */
+  /** Keeps this broker's replica from compacting any record from this offset on. */
   record LimitCompaction(PartitionId partition, long offset, long noLagBytes)
       implements CoordinatorRuntimeEffect {}
 

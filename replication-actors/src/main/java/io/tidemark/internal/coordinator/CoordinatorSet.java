@@ -37,30 +37,32 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     this.sender = sender;
   }
 
+  /** Starts and stops coordinators to match the new metadata, and tells them which nodes have been fenced and which topics exist. */
   void imageChanged(MetadataImage before) {
-    TopicImage topic = sender.image.topicsByName().get(kind.topic());
+    TopicImage topic = sender.image().topicsByName().get(kind.topic());
     if (topic == null) {
       stop();
       return;
     }
     for (int i = 0; i < topic.partitions(); i++) {
       PartitionId id = new PartitionId(topic.id(), i);
-      PartitionState state = sender.image.partition(id);
+      PartitionState state = sender.image().requirePartition(id);
       boolean leads = state.leader() == sender.self;
-      if (coordinators.containsKey(i)
-          && (!leads || coordinators.get(i).epoch() != state.leaderEpoch())) {
-        coordinators.remove(i).stop();
+      CoordinatorPartition<Q, A, R> running = coordinators.get(i);
+      if (running != null && (!leads || running.epoch() != state.leaderEpoch())) {
+        coordinators.remove(i);
+        running.stop();
       }
       if (leads && !coordinators.containsKey(i)) {
         start(id, state.leaderEpoch());
       }
     }
     coordinators.values().forEach(CoordinatorPartition::restoreChanged);
-    if (!coordinators.isEmpty() && before.brokers() != sender.image.brokers()) {
+    if (!coordinators.isEmpty() && before.brokers() != sender.image().brokers()) {
       List<NodeTag> fenced = tagsOf(before, broker -> !broker.fenced() && hasEnded(broker));
       coordinators.values().forEach(coordinator -> coordinator.nodesFenced(fenced));
     }
-    if (!coordinators.isEmpty() && before.topicsByName() != sender.image.topicsByName()) {
+    if (!coordinators.isEmpty() && before.topicsByName() != sender.image().topicsByName()) {
       Map<String, TopicIdAndPartitionCount> topics = topics();
       coordinators.values().forEach(coordinator -> coordinator.topicsChanged(topics));
     }
@@ -71,7 +73,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     coordinators.put(id.partition(), coordinator);
     coordinator.topicsChanged(topics());
     coordinator.start(memory);
-    coordinator.nodesFenced(tagsOf(sender.image, RegisteredBroker::fenced));
+    coordinator.nodesFenced(tagsOf(sender.image(), RegisteredBroker::fenced));
   }
 
   /**
@@ -79,7 +81,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
    * compared because a single metadata update can contain both the fencing and the restart.
    */
   private boolean hasEnded(RegisteredBroker earlier) {
-    RegisteredBroker current = sender.image.brokers().get(earlier.id());
+    RegisteredBroker current = sender.image().brokers().get(earlier.id());
     return current == null || current.fenced() || current.epoch() != earlier.epoch();
   }
 
@@ -99,16 +101,16 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   }
 
   private Map<String, TopicIdAndPartitionCount> topics() {
-    return new OtherTopicsView(sender.image.topicsByName(), kind.topic());
+    return new OtherTopicsView(sender.image().topicsByName(), kind.topic());
   }
 
-  /** Returns whether the request is for this kind, which then answers it. */
+  /** Handles a request if it is meant for this kind of coordinator, and returns whether it is. */
   boolean offer(Request<?> request, Consumer<Response> answer) {
     return kind.route(request, answer, this::asked);
   }
 
   private void asked(Q request, Consumer<A> answer) {
-    TopicImage topic = sender.image.topicsByName().get(kind.topic());
+    TopicImage topic = sender.image().topicsByName().get(kind.topic());
     CoordinatorPartition<Q, A, R> coordinator =
         topic == null ? null : coordinators.get(kind.partitionOf(request, topic.partitions()));
     if (coordinator == null) {
@@ -129,8 +131,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
       if (coordinator.isDueForRestart()) {
         // This is not a warning, because a graceful shutdown can also cause it by failing a write
         // in flight.
-        sender.report(
-            false,
+        sender.info(
             "Coordinator for %s-%s restarted in epoch %s",
             kind.topic(),
             coordinator.id().partition(),

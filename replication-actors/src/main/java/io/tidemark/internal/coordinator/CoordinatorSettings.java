@@ -5,7 +5,7 @@ package io.tidemark.internal.coordinator;
  * consumer groups or transactions in memory and writes each change to a partition of an internal
  * topic.
  *
- * @param maxPendingReplies maximum number of unanswered requests
+ * @param maxPendingReplies maximum number of requests that wait for their response
  * @param appendBytes the size at which the coordinator stops adding records to one write. The last
  *     change that is added may exceed it
  * @param rewriteBytes the minimum size of the log before the whole state is written again, so that
@@ -29,7 +29,7 @@ public record CoordinatorSettings(
   }
 
   public static final CoordinatorSettings DEFAULT =
-      new CoordinatorSettings(10_000, 256 << 10, 4 << 20, 100);
+      new CoordinatorSettings(/* maxPendingReplies= */ 10_000, /* appendBytes= */ 256 << 10, /* rewriteBytes= */ 4 << 20, /* retryBackoffMs= */ 100);
 
   /**
    * Returns these settings with the maximum record size lowered, if necessary, to fit the given

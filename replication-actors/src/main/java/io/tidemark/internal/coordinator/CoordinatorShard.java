@@ -20,18 +20,18 @@ import java.util.function.Consumer;
  * failover.
  *
  * @param <Q> type of requests
- * @param <A> type of answers
+ * @param <A> type of responses
  * @param <R> type of records
  */
 public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
-  /** The first record of this coordinator. It changes no state. */
+  /** Creates the record that a new coordinator writes before it replays the log. The record changes no state. */
   R started();
 
   /** Applies a committed record of an earlier coordinator. Records come in the log's order. */
   void load(R record);
 
   /**
-   * Called when the log has been replayed, before the first request.
+   * Prepares the shard to serve requests. This is called once, when the log has been replayed.
    *
    * @param firstOffset offset of the record from {@link #started}; higher for each later
    *     coordinator
@@ -39,7 +39,9 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   void lead(long firstOffset, long now);
 
   /**
-   * @param answer call it once, now or during a later input
+   * Handles a request. The response is sent only when the records appended before it are committed.
+   *
+   * @param answer must be called once with the response, now or during a later input
    */
   void on(Q request, Consumer<A> answer, long now);
 
@@ -53,12 +55,14 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   default void restoreChanged(TopicRestoreState restore) {}
 
   /**
-   * The controller has fenced a node. Called after {@link #lead}, once for each fencing. The node
+   * Tells the shard that the controller has fenced a node. This is called after {@link #lead}, once for each fencing. The node
    * may still run, so only do what a timeout of its clients would do.
    */
   default void nodeFenced(NodeTag node) {}
 
   /**
+   * Runs the timeouts and the other periodic work that is due.
+   *
    * @param wallClockMs the wall-clock time on which the nodes agree, in ms since 1970; −1 while it
    *     is unknown
    */
@@ -85,7 +89,7 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
    */
   Collection<String> keys();
 
-  /** The records that restore the state of one key; none for a key that no longer exists. */
+  /** Returns the records that restore the current state of one key, or an empty list if the key no longer exists. */
   List<R> stateOf(String key);
 
   /** Returns the used fraction of each of the shard's limits, from 0 to 1. Called once a second. */

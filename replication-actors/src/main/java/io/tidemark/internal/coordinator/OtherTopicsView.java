@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.TopicImage;
 import java.util.AbstractMap;
 import java.util.Map;
@@ -22,21 +23,25 @@ final class OtherTopicsView extends AbstractMap<String, TopicIdAndPartitionCount
   }
 
   @Override
-  public TopicIdAndPartitionCount get(Object name) {
+  public @Nullable TopicIdAndPartitionCount get(@Nullable Object name) {
     TopicImage topic = name == null || own.equals(name) ? null : topics.get(name);
-    return topic == null ? null : new TopicIdAndPartitionCount(topic.id(), topic.partitions());
+    return topic == null ? null : summarize(topic);
   }
 
   @Override
-  public boolean containsKey(Object name) {
+  public boolean containsKey(@Nullable Object name) {
     return get(name) != null;
   }
 
   @Override
   public Set<Entry<String, TopicIdAndPartitionCount>> entrySet() {
-    return topics.keySet().stream()
-        .filter(this::containsKey)
-        .map(name -> Map.entry(name, get(name)))
+    return topics.entrySet().stream()
+        .filter(entry -> !own.equals(entry.getKey()))
+        .map(entry -> Map.entry(entry.getKey(), summarize(entry.getValue())))
         .collect(Collectors.toSet());
+  }
+
+private static TopicIdAndPartitionCount summarize(TopicImage topic) {
+    return new TopicIdAndPartitionCount(topic.id(), topic.partitions());
   }
 }

@@ -16,6 +16,7 @@ public final class PrincipalLimits {
   private final Map<String, Integer> principals = new HashMap<>();
   private final Map<Integer, Integer> counts = new HashMap<>();
 
+  /** Charges a group ID or transactional ID to this principal instead of its previous owner. */
   public void put(String id, int principal) {
     remove(id);
     if (principal != ProducerIds.NO_PRINCIPAL) {
@@ -48,6 +49,8 @@ public final class PrincipalLimits {
   }
 
   /**
+   * Returns whether the principal may create another group or transactional ID.
+   *
    * @param free how many more IDs the coordinator can hold in total
    */
   public boolean hasRoom(int principal, int free) {

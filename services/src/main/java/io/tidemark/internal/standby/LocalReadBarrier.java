@@ -25,9 +25,9 @@ final class LocalReadBarrier {
 
   /** Ends the batching, and closes the barrier if the state may have fallen behind. */
   void localReadArrived() {
-    if (applier.batching.mayLag(sender.now)) {
+    if (applier.batching.mayLag(sender.nowNanos())) {
       opensAtOffset = Long.MAX_VALUE;
-      opensAt = sender.now + ApplyBatching.CATCH_UP_NANOS;
+      opensAt = sender.nowNanos() + ApplyBatching.CATCH_UP_NANOS;
       // Unlike a lookup of the latest offset, a fetch needs no confirmation of the leadership.
       sender.ask(
           FetchRequest.reader(
@@ -42,11 +42,11 @@ final class LocalReadBarrier {
             }
           });
     }
-    applier.batching.localReadArrived(sender.now);
+    applier.batching.localReadArrived(sender.nowNanos());
   }
 
   boolean isOpen() {
-    return applier.applied() >= opensAtOffset || sender.now >= opensAt;
+    return applier.applied() >= opensAtOffset || sender.nowNanos() >= opensAt;
   }
 
   long nextDeadline() {

@@ -139,7 +139,7 @@ final class LogApplier
     this.sessionMemory = memory(MemoryCategory.SESSIONS);
     this.checkpointMemory = memory(MemoryCategory.COMPACTION);
     this.fetchMemory = memory(MemoryCategory.READS);
-    runtime.uncleanEpoch = sender.image.partition(partition).uncleanEpoch();
+    runtime.uncleanEpoch = sender.image().partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
     this.guarded = new StateExceptionGuard(state, this::fault);
@@ -153,7 +153,7 @@ final class LogApplier
   @Override
   public StateCheckpoint.Origin origin() {
     String log =
-        sender.image.clusterId()
+        sender.image().clusterId()
             + "/"
             + partition.topicId()
             + "/"
@@ -189,11 +189,10 @@ final class LogApplier
     loader = null;
     checkpoints.invalidate();
     if (reason != null) {
-      sender.report(
-          false,
+      sender.info(
           "Broker %s reads the whole log of %s instead of its checkpoint, because %s",
           sender.self,
-          sender.image.nameOf(partition),
+          sender.image().nameOf(partition),
           reason);
     }
   }
@@ -234,7 +233,7 @@ final class LogApplier
     leads = isLeading;
     caughtUp |= isLeading;
     hasCaughtUpInSync |= isLeading;
-    caughtUpAt = sender.now;
+    caughtUpAt = sender.nowNanos();
   }
 
   /** Continues loading the checkpoint, or fetches the next records from the local log. */
@@ -244,19 +243,19 @@ final class LogApplier
       return;
     }
     boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
-    boolean needsFetch = pendingFetch == null || (awaitsBatch && !batching.isActive(sender.now));
-    if (needsFetch && !leads && sender.now >= fetchAt) {
+    boolean needsFetch = pendingFetch == null || (awaitsBatch && !batching.isActive(sender.nowNanos()));
+    if (needsFetch && !leads && sender.nowNanos() >= fetchAt) {
       fetch();
     }
   }
 
   private void fetch() {
-    fetchedInSync = sender.image.partition(partition).isr().contains(sender.self);
+    fetchedInSync = sender.image().partition(partition).isr().contains(sender.self);
     // Use small fetches when memory is short, because all of the node's partitions load at once
     // after a start.
     int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
     fetchMemory.set(caughtUp ? 0 : bytes);
-    if (batching.isActive(sender.now)) {
+    if (batching.isActive(sender.nowNanos())) {
       pendingFetch =
           FetchRequest.reader(partition, -1, applied, ApplyBatching.MAX_WAIT_MS, bytes)
               .withMinBytes(ApplyBatching.MIN_BYTES);
@@ -275,14 +274,14 @@ final class LogApplier
   }
 
   private boolean isFollower() {
-    return sender.image.partition(partition).leader() != sender.self;
+    return sender.image().partition(partition).leader() != sender.self;
   }
 
   void imageChanged() {
     // A command may use three quarters of a batch. The rest is reserved for the records of smaller
     // commands that precede it.
     maxBytes = sender.maxBatchBytes(partition) / 4 * 3;
-    if (sender.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
+    if (sender.image().partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
       discard("an unclean election may have removed records that it had applied");
     }
     if (!isFollower()) {
@@ -311,7 +310,7 @@ final class LogApplier
     } else if (error.isRetriable() || error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       // OFFSET_OUT_OF_RANGE is temporary while the replica copies its leader's log again.
       caughtUp &= error.isRetriable();
-      fetchAt = sender.now + 1;
+      fetchAt = sender.nowNanos() + 1;
     } else {
       waitUnreadable(error);
     }
@@ -348,13 +347,13 @@ final class LogApplier
       completeAt = Math.max(completeAt, cleaned.highWatermark());
       state.afterApply();
     } else if (applied < response.highWatermark()) {
-      fetchAt = Math.max(fetchAt, sender.now + 1);
+      fetchAt = Math.max(fetchAt, sender.nowNanos() + 1);
     }
     if (applied >= response.highWatermark()) {
       caughtUp = true;
       hasCaughtUpInSync = fetchedInSync;
-      caughtUpAt = sender.now;
-    } else if (sender.now - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
+      caughtUpAt = sender.nowNanos();
+    } else if (sender.nowNanos() - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
       caughtUp = false;
     }
   }
@@ -388,7 +387,7 @@ final class LogApplier
     }
     unreadable = true;
     caughtUp = false;
-    fetchAt = sender.now + UNREADABLE_RETRY_NANOS;
+    fetchAt = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
   }
 
   void apply(Record record, Object attachment) {
@@ -444,7 +443,7 @@ final class LogApplier
 
   @Override
   public long now() {
-    return sender.now;
+    return sender.nowNanos();
   }
 
   @Override
@@ -482,12 +481,12 @@ final class LogApplier
   }
 
   void fault(RuntimeException cause) {
-    sender.fault(sender.image.nameOf(partition), cause);
+    sender.fault(sender.image().nameOf(partition), cause);
   }
 
   @Override
   public List<Integer> peers() {
-    return sender.image.partition(partition).replicas().stream()
+    return sender.image().partition(partition).replicas().stream()
         .filter(it -> it != sender.self)
         .toList();
   }
@@ -502,7 +501,7 @@ final class LogApplier
 
   @Override
   public MetadataImage image() {
-    return sender.image;
+    return sender.image();
   }
 
   @Override
@@ -546,7 +545,7 @@ final class LogApplier
 
   @Override
   public MemoryAccount memory(MemoryCategory use) {
-    accounts.add(memory.open(use, sender.image.topicsById().get(partition.topicId()).name()));
+    accounts.add(memory.open(use, sender.image().topicsById().get(partition.topicId()).name()));
     return accounts.get(accounts.size() - 1);
   }
 
@@ -556,20 +555,19 @@ final class LogApplier
 
   @Override
   public StateMachineHosts hosting() {
-    return sender.image.hosting(sender.image.topicsById().get(partition.topicId()).name());
+    return sender.image().hosting(sender.image().topicsById().get(partition.topicId()).name());
   }
 
   @Override
   public boolean pausesSideEffects() {
-    return sender.image.backups().pausesSideEffects();
+    return sender.image().backups().pausesSideEffects();
   }
 
   @Override
   public void warn(String message) {
-    sender.report(
-        true,
+    sender.warn(
         "State of %s-%s on broker %s: %s",
-        sender.image.topicsById().get(partition.topicId()).name(),
+        sender.image().topicsById().get(partition.topicId()).name(),
         partition.partition(),
         sender.self,
         message);

@@ -51,7 +51,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
     this.log = log;
     this.committed = committed;
     this.sender = sender;
-    this.clock = new RecordTimestampClock(committed.timestamp, sender.now);
+    this.clock = new RecordTimestampClock(committed.timestamp, sender.nowNanos());
   }
 
   Group marker() {
@@ -66,7 +66,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
     nextOffset = offset;
     // Restart the clock from the log's last timestamp, which is known only now that the records of
     // all earlier leaders are applied.
-    clock = new RecordTimestampClock(committed.timestamp, sender.now);
+    clock = new RecordTimestampClock(committed.timestamp, sender.nowNanos());
   }
 
   @Override
@@ -77,7 +77,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   @Override
   public long nextRevision() {
     if (revisions == null) {
-      revisions = committed.revisions.next(partition, nextOffset, sender.time.earliestMs());
+      revisions = committed.revisions.next(partition, nextOffset, sender.agreedTime().earliestMs());
       append(StandbyRuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), null);
     }
     return revisions.base() + nextOffset;
@@ -141,7 +141,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
 
   @Override
   public long timestamp() {
-    return clock.next(sender.time, sender.now);
+    return clock.next(sender.agreedTime(), sender.nowNanos());
   }
 
   @Override

@@ -139,7 +139,7 @@ public final class Standby implements CoordinatorCore {
     this.setup = setup;
     this.sender = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
     this.checkpoints = new CheckpointScheduler(setup.checkpoints(), sender);
-    sender.sinceInput = () -> work.getAsLong() - workAtInput;
+    sender.measureInputsWith(() -> work.getAsLong() - workAtInput);
   }
 
   /** Overrides the pipelining limits in a simulation. Call this before the first input. */
@@ -151,8 +151,7 @@ public final class Standby implements CoordinatorCore {
   @Override
   public Standby at(long now, AgreedTime time) {
     workAtInput = work.getAsLong();
-    sender.now = now;
-    sender.time = time;
+    sender.beginInput(now, time);
     return this;
   }
 
@@ -163,21 +162,21 @@ public final class Standby implements CoordinatorCore {
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
     PartitionState newer = image.partition(setup.partition());
-    if (newer == null || image.nextOffset() < sender.image.nextOffset()) {
+    if (newer == null || image.nextOffset() < sender.image().nextOffset()) {
       return List.of();
     }
     boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
     boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
     // A changed partition state may mean that the replica has restarted and forgotten the
     // compaction limit, so resend the limit soon.
-    limitAgainAt = newer.equals(partition) ? limitAgainAt : sender.now + SECOND;
-    sender.image = image;
+    limitAgainAt = newer.equals(partition) ? limitAgainAt : sender.nowNanos() + SECOND;
+    sender.updateImage(image);
     partition = newer;
     if (applier == null) {
       load(false);
     }
     if (isNewEpoch) {
-      epochAt = sender.now;
+      epochAt = sender.nowNanos();
       stopLeading();
     }
     mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
@@ -210,7 +209,7 @@ public final class Standby implements CoordinatorCore {
   @Override
   public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
     SessionRequest request = (SessionRequest) asked;
-    busyUntil = sender.now + SECOND;
+    busyUntil = sender.nowNanos() + SECOND;
     String problem = problemOf(request);
     if (problem != null) {
       answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
@@ -262,7 +261,7 @@ public final class Standby implements CoordinatorCore {
     }
     long before = applier.applied();
     sender.answered(requestId, response);
-    busyUntil = applier.applied() == before ? busyUntil : sender.now + SECOND;
+    busyUntil = applier.applied() == before ? busyUntil : sender.nowNanos() + SECOND;
     return advance(false);
   }
 
@@ -283,13 +282,13 @@ public final class Standby implements CoordinatorCore {
     // compaction could remove records that they still need.
     boolean hasLoaded = compactionLimit >= 0 || applier.isCaughtUp();
     // The limit is also resent periodically, because a replica forgets it when it restarts.
-    if (hasLoaded && (limit != compactionLimit || sender.now >= limitAgainAt)) {
-      limitAgainAt = sender.now + REPEAT_LIMIT_NANOS;
+    if (hasLoaded && (limit != compactionLimit || sender.nowNanos() >= limitAgainAt)) {
+      limitAgainAt = sender.nowNanos() + REPEAT_LIMIT_NANOS;
       compactionLimit = limit;
       sender.limitCompaction(setup.partition(), limit, applier.state.noLagBytes());
     }
-    if (sender.now >= nextSecond) {
-      nextSecond = sender.now + SECOND;
+    if (sender.nowNanos() >= nextSecond) {
+      nextSecond = sender.nowNanos() + SECOND;
       applier.sessionMemory.set(applier.runtime.sessionBytes());
       applier.sessionMemory.report(
           CapacityLimit.SESSIONS,
@@ -310,14 +309,14 @@ public final class Standby implements CoordinatorCore {
 
   private StandbyStatus status() {
     return new StandbyStatus(
-        sender.image.topicsById().get(setup.partition().topicId()).name(),
+        sender.image().topicsById().get(setup.partition().topicId()).name(),
         setup.partition(),
         leader != null && leader.isActive(),
         applier.isLoaded() && applier.state.isHealthy(),
         applier.state.mayRunExternalCalls(),
         applier.applied(),
         applier.runtime.sessions.size(),
-        sender.time.earliestMs(),
+        sender.agreedTime().earliestMs(),
         applier.state.status());
   }
 
@@ -342,7 +341,7 @@ public final class Standby implements CoordinatorCore {
       applier.freeMemory();
       load(true);
     }
-    if (leader == null && mayLead && sender.time.isKnown() && partition.leader() == setup.self()) {
+    if (leader == null && mayLead && sender.agreedTime().isKnown() && partition.leader() == setup.self()) {
       leader =
           new StandbyLeader(
               partition.leaderEpoch(), applier, sender, setup.sessionTimeoutNanos(), pacing);
@@ -380,16 +379,16 @@ public final class Standby implements CoordinatorCore {
       return FAST_TICK_MS;
     }
     boolean leads = partition.leader() == setup.self();
-    long ageMs = (sender.now - epochAt) / 1_000_000;
-    if (leads ? leader == null || !leader.isActive() : sender.now - epochAt < SECOND) {
+    long ageMs = (sender.nowNanos() - epochAt) / 1_000_000;
+    if (leads ? leader == null || !leader.isActive() : sender.nowNanos() - epochAt < SECOND) {
       int most =
-          leads && leader == null && sender.time.isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+          leads && leader == null && sender.agreedTime().isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
       return (int) Math.max(FAST_TICK_MS, Math.min(most, leads ? ageMs / 8 : ageMs));
     }
     if (leads && (!leader.isIdle() || applier.state.isDueSoon())) {
       return LEADER_TICK_MS;
     }
-    boolean isIdle = sender.now >= busyUntil && applier.isLoaded() && !applier.state.isDueSoon();
+    boolean isIdle = sender.nowNanos() >= busyUntil && applier.isLoaded() && !applier.state.isDueSoon();
     return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
   }
 

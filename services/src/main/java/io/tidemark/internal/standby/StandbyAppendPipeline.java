@@ -123,11 +123,11 @@ final class StandbyAppendPipeline {
     long waiting = uncommittedBytes - inFlightBytes;
     return waiting > 0
         && retryAt == Long.MAX_VALUE
-        && pacer.tryStart(commands, waiting >= fullBytes(), sender.now);
+        && pacer.tryStart(commands, waiting >= fullBytes(), sender.nowNanos());
   }
 
   void add(List<Group> groups) {
-    Append append = new Append(groups, sender.now);
+    Append append = new Append(groups, sender.nowNanos());
     commands = 0;
     hasOverlapped |= !inFlight.isEmpty();
     appendsUntilProbe = Math.max(0, appendsUntilProbe - 1);
@@ -157,7 +157,7 @@ final class StandbyAppendPipeline {
   private void answered(Append append, ProduceResponse response) {
     append.response = response;
     if (append.isRefused()) {
-      retryAt = sender.now + RETRY_BACKOFF_MS * 1_000_000L;
+      retryAt = sender.nowNanos() + RETRY_BACKOFF_MS * 1_000_000L;
     }
     while (!inFlight.isEmpty()
         && inFlight.peek().response != null
@@ -166,12 +166,12 @@ final class StandbyAppendPipeline {
       inFlightBytes -= oldest.bytes;
       replies = 0;
       ended.accept(oldest.groups, oldest.response);
-      pacer.ended(oldest.startedAt, replies, commands, sender.now);
+      pacer.ended(oldest.startedAt, replies, commands, sender.nowNanos());
     }
   }
 
   void retryRefused() {
-    if (sender.now >= retryAt) {
+    if (sender.nowNanos() >= retryAt) {
       retryAt = Long.MAX_VALUE;
       inFlight.stream().filter(Append::isRefused).forEach(this::send);
     }
@@ -187,19 +187,19 @@ final class StandbyAppendPipeline {
       appendsUntilProbe = APPENDS_PER_PROBE;
       hasOverlapped = false;
       isProbing = true;
-      long sentAt = sender.now;
+      long sentAt = sender.nowNanos();
       sender.askLog(
           ListOffsetsRequest.probe(applier.partition(), epoch),
           response -> {
             isProbing = false;
             if (response.error() == ErrorCode.NONE) {
-              pacer.probed(sentAt, sender.now);
+              pacer.probed(sentAt, sender.nowNanos());
             }
           });
     }
   }
 
   long nextDeadline() {
-    return pacer.nextDeadline(sender.now);
+    return pacer.nextDeadline(sender.nowNanos());
   }
 }

@@ -112,7 +112,7 @@ final class StandbyLeader {
 
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
     if (request instanceof ReportVersion report) {
-      versions.put(report.brokerId(), new ReportedVersion(report.version(), sender.now));
+      versions.put(report.brokerId(), new ReportedVersion(report.version(), sender.nowNanos()));
       answer.accept(new VersionNoted());
       return;
     }
@@ -120,7 +120,7 @@ final class StandbyLeader {
     responseHandlers.put(token, answer);
     appends.asked(
         request instanceof DeliverMessages ? 1 : LengthPrefixedList.count(request.payload()));
-    decide(() -> perform(core.on(token, request, sender.now)));
+    decide(() -> perform(core.on(token, request, sender.nowNanos())));
   }
 
   /**
@@ -133,7 +133,7 @@ final class StandbyLeader {
       stop();
     } else if (sessions == null && marker >= 0 && applier.applied() > marker) {
       if (applier.isComplete() && !stopped) {
-        perform(core.read(List.of(), marker + 1, sender.now));
+        perform(core.read(List.of(), marker + 1, sender.nowNanos()));
       }
     }
     if (isActive()) {
@@ -143,7 +143,7 @@ final class StandbyLeader {
       log.endGroup();
     }
     if (!stopped) {
-      perform(core.timePassed(sender.now, sender.time.earliestMs()));
+      perform(core.timePassed(sender.nowNanos(), sender.agreedTime().earliestMs()));
       appends.retryRefused();
     }
     while (isActive() && appends.tryStart(log.uncommittedBytes())) {
@@ -167,7 +167,7 @@ final class StandbyLeader {
     for (int replica : replicas) {
       ReportedVersion reported = versions.get(replica);
       if (replica != sender.self) {
-        boolean isValid = reported != null && sender.now - reported.at() < REPORT_VALID_NANOS;
+        boolean isValid = reported != null && sender.nowNanos() - reported.at() < REPORT_VALID_NANOS;
         lowest = Math.min(lowest, isValid ? reported.version() : 0);
       }
     }
@@ -227,7 +227,7 @@ final class StandbyLeader {
       perform(core.appended(marker));
     } else if (core.isStarting()) {
       // Retry the marker. Even if the failed append was written, a second marker does no harm.
-      core.appendRefused(sender.now);
+      core.appendRefused(sender.nowNanos());
     } else if (error == ErrorCode.NONE && response.baseOffset() == applier.applied()) {
       for (Group group : groups) {
         log.committed(group);
@@ -264,7 +264,7 @@ final class StandbyLeader {
           applier.applied(),
           firstOffset,
           applier.isComplete());
-      log.startAt(firstOffset + 1, sender.image.partition(applier.partition()));
+      log.startAt(firstOffset + 1, sender.image().partition(applier.partition()));
       sessions =
           new SessionCommandProcessor(
               applier, log, new TimeSlice(sender, applier::wakeUp), sessionTimeoutNanos);

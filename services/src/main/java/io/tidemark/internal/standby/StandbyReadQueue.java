@@ -132,19 +132,19 @@ final class StandbyReadQueue {
 
   void add(RunQueries request, Consumer<SessionResponse> answer) {
     List<ByteBuffer> queries = LengthPrefixedList.split(request.payload());
-    add(new Read(request, queries, request.minOffset(), answer, sender.now));
+    add(new Read(request, queries, request.minOffset(), answer, sender.nowNanos()));
   }
 
   void add(WatchQuery request, Consumer<SessionResponse> answer) {
     add(
         new Read(
-            request, List.of(request.payload().slice()), request.fromOffset(), answer, sender.now));
+            request, List.of(request.payload().slice()), request.fromOffset(), answer, sender.nowNanos()));
   }
 
   void add(QueryPeer request, Consumer<SessionResponse> answer) {
     add(
         new Read(
-            request, List.of(request.payload().slice()), request.minOffset(), answer, sender.now));
+            request, List.of(request.payload().slice()), request.minOffset(), answer, sender.nowNanos()));
   }
 
   private void add(Read read) {
@@ -177,13 +177,13 @@ final class StandbyReadQueue {
    */
   void advance() {
     if (!open.isEmpty()) {
-      applier.batching.queryWaits(sender.now);
+      applier.batching.queryWaits(sender.nowNanos());
     }
-    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, sender.now)) {
+    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, sender.nowNanos())) {
       List<Read> round = unconfirmed;
       unconfirmed = new ArrayList<>();
       needsHighWatermark = false;
-      long startedAt = sender.now;
+      long startedAt = sender.nowNanos();
       if (round.isEmpty()) {
         // Only local reads wait, and they need no leadership check.
         sender.ask(
@@ -219,12 +219,12 @@ final class StandbyReadQueue {
   }
 
   long nextDeadline() {
-    return Math.min(pacer.nextDeadline(sender.now), barrier.nextDeadline());
+    return Math.min(pacer.nextDeadline(sender.nowNanos()), barrier.nextDeadline());
   }
 
   private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
     if (response.error() == ErrorCode.NONE) {
-      pacer.ended(startedAt, 0, 0, sender.now);
+      pacer.ended(startedAt, 0, 0, sender.nowNanos());
     } else {
       pacer.dropped(startedAt);
     }
@@ -302,7 +302,7 @@ final class StandbyReadQueue {
   private boolean isDoubtful(Read read) {
     return read.acceptsStaleData()
         && !read.isConfirmed
-        && sender.now - read.arrivedAt >= DOUBT_NANOS;
+        && sender.nowNanos() - read.arrivedAt >= DOUBT_NANOS;
   }
 
   void timePassed() {
@@ -311,11 +311,11 @@ final class StandbyReadQueue {
     }
     List<Read> late =
         open.stream()
-            .takeWhile(it -> sender.now - it.arrivedAt >= SessionRequest.WATCH_NANOS)
+            .takeWhile(it -> sender.nowNanos() - it.arrivedAt >= SessionRequest.WATCH_NANOS)
             .toList();
     for (Read read : late) {
       boolean hasBegun = read.answers != null && !(read.request instanceof QueryPeer);
-      if (sender.now - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
+      if (sender.nowNanos() - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
         fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(sender.self));
       } else if (read.endWatch != null) {
         changed.add(read);

@@ -52,7 +52,7 @@ public final class TimeSlice {
 
   /** The current monotonic time, including the time spent on the current input so far. */
   long now() {
-    return sender.now + sender.sinceInput.getAsLong();
+    return sender.nowNanos() + sender.nanosSinceInput();
   }
 
   boolean isOver(long now) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.actor;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -48,27 +50,29 @@ public final class CoordinatorRuntimeActor
 
   public record ImageChanged(MetadataImage image) implements Command {}
 
-  /** See {@link CoordinatorRuntime#asked}. */
+  /** A request for the core, with the callback that receives its response. */
   public record Asked(Request<?> request, Consumer<Response> answer) implements Command {}
 
   /**
    * Tells the actor to take requests from a queue outside its mailbox; {@code next} returns null
    * when that queue is empty.
    */
-  record Drain(Supplier<Asked> next) implements Command, DeadLetterSuppression {}
+  record Drain(Supplier<@Nullable Asked> next) implements Command, DeadLetterSuppression {}
 
-  /** See {@link CoordinatorCore#prepareStop}. */
+  /** Tells the core to save the state that speeds up its next start, and then to run {@code done}. */
   public record PrepareStop(Runnable done) implements Command {}
 
-  /** Refuses the requests that wait, and stops the actor. */
+  /** Rejects the pending requests, and stops the actor. */
   public record Stop() implements Command {}
 
   /**
+   * The core to run, and the ways in which its requests reach the rest of the cluster.
+   *
    * @param self the broker's ID
    * @param core creates the core from its first request ID
-   * @param replicas asks a replica of this broker with an internal request; always answers
-   * @param remote asks the replicas of other brokers
-   * @param compactionLimits passes a limit to a replica of this broker
+   * @param replicas sends an internal request to a replica of this broker, which always responds
+   * @param remote sends requests to the replicas of other brokers
+   * @param compactionLimits tells a replica of this broker which records it must not compact
    */
   public record Setup(
       int self,
@@ -123,7 +127,7 @@ public final class CoordinatorRuntimeActor
     this.replies =
         context.messageAdapter(
             ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
-    context.getSelf().tell(new ImageChanged(image.get()));
+    context.getSelf().tell(new ImageChanged(latestImage()));
   }
 
   public static Behavior<Command> create(Setup setup) {
@@ -156,11 +160,15 @@ public final class CoordinatorRuntimeActor
   }
 
   private Behavior<Command> onImageChanged(ImageChanged changed) {
-    if (changed.image().nextOffset() > image.get().nextOffset()) {
+    if (changed.image().nextOffset() > latestImage().nextOffset()) {
       image.set(changed.image());
     }
 
     return perform(core().imageChanged(changed.image()));
+  }
+
+  private MetadataImage latestImage() {
+    return requireNonNull(image.get(), "it starts as the empty image");
   }
 
   private Behavior<Command> onDrain(Drain drain) {
@@ -191,10 +199,12 @@ public final class CoordinatorRuntimeActor
     return perform(core().timePassed());
   }
 
+  /** Gives the core the current time, and returns it for the next input. */
   private CoordinatorCore core() {
     return core.at(System.nanoTime() - ORIGIN, clock.now());
   }
 
+  /** Executes the core's effects, and schedules its next deadline and tick. */
   private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {
     effects.forEach(this::perform);
     deadline.scheduleBy(core.nextDeadline(), System.nanoTime() - ORIGIN);

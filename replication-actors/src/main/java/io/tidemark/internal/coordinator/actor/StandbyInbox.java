@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor.Asked;
@@ -39,7 +40,7 @@ public final class StandbyInbox {
     this.memory = memory;
   }
 
-  /** Adds a request, or refuses it. */
+  /** Queues a request and notifies the actor, or rejects the request if the queue is full or closed. */
   public void offer(
       SessionRequest request,
       Consumer<Response> answer,
@@ -49,7 +50,7 @@ public final class StandbyInbox {
     }
   }
 
-  /** Returns whether the request now waits for the actor. Otherwise it has been rejected. */
+  /** Queues a request and returns true, or rejects it through its callback and returns false. */
   boolean add(SessionRequest request, Consumer<Response> answer) {
     long held = memory.bytes();
     // For a watch request, count the queued bytes twice, so that watches cannot fill more than half
@@ -75,7 +76,8 @@ public final class StandbyInbox {
     return REQUEST_BYTES + request.payload().remaining();
   }
 
-  private Asked poll() {
+  /** Removes the oldest request, and deducts its time in the queue from its timeout. Returns null if the queue is empty. */
+  private @Nullable Asked poll() {
     Waiting next = queue.poll();
     if (next == null) {
       return null;

@@ -68,7 +68,7 @@ public final class CheckpointLoader {
 
   /** Call this after each input, until the target has got the result. */
   public void advance() {
-    if (isBusy || sender.now < retryAt) {
+    if (isBusy || sender.nowNanos() < retryAt) {
       return;
     }
     isBusy = true;
@@ -119,8 +119,8 @@ public final class CheckpointLoader {
   }
 
   private void awaitCommit() {
-    giveUpAt = Math.min(giveUpAt, sender.now + COMMIT_WAIT_NANOS);
-    if (sender.now < giveUpAt) {
+    giveUpAt = Math.min(giveUpAt, sender.nowNanos() + COMMIT_WAIT_NANOS);
+    if (sender.nowNanos() < giveUpAt) {
       retry();
     } else {
       target.startWithoutCheckpoint("the log is still not committed up to its offset");
@@ -129,7 +129,7 @@ public final class CheckpointLoader {
 
   private void retry() {
     isBusy = false;
-    retryAt = sender.now + 1;
+    retryAt = sender.nowNanos() + 1;
   }
 
   private void checkLastBatch(FetchResponse response) {

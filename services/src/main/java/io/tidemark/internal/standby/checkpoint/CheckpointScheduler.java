@@ -110,12 +110,12 @@ public final class CheckpointScheduler {
 
   /** Asks how far the log is compacted. Only a leader needs this, because it does not fetch. */
   public void pollLog(PartitionId partition, long applied) {
-    if (stored > 0 && sender.now >= pollAt && stored < applied) {
+    if (stored > 0 && sender.nowNanos() >= pollAt && stored < applied) {
       pollAt = NEVER;
       sender.askLog(
           FetchRequest.reader(partition, -1, applied, 0, 1),
           response -> {
-            pollAt = sender.now + POLL_NANOS;
+            pollAt = sender.nowNanos() + POLL_NANOS;
             if (response.error() == ErrorCode.NONE) {
               observe(response.cleaned());
             }
@@ -140,13 +140,13 @@ public final class CheckpointScheduler {
     if (isBusy) {
       return;
     }
-    if (setup.store() == null || sender.now < retryAt) {
+    if (setup.store() == null || sender.nowNanos() < retryAt) {
       takeStop().run();
       return;
     }
     boolean isPassed = stored > 0 && stored < cleanedTo;
-    deleteAt = isPassed ? Math.min(deleteAt, sender.now + REPLACE_WITHIN_NANOS) : NEVER;
-    if (isInvalid || sender.now >= deleteAt) {
+    deleteAt = isPassed ? Math.min(deleteAt, sender.nowNanos() + REPLACE_WITHIN_NANOS) : NEVER;
+    if (isInvalid || sender.nowNanos() >= deleteAt) {
       delete();
     } else if (!state.isComplete() || state.applied() <= stored || state.applied() < cleanedTo) {
       takeStop().run();
@@ -206,7 +206,7 @@ public final class CheckpointScheduler {
         work,
         succeeded -> {
           isBusy = false;
-          retryAt = succeeded ? 0 : sender.now + RETRY_NANOS;
+          retryAt = succeeded ? 0 : sender.nowNanos() + RETRY_NANOS;
           then.accept(succeeded);
         });
   }

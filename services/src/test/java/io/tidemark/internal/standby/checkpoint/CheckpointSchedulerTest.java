@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby.checkpoint;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
@@ -56,7 +57,7 @@ class CheckpointSchedulerTest {
 
   private List<String> attemptsAt(long seconds, State state) {
     attempts.clear();
-    sender.now = seconds * 1_000_000_000L;
+    sender.beginInput(SECONDS.toNanos(seconds), sender.agreedTime());
     scheduler.advance(state, memory);
     for (CoordinatorRuntimeEffect effect : sender.takeEffects()) {
       var offload = (CoordinatorRuntimeEffect.Offload) effect;

@@ -48,7 +48,7 @@ final class TimerLeader implements TimerScheduler.Runner {
   TimerScheduler due;
 
   TimerLeader() {
-    calls.sinceInput = () -> (clockMs - inputMs) * 1_000_000;
+    calls.measureInputsWith(() -> (clockMs - inputMs) * 1_000_000);
     stopwatch.setLeading(true);
     lead();
   }
