@@ -1,5 +1,6 @@
 package io.tidemark.internal.catalog;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStore;
@@ -46,7 +47,7 @@ public record BackupCatalog(ObjectStore store) {
       "it exceeds the %s bytes that this node's heap allows for a backup manifest"
           .formatted(StoreLimits.MAX_METADATA_BYTES);
 
-  /** The backups of all clusters, by time. */
+  /** Lists the complete backups of all clusters in the store, from the oldest timestamp to the newest. */
   public List<Backup> list() {
     return matching(CLUSTER, store.folders(""))
         .flatMap(it -> list(UUID.fromString(it.group(1))).stream())
@@ -54,11 +55,12 @@ public record BackupCatalog(ObjectStore store) {
         .toList();
   }
 
-  /** The backups of one cluster in the order in which they were taken, whatever the clocks said. */
+  /** Lists one cluster's complete backups in the order in which they were taken, even if a wrong clock has given them timestamps in another order. */
   public List<Backup> list(UUID cluster) {
     return list(cluster, WHOLE);
   }
 
+  /** Lists one cluster's backups that omit some topics, in the order in which they were taken. */
   public List<Backup> listPartial(UUID cluster) {
     return list(cluster, PARTIAL);
   }
@@ -69,7 +71,7 @@ public record BackupCatalog(ObjectStore store) {
         .toList();
   }
 
-  /** The partitions of a cluster that have a folder, including those of deleted topics. */
+  /** Lists a cluster's partitions that have a folder in the store, including those of deleted topics. */
   public List<PartitionId> partitions(UUID cluster) {
     return matching(PARTITION, store.folders(cluster + "/"))
         .map(it -> new PartitionId(UUID.fromString(it.group(2)), Integer.parseInt(it.group(3))))
@@ -84,7 +86,7 @@ public record BackupCatalog(ObjectStore store) {
     return PartitionFolder.of(store, cluster, partition.topicId(), partition.partition());
   }
 
-  /** Reads a whole or a partial manifest. */
+  /** Reads the manifest of a complete or a partial backup. */
   public BackupManifest read(Backup backup) {
     try {
       return read(backup, WHOLE);
@@ -96,8 +98,8 @@ public record BackupCatalog(ObjectStore store) {
     }
   }
 
-  /** Returns null if the manifest is missing or damaged. */
-  public BackupManifest readIfIntact(Backup backup) {
+  /** Reads a backup's manifest, or returns null if it is missing or corrupt. */
+  public @Nullable BackupManifest readIfIntact(Backup backup) {
     try {
       return read(backup);
     } catch (ObjectStoreException e) {
@@ -118,7 +120,8 @@ public record BackupCatalog(ObjectStore store) {
     return manifest;
   }
 
-  private BackupManifest decode(String name) {
+  /** Downloads and decodes a manifest. Returns null if its checksum is wrong. */
+  private @Nullable BackupManifest decode(String name) {
     ByteBuffer bytes = store.get(name, 0, USUAL_MANIFEST_BYTES);
     if (bytes.remaining() == USUAL_MANIFEST_BYTES) {
       if (store.get(name, StoreLimits.MAX_METADATA_BYTES, 1).hasRemaining()) {

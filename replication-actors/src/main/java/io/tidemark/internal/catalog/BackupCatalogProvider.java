@@ -12,7 +12,9 @@ import io.tidemark.internal.protocol.metadata.RestoreState;
 public interface BackupCatalogProvider {
 
   /**
-   * @throws IllegalArgumentException when the URL is wrong, or the node has no store of its own
+   * Returns the catalog of the object store at this URL.
+   *
+   * @throws IllegalArgumentException if the URL is invalid, or is empty although the node has no store of its own
    */
   BackupCatalog at(String url);
 
@@ -24,6 +26,7 @@ public interface BackupCatalogProvider {
     return at(restore.url()).read(restore.backup());
   }
 
+  /** Returns the threads that download objects in advance during a restore. By default there are none. */
   default ObjectPrefetcher.Threads readers() {
     return ObjectPrefetcher.Threads.NONE;
   }

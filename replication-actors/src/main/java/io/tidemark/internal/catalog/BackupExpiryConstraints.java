@@ -1,5 +1,6 @@
 package io.tidemark.internal.catalog;
 
+import static java.util.concurrent.TimeUnit.DAYS;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.nio.ByteBuffer;
@@ -22,7 +23,7 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
   private static final Pattern PIN = Pattern.compile(".*_(\\d{1,18})_(\\d{1,18})");
 
   /** A pin that has not been renewed for this long is considered abandoned, and is deleted. */
-  private static final long ABANDONED_MS = 86_400_000;
+  private static final long ABANDONED_MS = DAYS.toMillis(1);
 
   private List<String> list(String folder) {
     return catalog.store().list(cluster + folder, "", Integer.MAX_VALUE);
@@ -72,6 +73,7 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
     return lowest;
   }
 
+  /** Stores the backup retention period that is configured on one node. */
   public void setRetention(int node, long ms) {
     catalog
         .store()
@@ -80,7 +82,7 @@ public record BackupExpiryConstraints(BackupCatalog catalog, UUID cluster) {
             List.of(ByteBuffer.allocate(Long.BYTES).putLong(0, ms)));
   }
 
-  /** The longest retention of these nodes, so that one mistyped setting deletes nothing. */
+  /** Returns the longest backup retention period among this node and the given nodes, so that one mistyped setting deletes nothing. */
   public long retentionMs(Collection<Integer> nodes, long ownMs) {
     return nodes.stream()
         .map(it -> cluster + "/retention/" + it)

@@ -1,5 +1,7 @@
 package io.tidemark.internal.catalog;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.ObjectPrefetcher;
@@ -51,14 +53,23 @@ public final class BackupLogReader {
   private final BackupCatalogProvider catalogs;
   private final RestoreState restore;
   private final PartitionId partition;
-  private BackupManifest.PartitionRange backedUpRange;
-  private PartitionFolder folder;
-  private List<ObjectName> remote;
-  private CoveringObjects cover;
-
   private final RangePrefetcher largeObjects;
 
+  /** The result of the last successful listing, or null before the first. */
+  private @Nullable Listing lastListing;
+
   /**
+   * Where the partition's backed-up records are in the store.
+   *
+   * @param cover the objects that together contain all of those records
+   * @param tieredObjects the first of those objects, which stay in the store as tiered storage
+   */
+  private record Listing(
+      BackupManifest.PartitionRange backedUpRange, PartitionFolder folder, CoveringObjects cover, List<ObjectName> tieredObjects) {}
+
+  /**
+   * Creates a reader for one partition, without accessing the store yet.
+   *
    * @param partition the partition's ID in the restored cluster, which may differ from its ID in
    *     the backup
    */
@@ -88,23 +99,23 @@ public final class BackupLogReader {
         : manifest.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
   }
 
-  /** Returns whether the topic's old records stay in the store. */
+  /** Returns whether the topic's old records stay in the store as tiered storage, instead of being downloaded. */
   public static boolean staysTiered(UUID topicId, RestoreState restore, BackupManifest manifest) {
     return restore.tiers()
-        && manifest.metadata().topicsById().get(topicId).config().tiering() != null;
+        && manifest.metadata().requireTopic(topicId).config().tiering() != null;
   }
 
   /**
    * Runs a read, and retries it with a fresh listing if an object is missing. The source cluster
    * may still be running, and may have merged that object into a larger one.
    */
-  private <T> T withObjects(Supplier<T> read) {
+  private <T> T withObjects(Function<Listing, T> read) {
     for (int attempt = 1; ; attempt++) {
       try {
-        if (cover == null || attempt > 1) {
-          list();
+        if (lastListing == null || attempt > 1) {
+          lastListing = list();
         }
-        return read.get();
+        return read.apply(lastListing);
       } catch (ObjectStoreException e) {
         if (!e.isLost() || attempt == ATTEMPTS) {
           throw e;
@@ -113,20 +124,22 @@ public final class BackupLogReader {
     }
   }
 
-  private void list() {
+  private Listing list() {
     BackupManifest manifest = catalogs.cutOf(restore);
     PartitionId source = sourceOf(partition, restore, manifest);
-    backedUpRange = manifest.partitions().get(source);
-    folder = catalogs.at(restore.url()).folder(manifest.backup().clusterId(), source);
+    BackupManifest.PartitionRange backedUpRange =
+        Objects.requireNonNull(manifest.partitions().get(source), "only backed-up partitions are restored");
+    CoveringObjects previous = lastListing == null ? null : lastListing.cover();
+    PartitionFolder folder = catalogs.at(restore.url()).folder(manifest.backup().clusterId(), source);
     // When listing again, stay with the same compacted version (base) of the log, because the parts
     // of two versions must not be mixed.
     List<ObjectName> names =
         ArchiveListing.list(folder).names().stream()
-            .filter(it -> cover == null || it.base() == null || it.base().equals(cover.base()))
+            .filter(it -> previous == null || it.base() == null || it.base().equals(previous.base()))
             .toList();
     CoveringObjects found = new ArchiveListing(names).cover(backedUpRange.range());
-    if (cover != null && found.start() != cover.start()) {
-      throw folder.lacks(cover.start());
+    if (previous != null && found.start() != previous.start()) {
+      throw folder.lacks(previous.start());
     }
     if (!found.isComplete()) {
       throw folder.lacks(found.firstMissingFrom(found.start()));
@@ -140,14 +153,13 @@ public final class BackupLogReader {
     // A new follower takes its log start offset from the last remote object's trailer. Exclude
     // objects whose trailers reflect a deletion after the backup, which would hide restored
     // records.
-    while (count > 0 && startIn(stable.get(count - 1)) > found.start()) {
+    while (count > 0 && startIn(folder, stable.get(count - 1)) > found.start()) {
       count--;
     }
-    remote = stable.subList(0, count);
-    cover = found;
+    return new Listing(backedUpRange, folder, found, stable.subList(0, count));
   }
 
-  private long startIn(ObjectName name) {
+  private static long startIn(PartitionFolder folder,ObjectName name) {
     return ArchivedObject.open(folder, name).trailer().state().startOffset();
   }
 
@@ -156,41 +168,39 @@ public final class BackupLogReader {
    * reads their records from the restored cluster's own store.
    */
   public List<ObjectName> remote() {
-    return withObjects(() -> remote);
+    return withObjects(Listing::tieredObjects);
   }
 
-  /** The next event for the log; null when the log is complete. */
-  public LogEvent next(LogState log) {
-    return withObjects(() -> eventAfter(log));
+  /** Reads the next event that the replica must write to its log, or returns null if the log is completely restored. */
+  public @Nullable LogEvent next(LogState log) {
+    return withObjects(listing -> eventAfter(log, listing));
   }
 
-  private LogEvent eventAfter(LogState log) {
+  private @Nullable LogEvent eventAfter(LogState log, Listing listing) {
+    PartitionFolder folder = listing.folder();
+    CoveringObjects cover = listing.cover();
+    List<ObjectName> remote = listing.tieredObjects();
     ObjectName last = remote.isEmpty() ? null : remote.get(remote.size() - 1);
     if (last != null && log.endOffset() < last.end()) {
       return ArchivedObject.open(folder, last)
-          .installFor(new LogRange(cover.start(), cover.end(), backedUpRange.range().epochs()));
+          .installFor(new LogRange(cover.start(), cover.end(), listing.backedUpRange().range().epochs()));
     }
     long cleaned = cover.cleanedHighWatermark();
-    if (log.startOffset() != cover.start()
-        || log.endOffset() < cleaned && log.cleaning().highWatermark() != cleaned) {
+    boolean hasOtherCompactedVersion = log.endOffset() < cleaned && log.cleaning().highWatermark() != cleaned;
+    if (log.startOffset() != cover.start() || hasOtherCompactedVersion) {
       return cover.firstEvent(folder);
     }
-    return log.endOffset() < cover.end() ? batchesAfter(log) : markers(log);
+    return log.endOffset() < cover.end() ? batchesAfter(log, listing) : markers(log);
   }
 
-  private LogEvent batchesAfter(LogState log) {
+  private LogEvent batchesAfter(LogState log, Listing listing) {
+    PartitionFolder folder = listing.folder();
+    CoveringObjects cover = listing.cover();
     long from = log.endOffset();
-    List<RecordBatch> batches =
-        read(from).stream()
-            .map(
-                batch ->
-                    restore.whole() || !batch.hasProducerId() || !batch.checksumMatches()
-                        ? batch
-                        : batch.withProducerId(batch.producerId() | COPIED_PRODUCER))
-            .toList();
+    List<RecordBatch> batches = read(folder, cover, from).stream().map(this::withRestoredProducerId).toList();
     FollowerLogRules.ValidatedBatches checked =
         FollowerLogRules.check(
-            log, RecordBatches.join(batches), backedUpRange.range().epochs().latest());
+            log, RecordBatches.join(batches), listing.backedUpRange().range().epochs().latest());
     if (checked.problem() != null || batches.isEmpty()) {
       List<RecordBatch> good = checked.good().list();
       ObjectName name =
@@ -202,14 +212,24 @@ public final class BackupLogReader {
     return appended(checked.good());
   }
 
+  /** Sets {@link #COPIED_PRODUCER} in a batch of a topic that is restored under a new name. */
+  private RecordBatch withRestoredProducerId(RecordBatch batch) {
+    // Leave a corrupt batch unchanged, because a new checksum would hide the damage.
+    if (restore.whole() || !batch.hasProducerId() || !batch.checksumMatches()) {
+      return batch;
+    }
+    return batch.withProducerId(batch.producerId() | COPIED_PRODUCER);
+  }
+
   /**
    * Reads one range of a large object, or small objects up to the same total size, so that they can
    * be written to disk together.
    */
-  private List<RecordBatch> read(long from) {
-    List<ObjectName> small = smallObjectsAt(from);
+  private List<RecordBatch> read(PartitionFolder folder, CoveringObjects cover, long from) {
+    List<ObjectName> small = smallObjectsAt(cover, from);
     if (small.isEmpty()) {
-      return batchesIn(cover.objectAt(from), largeObjects.read(folder, cover, from), from);
+      ObjectName large = Objects.requireNonNull(cover.objectAt(from), "the listing has no gaps");
+      return batchesIn(cover, large, largeObjects.read(folder, cover, from), from);
     }
     ObjectPrefetcher objects = catalogs.readers().open(folder, small);
     List<RecordBatch> batches = new ArrayList<>();
@@ -218,7 +238,7 @@ public final class BackupLogReader {
       for (ObjectName name : small) {
         ArchivedObject object = objects.next();
         for (int i = object.rangeOf(next); i < object.ranges(); i++) {
-          batches.addAll(batchesIn(name, object.read(i), next));
+          batches.addAll(batchesIn(cover, name, object.read(i), next));
         }
         next = name.end();
       }
@@ -232,7 +252,7 @@ public final class BackupLogReader {
     return batches;
   }
 
-  private List<ObjectName> smallObjectsAt(long from) {
+  private static List<ObjectName> smallObjectsAt(CoveringObjects cover,long from) {
     long until = from < cover.cleanedHighWatermark() ? cover.cleanedHighWatermark() : cover.end();
     List<ObjectName> rest =
         cover.objects().subList(cover.indexOf(from), cover.indexOf(until - 1) + 1);
@@ -246,7 +266,7 @@ public final class BackupLogReader {
     return rest.subList(0, count);
   }
 
-  private List<RecordBatch> batchesIn(ObjectName object, ByteBuffer range, long from) {
+  private static List<RecordBatch> batchesIn(CoveringObjects cover,ObjectName object, ByteBuffer range, long from) {
     long until = Math.min(cover.end(), object.end());
     return RecordBatches.list(range).stream()
         .filter(it -> it.nextOffset() > from && it.baseOffset() < until)
@@ -257,7 +277,7 @@ public final class BackupLogReader {
    * Returns the markers that end the open transactions of a topic restored under a new name, or
    * null. No transaction coordinator knows that topic, so they would otherwise stay open forever.
    */
-  private LogEvent markers(LogState log) {
+  private @Nullable LogEvent markers(LogState log) {
     if (restore.whole() || log.transactions().open().isEmpty()) {
       return null;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.catalog;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.format.LogRange;
@@ -45,7 +46,9 @@ public record BackupManifest(
   private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
 
   /**
-   * @param range from the log's start to its high watermark
+   * The offsets of one partition that belong to the backup.
+   *
+   * @param range the offsets from the log start offset to the high watermark
    * @param stable the last stable offset
    */
   public record PartitionRange(LogRange range, long stable) {}
@@ -55,7 +58,7 @@ public record BackupManifest(
     this(backup, metadata, partitions, Map.of());
   }
 
-  /** Leaves out the whole topics of these partitions. */
+  /** Returns a copy of this manifest that omits every topic to which one of these partitions belongs. */
   public BackupManifest withoutTopicsOf(Collection<PartitionId> ids) {
     Set<UUID> topics = ids.stream().map(PartitionId::topicId).collect(Collectors.toSet());
     Map<PartitionId, PartitionRange> others = new LinkedHashMap<>(partitions);
@@ -64,8 +67,7 @@ public record BackupManifest(
   }
 
   /**
-   * Describes, for operators, up to five partitions whose range comes from an earlier backup; empty
-   * if there are none.
+   * Describes, for operators, up to five partitions whose range comes from an earlier backup. The text is empty if there are none.
    */
   public String olderText() {
     return older.entrySet().stream()
@@ -84,7 +86,7 @@ public record BackupManifest(
                     : ""));
   }
 
-  /** The topics whose partitions are in the manifest, by name. */
+  /** Returns the topics whose partitions are in this backup. */
   public List<TopicImage> topics() {
     return metadata.topicsByName().values().stream()
         .filter(it -> partitions.containsKey(new PartitionId(it.id(), 0)))
@@ -128,8 +130,8 @@ public record BackupManifest(
     return out.putInt(0, checksumOf(out.flip()));
   }
 
-  /** Returns null when the checksum is wrong. */
-  static BackupManifest decode(ByteBuffer object) {
+  /** Deserializes a manifest, or returns null if it is too short or its checksum is wrong. */
+  static @Nullable BackupManifest decode(ByteBuffer object) {
     ByteBuffer in = object.slice();
     if (in.remaining() < Integer.BYTES + HEAD_BYTES) {
       return null;

@@ -41,6 +41,7 @@ public record DamagedObjects(ObjectStore store, UUID cluster) {
     return isDamaged;
   }
 
+  /** Reads a whole object, and returns whether it exists and passes verification. */
   public static boolean isIntact(PartitionFolder folder, ObjectName name) {
     try {
       ArchivedObject.open(folder, name.whole()).verify();

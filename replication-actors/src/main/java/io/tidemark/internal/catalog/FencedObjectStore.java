@@ -31,7 +31,7 @@ public final class FencedObjectStore implements ObjectStore {
   public interface Host {
     MetadataImage image();
 
-    /** Identifies this run of the node's process: the lower 64 bits of its incarnation ID. */
+    /** Returns the ID of this run of the node's process: the lower 64 bits of its incarnation ID. */
     long process();
 
     /**
@@ -42,7 +42,7 @@ public final class FencedObjectStore implements ObjectStore {
       check.run();
     }
 
-    /** May block for a limited time, until the condition holds. */
+    /** Blocks until the condition holds or a timeout expires. The caller must check the condition again. */
     void await(BooleanSupplier condition);
   }
 
@@ -58,6 +58,7 @@ public final class FencedObjectStore implements ObjectStore {
     return host.image().backups().writer();
   }
 
+  /** Returns whether the cluster's metadata lists this process as a permitted writer. */
   public boolean isAdmitted() {
     return writer().admits(host.process());
   }
@@ -81,6 +82,7 @@ public final class FencedObjectStore implements ObjectStore {
     return new FencingTokenFolder(store, host.image().clusterId());
   }
 
+  /** Throws unless this process is a permitted writer and its cluster still owns the folder. If the controller has not decided that yet, this first waits for a limited time. */
   private void requireWriter() {
     if (!isAdmitted() && !isFenced()) {
       // Probe the store before waiting, so that a broken store fails at once with its own, more
@@ -102,14 +104,15 @@ public final class FencedObjectStore implements ObjectStore {
   }
 
   private ObjectStoreException refusal() {
-    return new ObjectStoreException(
-        isFenced()
-            ? FENCED
-            : "the controller has not confirmed that this cluster owns %s. All nodes need the same tidemark.backup.url"
+    if (isFenced()) {
+      return new ObjectStoreException(FENCED, null);
+    }
+    return new ObjectStoreException( "the controller has not confirmed that this cluster owns %s. All nodes need the same tidemark.backup.url"
                 .formatted(store.urlOf(host.image().clusterId() + "/")),
         null);
   }
 
+  /** Checks the ownership before an object in this cluster's folder is changed. The fencing tokens are exempt, because they are how the ownership is acquired. */
   private void beforeChangeOf(String name) {
     if (name.startsWith(host.image().clusterId() + "/") && !name.startsWith(folder().path())) {
       requireWriter();

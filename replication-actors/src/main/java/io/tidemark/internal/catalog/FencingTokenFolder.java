@@ -1,5 +1,6 @@
 package io.tidemark.internal.catalog;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.protocol.metadata.StoreOwnership.FencingToken;
 import java.util.ArrayList;
@@ -19,32 +20,38 @@ import java.util.regex.Pattern;
  * its name, and the highest token identifies the current owner. Other clusters leave notes beside
  * the tokens: a claim asks the owner to prove that it still runs, and a rival note gives the
  * address of a cluster that has been locked out. The owner deletes the notes after reading them.
+ *
+ * @param cluster the cluster's ID. It is null if a node that has no metadata yet lists the folder only to test the store
  */
-public record FencingTokenFolder(ObjectStore store, UUID cluster) {
+public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
   private static final Pattern TOKEN_NAME = Pattern.compile(".*/(\\d{18})-(\\p{XDigit}{16})");
   private static final String CLAIM = "claim";
   private static final String RIVAL = "rival-";
 
   /**
-   * Several old tokens are kept, because listing a directory is not atomic, and a listing that
+   * The number of old tokens to keep. Several are needed, because listing a directory is not atomic, and a listing that
    * missed all tokens would make the folder look unowned.
    */
   private static final int KEPT_TOKENS = 3;
 
   /**
+   * The contents of the folder.
+   *
    * @param tokens the fencing tokens in ascending order
    * @param notes the names of the claims and rival notes
    */
   public record Listing(List<FencingToken> tokens, List<String> notes) {
     /** Returns the highest fencing token, or null if the folder has no owner. */
-    public FencingToken top() {
+    public @Nullable FencingToken top() {
       return tokens.isEmpty() ? null : tokens.get(tokens.size() - 1);
     }
 
+    /** Returns whether another cluster has asked the owner to prove that it still runs. */
     public boolean isClaimed() {
       return notes.contains(CLAIM);
     }
 
+    /** Returns the address of a cluster that has been locked out, if one has left a note. */
     public Optional<String> rival() {
       return notes.stream()
           .filter(it -> it.startsWith(RIVAL))
@@ -73,7 +80,7 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
     return new Listing(tokens, notes);
   }
 
-  /** Writes the owner's fencing token, and deletes the notes that it has read. */
+  /** Writes the owner's fencing token, and deletes the notes and the oldest tokens of the given listing. */
   public void mark(FencingToken mark, Listing read) {
     if (!mark.equals(read.top())) {
       store.put(nameOf(mark), List.of());
@@ -84,12 +91,12 @@ public record FencingTokenFolder(ObjectStore store, UUID cluster) {
     read.notes().forEach(it -> store.delete(path() + it));
   }
 
-  /** Asks an owner that still runs for a new fencing token. */
+  /** Leaves a note that asks the owner to prove that it still runs, by writing a new fencing token. */
   public void claim() {
     store.put(path() + CLAIM, List.of());
   }
 
-  /** Shows the owner that a fenced cluster runs at this address. */
+  /** Leaves a note that tells the owner that a fenced cluster with the same ID runs at this address. */
   public void protest(String address) {
     store.put(
         path() + RIVAL + "%.200s".formatted(address).replaceAll("[^A-Za-z0-9.-]", "_"), List.of());

@@ -1,6 +1,10 @@
 package io.tidemark.internal.clock;
 
-import static io.tidemark.internal.clock.AgreedTimeOffsets.NANOS_PER_MS;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static io.tidemark.internal.clock.AgreedTimeOffsets.UNKNOWN;
 
 import io.tidemark.internal.protocol.controller.ClockReading;
@@ -17,16 +21,16 @@ import java.util.Optional;
  * for 5 seconds, or for a minute if a single clock jumps ahead. This filters out delayed responses,
  * and brief clock errors in a cluster of one node. A median of several clocks is accepted at once,
  * however, if the previous estimate was not confirmed by several clocks. The class reads no clock
- * itself: each {@code now} is monotonic time in nanoseconds.
+ * itself: each {@code nowNanos} is the caller's monotonic time.
  */
 public final class AgreedClock {
-  private static final long JUMP_NANOS = 5_000_000_000L;
+  private static final long JUMP_NANOS = SECONDS.toNanos(5);
 
   /**
    * How long a forward jump must persist if only one clock shows it. This is longer, because a
    * forward jump makes data expire.
    */
-  private static final long LONE_JUMP_NANOS = 60_000_000_000L;
+  private static final long LONE_JUMP_NANOS = MINUTES.toNanos(1);
 
   private AgreedTimeOffsets offsets = UNKNOWN;
 
@@ -51,7 +55,7 @@ public final class AgreedClock {
   private long askedAt;
 
   /**
-   * Whether the last heartbeat was answered late. The next then carries no clock reading, because a
+   * Whether the last heartbeat's response was late. The next heartbeat then carries no clock reading, because a
    * delayed reading would distort the median.
    */
   private boolean isDelayed;
@@ -68,12 +72,12 @@ public final class AgreedClock {
       return Optional.empty();
     }
     reportedMs = aheadMs;
-    return Optional.of(
-        aheadMs == 0
-            ? "This node's clock agrees with the cluster's time again"
-            : ("This node's clock is %s s %s the cluster's time, which timers and retention use."
+    if (aheadMs == 0) {
+      return Optional.of("This node's clock agrees with the cluster's time again");
+    }
+    return Optional.of( ("This node's clock is %s s %s the cluster's time, which timers and retention use."
                     + " Synchronize the clocks of all nodes, for example with NTP")
-                .formatted(Math.abs(aheadMs) / 1_000, aheadMs > 0 ? "ahead of" : "behind"));
+                .formatted(MILLISECONDS.toSeconds(Math.abs(aheadMs)), aheadMs > 0 ? "ahead of" : "behind"));
   }
 
   /**
@@ -84,12 +88,12 @@ public final class AgreedClock {
     askedAt = now;
   }
 
-  /** The node's clock, for a heartbeat. */
+  /** Returns the node's wall-clock time for a heartbeat, or {@link ClockReading#NONE} if the clock has not been read yet or heartbeats are being delayed. */
   public ClockReading reading(long now) {
     if (readAt < 0 || isDelayed || now - askedAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
       return ClockReading.NONE;
     }
-    long ownMs = wallClockMs + (now - readAt) / NANOS_PER_MS;
+    long ownMs = wallClockMs + NANOSECONDS.toMillis(now - readAt);
     return new ClockReading(ownMs, isConfirmed && offsets.at(now, ownMs).earliestMs() == ownMs);
   }
 
@@ -102,13 +106,15 @@ public final class AgreedClock {
     if (isDelayed || median.clocks() == 0) {
       return;
     }
-    long nowMs = now / NANOS_PER_MS;
+    long nowMs = NANOSECONDS.toMillis(now);
     boolean isLone = median.clocks() == 1;
     AgreedTimeOffsets heard =
-        new AgreedTimeOffsets(median.earliestMs() - nowMs, median.latestMs() - nowMs, true, isLone);
+        new AgreedTimeOffsets(median.earliestMs() - nowMs, median.latestMs() - nowMs, /* isKnown= */ true, isLone);
 
     if (!heard.isNear(offsets)) {
-      candidateSince = heard.isNear(candidate) ? candidateSince : now;
+      if (!heard.isNear(candidate)) {
+        candidateSince = now;
+      }
       candidate = heard;
       if (now - candidateSince < waitBefore(heard, isLone)) {
         return;
@@ -118,18 +124,21 @@ public final class AgreedClock {
     }
     offsets = heard;
     candidate = UNKNOWN;
-    isConfirmed = isLone ? isConfirmed : median.earliestMs() == median.latestMs();
+    if (!isLone) {
+      isConfirmed = median.earliestMs() == median.latestMs();
+    }
   }
 
+  /** Returns how long a jump of the median must persist before it is accepted. */
   private long waitBefore(AgreedTimeOffsets jump, boolean isLone) {
-    if (!offsets.isKnown() || !isConfirmed && !isLone) {
+    if (!offsets.isKnown() || (!isConfirmed && !isLone)) {
       return 0;
     }
     boolean isAhead = jump.earliestMs() > offsets.earliestMs() && !jump.isNear(earlier);
     return isLone && isAhead ? LONE_JUMP_NANOS : JUMP_NANOS;
   }
 
-  /** Returns whether the last message of {@link #read} was a warning. */
+  /** Returns whether {@link #read} has last reported that this node's wall clock differs from the agreed time. */
   public boolean isWrong() {
     return reportedMs != 0;
   }

@@ -23,7 +23,7 @@ public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolea
   }
 
   /**
-   * The time to use for expiry, which a majority of the clocks has reached. It is 0 while the time
+   * Returns the time to use for expiry, which a majority of the clocks has reached. It is 0 while the time
    * is unknown or doubted, so that nothing expires.
    */
   public long reachedMs() {
@@ -31,7 +31,7 @@ public record AgreedTime(long earliestMs, long latestMs, boolean isKnown, boolea
   }
 
   /**
-   * Like {@link #reachedMs()}, but an urgent caller also accepts a doubted time, because a nearly
+   * Returns the time to use for expiry like {@link #reachedMs()}, but an urgent caller also accepts a doubted time, because a nearly
    * full disk cannot wait until the jump is accepted.
    */
   public long reachedMs(boolean isUrgent) {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.clock;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 /**
  * Stores the cluster's {@link AgreedTime}, the median of the nodes' wall clocks, as a difference in
  * ms from this node's monotonic clock. The node can thus compute the agreed time at any moment,
@@ -9,26 +12,27 @@ package io.tidemark.internal.clock;
  *     so that no other clock confirms it
  */
 public record AgreedTimeOffsets(long earliestMs, long latestMs, boolean isKnown, boolean isLone) {
-  public static final AgreedTimeOffsets UNKNOWN = new AgreedTimeOffsets(0, 0, false, false);
+  public static final AgreedTimeOffsets UNKNOWN = new AgreedTimeOffsets(0, 0, /* isKnown= */ false, /* isSingleClock= */ false);
 
-  static final long NANOS_PER_MS = 1_000_000;
+  
 
   /** Clocks agree if they differ by at most this time. It includes the delay of heartbeats. */
   static final long TOLERANCE_MS = 1_000;
 
   /** Times in messages that may have been delayed for longer than this are ignored. */
-  static final long MAX_DELAY_NANOS = 5_000_000_000L;
+  static final long MAX_DELAY_NANOS = SECONDS.toNanos(5);
 
   /**
    * Returns the agreed time. If the local wall clock is within the tolerance, its reading is used
    * instead, because network delay does not affect it.
    */
   public AgreedTime at(long nowNanos, long wallClockMs) {
-    long nowMs = nowNanos / NANOS_PER_MS;
-    return isKnown
-        ? new AgreedTime(
-            nearest(nowMs + earliestMs, wallClockMs), nearest(nowMs + latestMs, wallClockMs), true)
-        : new AgreedTime(wallClockMs, wallClockMs, false);
+    if (!isKnown) {
+      return new AgreedTime(wallClockMs, wallClockMs, /* isKnown= */ false);
+    }
+    long nowMs = NANOSECONDS.toMillis(nowNanos);
+    return new AgreedTime(
+        nearest(nowMs + earliestMs, wallClockMs), nearest(nowMs + latestMs, wallClockMs), /* isKnown= */ true);
   }
 
   private static long nearest(long agreedMs, long wallClockMs) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.clock;
 
+import static java.util.concurrent.TimeUnit.HOURS;
 import io.tidemark.internal.journal.directory.ClockCheckpoint;
 import java.util.OptionalLong;
 
@@ -19,8 +20,8 @@ import java.util.OptionalLong;
  *     restart, and empty if there is no pause
  */
 public record ClockJumpGuard(long trustedOffsetMs, OptionalLong pausedSinceMs) {
-  private static final long TOLERATED_JUMP_MS = 3_600_000;
-  private static final long PAUSE_MS = 3_600_000;
+  private static final long TOLERATED_JUMP_MS = HOURS.toMillis(1);
+  private static final long PAUSE_MS = HOURS.toMillis(1);
 
   /** A guard that accepts any time, for a new directory that has no records to protect. */
   public static final ClockJumpGuard NONE = trusting(Long.MAX_VALUE / 2);
@@ -40,10 +41,16 @@ public record ClockJumpGuard(long trustedOffsetMs, OptionalLong pausedSinceMs) {
     return pausedSinceMs.isPresent();
   }
 
+  /** Returns the state to store, so that the node's next run can detect a jump or continue a pause. */
   public ClockCheckpoint checkpoint(long nowMs) {
     return new ClockCheckpoint(trustedOffsetMs + nowMs, nowMs - pausedSinceMs.orElse(nowMs));
   }
 
+  /**
+   * Returns the guard's state after a new estimate of the time, which it either accepts or pauses for.
+   *
+   * @param nowMs the time on the monotonic clock
+   */
   public ClockJumpGuard with(AgreedTimeOffsets agreed, long nowMs) {
     if (!agreed.isKnown()) {
       return this;

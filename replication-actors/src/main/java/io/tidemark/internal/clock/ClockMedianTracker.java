@@ -1,6 +1,9 @@
 package io.tidemark.internal.clock;
 
-import static io.tidemark.internal.clock.AgreedTimeOffsets.NANOS_PER_MS;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static io.tidemark.internal.clock.AgreedTimeOffsets.TOLERANCE_MS;
 
 import io.tidemark.internal.protocol.controller.ClockReading;
@@ -23,7 +26,7 @@ public final class ClockMedianTracker {
   /**
    * How long a node's clock reading counts. A running node sends several heartbeats in this time.
    */
-  private static final long VALID_NANOS = 3_000_000_000L;
+  private static final long VALID_NANOS = SECONDS.toNanos(3);
 
   private record Sample(long offsetMs, boolean confirmed, long atNanos) {}
 
@@ -53,18 +56,18 @@ public final class ClockMedianTracker {
    */
   public MedianTime on(int node, ClockReading reading, int nodes, long nowNanos) {
     if (!samples.isEmpty() && nowNanos - heardAt > AgreedTimeOffsets.MAX_DELAY_NANOS) {
-      staleUntil = nowNanos + TOLERANCE_MS * NANOS_PER_MS;
+      staleUntil = nowNanos + MILLISECONDS.toNanos(TOLERANCE_MS);
     }
     heardAt = nowNanos;
     if (reading.equals(ClockReading.NONE) || nowNanos < staleUntil) {
       return MedianTime.NONE;
     }
-    long nowMs = nowNanos / NANOS_PER_MS;
+    long nowMs = NANOSECONDS.toMillis(nowNanos);
     samples.put(node, new Sample(reading.wallClockMs() - nowMs, reading.confirmed(), nowNanos));
     samples.values().removeIf(it -> nowNanos - it.atNanos() > VALID_NANOS);
     // Do not trust a single clock while others can be expected. With several voters, a second node
     // must be running, but a sole voter may stay alone indefinitely.
-    boolean mayBeAlone = nodes == 1 || isOnlyVoter && nowNanos - startNanos > VALID_NANOS;
+    boolean mayBeAlone = nodes == 1 || (isOnlyVoter && nowNanos - startNanos > VALID_NANOS);
     if (samples.size() == 1 && !mayBeAlone) {
       return MedianTime.NONE;
     }
@@ -73,7 +76,7 @@ public final class ClockMedianTracker {
     Sample low = sorted.get((sorted.size() - 1) / 2);
     Sample high = sorted.get(sorted.size() / 2);
     // If the two middle clocks disagree, prefer the one that still matches the time last agreed on.
-    if (high.offsetMs() - low.offsetMs() <= TOLERANCE_MS || low.confirmed() && !high.confirmed()) {
+    if (high.offsetMs() - low.offsetMs() <= TOLERANCE_MS || (low.confirmed() && !high.confirmed())) {
       high = low;
     } else if (high.confirmed() && !low.confirmed()) {
       low = high;

@@ -47,13 +47,13 @@ public final class ClusterClock implements Extension {
     return ID.apply(system);
   }
 
-  /** The monotonic clock that the offsets refer to. */
+  /** Returns the time on the monotonic clock to which the {@link AgreedTimeOffsets} are relative. */
   public long nanos() {
     return System.nanoTime() - origin;
   }
 
   /**
-   * Continues from the node's previous run. Call it before the broker starts.
+   * Restores the last trusted time from the node's previous run, so that a jump of the clock across the restart is detected. Call it before the broker starts.
    *
    * @param newCheckpoints receives the checkpoint for the next run after each update; must not
    *     block
@@ -63,6 +63,7 @@ public final class ClusterClock implements Extension {
     checkpoints = newCheckpoints;
   }
 
+  /** Publishes the broker's latest estimate of the agreed time, and reports when a jump of the clock pauses time-based retention. */
   public void set(AgreedTimeOffsets newer) {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(nanos());
     State before = state;
@@ -97,7 +98,7 @@ public final class ClusterClock implements Extension {
     return Math.max(ownMs, state.offsets().at(nanos(), ownMs).latestMs());
   }
 
-  /** This node's own time, unless the cluster agrees that it is wrong. */
+  /** Returns this node's wall-clock time, clamped to the bounds of the agreed time. */
   private long nearestMs() {
     long ownMs = System.currentTimeMillis();
     AgreedTime agreed = state.offsets().at(nanos(), ownMs);
