@@ -1,5 +1,6 @@
 package io.tidemark;
 
+import io.tidemark.internal.replication.ReplicaEffect;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
@@ -37,7 +38,7 @@ class DispatchTest {
           SessionRequest.class,
           SessionResponse.class,
           BackupRequest.class,
-          BackupResponse.class);
+          BackupResponse.class, ReplicaEffect.Maintenance.class);
 
   /**
    * A class that handles only some kinds of a sealed type.
@@ -137,8 +138,8 @@ class DispatchTest {
           new Exemption(
               "ControllerReplicaCore ReplicaEffect",
               "refused: a quorum does not want them",
-              "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
-                  + " ReadBackup ProposeIsr Verify WalkAndAnswer ReadTrailer UseArchive KeepFetch Push"),
+              "DiskIsSlow Forward KeepFetch Maintenance ProposeIsr Push ReadStreamAndRespond"
++ " SearchAndRespond VerifyTransaction"),
           new Exemption(
               "BrokerTickSchedule BrokerInput",
               "all others are news",
@@ -206,11 +207,11 @@ class DispatchTest {
                   + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"
                   + " ConfirmEpochRequest FetchProducerIdsRequest PushHighWatermarkRequest WakeFollowerRequest"),
           new Exemption(
-              "PartitionLeaderCore ReplicaRequest",
+              "PartitionLeaderRole ReplicaRequest",
               "ReplicaCore answers the first four, and partitions have no snapshots",
               "CompactRequest ConfirmEpochRequest ReadStreamRequest WakeFollowerRequest FetchSnapshotRequest"),
           new Exemption(
-              "PartitionFollowerCore ReplicaResponse",
+              "PartitionFollowerRole ReplicaResponse",
               "a follower does not request them",
               "BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse FetchSnapshotResponse"
                   + " ListOffsetsResponse ProduceResponse PushHighWatermarkResponse ReadStreamResponse SessionResponse"

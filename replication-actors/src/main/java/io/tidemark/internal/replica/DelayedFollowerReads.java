@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -22,6 +23,11 @@ import java.util.function.Supplier;
 final class DelayedFollowerReads {
   private final DelayedFetches delayed = new DelayedFetches();
 
+  /**
+   * Responds to a consumer's fetch, or lets it wait if there are no committed records for it yet.
+   *
+   * @param emptyResponse a response with the follower's current offsets and no records
+   */
   void fetch(
       long token,
       FetchRequest request,
@@ -35,7 +41,7 @@ final class DelayedFollowerReads {
       step.answer(token, outOfRange(emptyResponse));
       return;
     }
-    long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
+    long deadline = step.now() + MILLISECONDS.toNanos(request.maxWaitMs());
     DelayedFetch<Fetcher.Consumer> fetch =
         new DelayedFetch<>(token, request, consumer, deadline, log.bytes());
     if (offset < limitOf(consumer, emptyResponse)
@@ -45,7 +51,7 @@ final class DelayedFollowerReads {
     }
   }
 
-  /** Answers the fetches that are ready. This runs after every input, and usually finds none. */
+  /** Responds to the fetches that are ready or have expired. This runs after every input, and usually finds none. */
   void answer(Supplier<FetchResponse> emptyResponse, LogState log, ReplicaStep step) {
     for (DelayedFetch<Fetcher.Consumer> fetch :
         delayed.takeConsumers(
@@ -67,26 +73,25 @@ final class DelayedFollowerReads {
     Fetcher.Consumer consumer = fetch.fetcher();
     long limit = limitOf(consumer, emptyResponse);
     if (request.fetchOffset() < log.startOffset()) {
-      // The records were deleted while the reader waited.
+      // The records were deleted while the consumer waited.
       step.answer(fetch.token(), outOfRange(emptyResponse));
       return;
     }
-    step.add(
-        request.fetchOffset() < limit
-            ? new ReadAndAnswer(
+    if (request.fetchOffset() >= limit) { step.answer(fetch.token(), emptyResponse); return; }
+step.add(new ReadAndAnswer(
                 fetch.token(),
                 emptyResponse,
                 request.fetchOffset(),
                 limit,
                 request.maxBytes(),
-                log,
-                false,
+                log, /* throttled= */ false,
                 consumer.readsCommitted(),
                 consumer.zeroCopy(),
                 consumer.untilRecord())
-            : new Answer(fetch.token(), emptyResponse));
+            );
   }
 
+  /** Returns the offset below which the consumer may read, which depends on its isolation level. */
   private static long limitOf(Fetcher.Consumer consumer, FetchResponse emptyResponse) {
     return consumer.readsCommitted()
         ? emptyResponse.lastStableOffset()
@@ -99,6 +104,7 @@ final class DelayedFollowerReads {
         ErrorCode.OFFSET_OUT_OF_RANGE, leader.leaderId(), leader.leaderEpoch());
   }
 
+  /** Sends this error response to all waiting fetches. */
   void end(FetchResponse failed, ReplicaStep step) {
     delayed.takeConsumers(waiting -> true).forEach(waiting -> step.answer(waiting.token(), failed));
   }
@@ -107,6 +113,7 @@ final class DelayedFollowerReads {
     return !delayed.hasConsumers();
   }
 
+  /** Returns whether a consumer waits for the very next record, and not for a larger batch. */
   boolean awaitNextRecord() {
     return delayed.hasConsumerOfNextRecord();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import io.tidemark.internal.log.LogState;
 import io.tidemark.common.IsolationLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,7 @@ public final class NewRecordWaiters {
 
   /** A waiting caller, possibly at many replicas at the same time. */
   public interface WakeUp {
-    /** Called on a replica's thread. */
+    /** Tells the caller to fetch again. This runs on a replica's thread. */
     void wake();
 
     /** Returns whether the caller no longer waits. */
@@ -29,10 +30,7 @@ public final class NewRecordWaiters {
     this.core = core;
   }
 
-  /**
-   * Adds a caller, and removes those that another replica has already notified. So the list stays
-   * short.
-   */
+  /** Notifies the caller as soon as the record at this offset is readable. It also removes the callers that another replica has already notified, so that the list stays short. */
   public void add(long beyond, IsolationLevel isolation, WakeUp wakeUp) {
     waiting.removeIf(each -> each.wakeUp().isOver());
     if (readableEnd(isolation) > beyond) {
@@ -42,6 +40,7 @@ public final class NewRecordWaiters {
     }
   }
 
+  /** Notifies the callers whose records have become readable. */
   public void advanced() {
     if (!waiting.isEmpty()) {
       waiting.removeIf(
@@ -55,12 +54,14 @@ public final class NewRecordWaiters {
     }
   }
 
+  /** Returns the offset below which consumers with this isolation level may read. */
   private long readableEnd(IsolationLevel isolation) {
-    return isolation == IsolationLevel.READ_COMMITTED && core.log() != null
-        ? core.log().lastStableOffset(core.highWatermark())
-        : core.highWatermark();
+    LogState log = core.log();
+if (isolation == IsolationLevel.READ_COMMITTED && log != null) { return log.lastStableOffset(core.highWatermark()); }
+return core.highWatermark();
   }
 
+  /** Notifies all callers, so that they fetch again and notice a change of the replica's role. */
   public void all() {
     List<Waiting> woken = waiting;
     waiting = new ArrayList<>();

@@ -1,5 +1,9 @@
 package io.tidemark.internal.replica;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
@@ -30,16 +34,16 @@ import java.util.function.Supplier;
  * the node reserves for snapshots and deletions is left.
  */
 final class PartitionFollowerCore implements ReplicaRole.Active {
-  private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;
+  private static final long FULL_DISK_PAUSE_NANOS = SECONDS.toNanos(1);
 
   /**
    * How long a client counts as waiting after its last fetch. Idle clients fetch again within half
    * a second, busy ones less often.
    */
-  private static final long CLIENT_PRESENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long CLIENT_PRESENCE_NANOS = SECONDS.toNanos(5);
 
   /** Bridges the moment between the response to a waiting fetch and the next fetch. */
-  private static final long REFETCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long REFETCH_NANOS = MILLISECONDS.toNanos(50);
 
   private final FollowerCore follower;
   private final LogWriter writer;
@@ -50,11 +54,11 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   /**
    * A fetch response whose records were dropped because the disk is nearly full. The rest of it is
-   * processed at {@code delayedUntil}.
+   * processed at {@link #delayedUntil}.
    */
-  private ReplicaInput.Answered delayed;
+  private ReplicaInput.@Nullable Answered delayed;
 
-  private long delayedUntil = Long.MAX_VALUE;
+  private long delayedUntil = NEVER;
 
   PartitionFollowerCore(
       FollowerCore follower,
@@ -67,11 +71,13 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     this.throttle = throttle;
   }
 
+  /** Applies the partition's metadata, and sends the first fetch. */
   void start(PartitionView view, ReplicaStep step) {
     viewChanged(view, step);
     follower.start(step);
   }
 
+  /** Serves a consumer's fetch from this follower's committed records (KIP-392). */
   void read(
       ReplicaInput.Asked ask, FetchRequest request, Fetcher.Consumer consumer, ReplicaStep step) {
     if (!ask.internal()) {
@@ -80,11 +86,12 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     readers.fetch(ask.token(), request, consumer, emptyResponse(), writer.log(), step);
   }
 
+  /** Repeats a long-waiting fetch at the leader's request. */
   void wakeUp(ReplicaStep step) {
     follower.wakeUp(step);
   }
 
-  /** Answers the readers for whom the high watermark has advanced, or whose time is up. */
+  /** Responds to the waiting consumers for whom the high watermark has advanced, or whose fetches have expired. */
   void answerReaders(ReplicaStep step) {
     if (!readers.isEmpty()) {
       reportWaitingReaders(step);
@@ -93,7 +100,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
   }
 
   /**
-   * Asks for prompt high watermarks while a fetch waits for the next record. Each of them costs two
+   * Requests prompt updates of the high watermark from the leader while a consumer's fetch waits for the next record. Each update costs two
    * messages, so a standby that applies records in batches does without them.
    */
   private void reportWaitingReaders(ReplicaStep step) {
@@ -161,8 +168,8 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
 
   @Override
   public void timePassed(ReplicaStep step) {
-    if (step.now() >= delayedUntil) {
-      delayedUntil = Long.MAX_VALUE;
+    if (delayed != null && step.now() >= delayedUntil) {
+      delayedUntil = NEVER;
       answered(delayed.requestId(), delayed.response(), step);
     }
     follower.timePassed(step);
@@ -182,6 +189,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     return follower;
   }
 
+  /** Returns whether the follower has stopped fetching, because the leader lacks committed records. */
   boolean isAheadOfLeader() {
     return follower.isAheadOfLeader();
   }
@@ -190,7 +198,7 @@ final class PartitionFollowerCore implements ReplicaRole.Active {
     return follower.badBatches();
   }
 
-  /** Lets other replicas of the node catch up. */
+  /** Gives up this replica's permission to catch up, so that another replica of the node can have it. */
   void releaseTurn() {
     follower.end();
   }

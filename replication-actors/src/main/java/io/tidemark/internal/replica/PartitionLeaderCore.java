@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
@@ -89,8 +92,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   private final PartitionTransactions transactions;
   private final SlowLeaderDiskDetector ownDisk;
 
-  /** Null without an object store. */
-  private final UploadScheduler uploads;
+  /** Schedules the uploads for backups and tiered storage; null without an object store. */
+  private final @Nullable UploadScheduler uploads;
 
   private final HighWatermarkPause backupPause;
   private long nextLagCheck;
@@ -99,7 +102,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
    * When to report that the leader's disk is slow. No report is scheduled while the disk keeps up,
    * or once the current write has been reported.
    */
-  private long reportDiskAt = Long.MAX_VALUE;
+  private long reportDiskAt = NEVER;
 
   private boolean diskReported;
 
@@ -146,6 +149,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   /**
+   * What a new leader receives from its replica, which outlives each leader epoch.
+   *
    * @param highWatermark the high watermark that this replica knew as a follower
    * @param archive null without an object store
    */
@@ -154,10 +159,11 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
       UnknownProducerPolicy unknownProducers,
       ReplicaMemoryAccount memory,
       TokenBucket throttle,
-      ArchiveSettings archive,
+      @Nullable ArchiveSettings archive,
       RequestIdGenerator ids,
       long now) {}
 
+  /** Records the start of the leader epoch in the log. Requests are served once that write is durable. */
   void start(ReplicaStep step) {
     leader.start(step);
   }
@@ -170,7 +176,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     return isr;
   }
 
-  /** Handles a request for this partition. Every request gets an answer, immediately or later. */
+  /** Handles a request for this partition. Every request gets a response, immediately or later. */
   void asked(ReplicaInput.Asked ask, ReplicaStep step) {
     ReplicaRequest<?> request = ask.request();
     if (request instanceof FetchRequest fetch) {
@@ -205,6 +211,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
+  /** Handles a request with which the controller takes a backup of this partition. */
   private void backup(ReplicaInput.Asked ask, BackupRequest request, ReplicaStep step) {
     if (!requireStarted(ask, step)) {
       return;
@@ -219,6 +226,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     advance(step);
   }
 
+  /** Carries out a backup request and returns its response. It rejects the request if this leader cannot yet be sure what is committed. */
   private BackupResponse respondTo(BackupRequest request, long now) {
     if (request instanceof DescribeRestore) {
       return request.refused(ErrorCode.INVALID_REQUEST, "this replica leads, and reads no backup");
@@ -243,6 +251,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     throw new IllegalArgumentException("unknown backup request " + request);
   }
 
+  /** Returns the log's current offsets for a backup. */
   private LogOffsets logOffsets() {
     return new LogOffsets(
         writer.log().startOffset(),
@@ -253,6 +262,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
         ByteBuffer.allocate(0));
   }
 
+  /** Returns how far the log has been uploaded to the object store, and why uploads fail, if they do. */
   private UploadProgress uploadProgress() {
     long localStart = writer.log().localStartOffset();
     if (uploads == null) {
@@ -264,8 +274,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   private void produce(ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
-    ValidatedProduce write =
-        requireStarted(ask, step) ? pendingProduces.validate(ask, request, step) : null;
+    if (!requireStarted(ask, step)) { return; }
+ValidatedProduce write = pendingProduces.validate(ask, request, step);
     if (write != null) {
       transactions.produce(write, step);
       leader.answerDelayed(step);
@@ -273,6 +283,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
+  /** Returns whether this leader can serve the request. It rejects the request if the start of the epoch is not durable yet, or if the request names another epoch. */
   private boolean requireStarted(ReplicaInput.Asked ask, ReplicaStep step) {
     ReplicaRequest<?> request = ask.request();
     ErrorCode error =
@@ -309,6 +320,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
+  /** Serves a follower's fetch. Its acknowledgement may add the follower to the ISR, and complete waiting produce and delete requests. */
   private void followerFetch(
       long token, FetchRequest request, Fetcher.Follower follower, ReplicaStep step) {
     if (leader.followerFetch(token, request, follower, step)) {
@@ -357,6 +369,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
+  /** Returns whether this leader has started, and the request names its epoch or no epoch. */
   private boolean isCurrent(ReplicaRequest<?> request) {
     return leader.checkEpoch(request.leaderEpoch()) == ErrorCode.NONE;
   }
@@ -401,8 +414,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
-  /** Null without an object store. */
-  UploadScheduler uploads() {
+  /** Returns the scheduler of this leader's uploads. Call this only on a node with an object store. */
+  UploadScheduler uploads() { if (uploads == null) { throw new IllegalStateException("a node without an object store has no uploads"); }
     return uploads;
   }
 
@@ -414,13 +427,15 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
+  /** Handles a finished upload or listing of the object store, which may allow deletions that were waiting for it. */
   void archiveUsed(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
-    if (uploads.ended(result, step)) {
+    if (uploads().ended(result, step)) {
       logStart.uploaded(isr.view().topic(), step);
       leader.answerDelayed(step);
     }
   }
 
+  /** Handles a request to delete the oldest records. If its result depends on the latest offset, the leadership is confirmed first. */
   private void deleteRecords(
       ReplicaInput.Asked ask, DeleteRecordsRequest request, ReplicaStep step) {
     if (isr.view().topic().internal() && !ask.internal()) {
@@ -442,6 +457,7 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
+  /** Updates the high watermark, and responds to the fetches and produce requests that were waiting for it. */
   private void advance(ReplicaStep step) {
     isr.maybeRecover(leader, step);
     leader.advance(step);
@@ -459,9 +475,9 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
       expand(step);
       pendingProduces.advanced(step);
     }
-    reportDiskAt = Long.MAX_VALUE;
+    reportDiskAt = NEVER;
     if (ownDisk.lags(slowFollowers.slowestEnd(leader), step.now()) && !diskReported) {
-      long due = ownDisk.slowSince() + settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+      long due = ownDisk.slowSince() + MILLISECONDS.toNanos(settings.flushTimeMaxMs());
       if (step.now() >= due) {
         diskReported = true;
         step.add(new ReplicaEffect.DiskIsSlow());
@@ -501,7 +517,8 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
     }
   }
 
-  void isrAnswered(long requestId, ErrorCode error, PartitionState state, ReplicaStep step) {
+  /** Handles the controller's response to a proposed ISR. An accepted ISR is applied at once, without waiting for the metadata log. */
+  void isrAnswered(long requestId, ErrorCode error, @Nullable PartitionState state, ReplicaStep step) {
     PartitionState accepted = isr.answered(requestId, error, state, step.now());
     if (accepted != null && accepted.leaderEpoch() == leader.epoch()) {
       viewChanged(isr.view().with(accepted), step);
@@ -527,27 +544,26 @@ public final class PartitionLeaderCore implements ReplicaRole.Active {
   }
 
   private long lagCheckNanos() {
-    return settings.lagTimeMaxMs() * ReplicaSettings.NANOS_PER_MS / 2;
+    return MILLISECONDS.toNanos(settings.lagTimeMaxMs()) / 2;
   }
 
   @Override
   public long nextDeadline(long now) {
-    long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
-    long lag =
-        Math.min(
-            idleFollowers.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck,
-            idleFollowers.nextDeadline());
-    lag = Math.min(lag, slowFollowers.nextDeadline());
-    lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
-    return Math.min(
-        Math.min(
-            Math.min(
-                Math.min(Math.min(lag, backupPause.nextDeadline()), silence),
-                Math.min(ownDisk.nextDeadline(), reportDiskAt)),
-            Math.min(isr.nextDeadline(), transactions.nextDeadline())),
-        Math.min(
-            Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),
-            Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));
+    long next = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
+// An idle partition needs no lag checks, and so needs no timer.
+if (!idleFollowers.allAreAtTheEnd()) { next = Math.min(next, nextLagCheck); }
+next = Math.min(next, idleFollowers.nextDeadline());
+next = Math.min(next, slowFollowers.nextDeadline());
+if (uploads != null) { next = Math.min(next, uploads.nextDeadline()); }
+next = Math.min(next, backupPause.nextDeadline());
+next = Math.min(next, ownDisk.nextDeadline());
+next = Math.min(next, reportDiskAt);
+next = Math.min(next, isr.nextDeadline());
+next = Math.min(next, transactions.nextDeadline());
+next = Math.min(next, pendingProduces.nextDeadline());
+next = Math.min(next, leadership.nextDeadline());
+next = Math.min(next, logStart.nextDeadline());
+return Math.min(next, leader.nextDeadline(now));
   }
 
   @Override

@@ -43,6 +43,7 @@ final class PartitionLeaderInvariants {
     this.previousHighWatermark = leader.highWatermark();
   }
 
+  /** Checks the leader's high watermark, and the writes and ISR proposals that it has just decided on. */
   void checkStep(LogState log, List<ReplicaEffect> effects) {
     PartitionView view = role.inSyncReplicas().view();
     if (view.state().partitionEpoch() != partitionEpoch) {
@@ -70,6 +71,7 @@ final class PartitionLeaderInvariants {
     previousHighWatermark = leader.highWatermark();
   }
 
+  /** Checks that the ISR has its minimum size, and that all current and proposed members have the newly committed records. */
   private void checkCommit(PartitionView view) {
     List<Integer> isr = view.state().isr();
     int minIsr = Math.min(view.topic().minInsyncReplicas(), view.state().replicationFactor());
@@ -96,6 +98,7 @@ final class PartitionLeaderInvariants {
     }
   }
 
+  /** Checks that a follower has all committed records when it is first proposed for the ISR. */
   private void checkProposed(int replica, PartitionState state) {
     if (state.isr().contains(replica) || proposed.contains(replica)) {
       return;
@@ -111,6 +114,7 @@ final class PartitionLeaderInvariants {
         required);
   }
 
+  /** Checks that the leader neither truncates its log nor deletes uncommitted records. */
   private void checkWrite(LogEvent event, PartitionState state) {
     boolean truncates =
         event instanceof LogEvent.LogTruncated || event instanceof LogEvent.LogRestarted;
@@ -124,7 +128,7 @@ final class PartitionLeaderInvariants {
     }
   }
 
-  /** Takes the ID as an object, because boxing a large broker ID again would allocate. */
+  /** Returns the offset that the follower has acknowledged. The ID is passed as an object, because boxing a large broker ID again would allocate. */
   private long acknowledgedBy(Integer replica) {
     FollowerProgress progress = leader.followers().get(replica);
     return progress == null ? FollowerProgress.UNKNOWN : progress.endOffset();

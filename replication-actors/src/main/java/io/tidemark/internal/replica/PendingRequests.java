@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Maps numeric tokens to the callbacks of requests that a replica has not answered yet. The
+ * Maps numeric tokens to the callbacks of requests that a replica has not responded to yet. The
  * replica's decision logic sees only the tokens, which keeps it free of actor references. The
  * callback of a follower's latest fetch can also be kept, so that the leader can send further
  * records without waiting for another fetch.
@@ -17,7 +17,7 @@ public final class PendingRequests {
   private long nextToken;
 
   /**
-   * Returns a new token for the sender's request.
+   * Registers a request's callback, and returns a new token that identifies the request.
    *
    * @param <T> type of the response
    */
@@ -27,13 +27,17 @@ public final class PendingRequests {
     return token;
   }
 
+  /** Keeps the callback of a follower's pending fetch as the destination of later pushes. */
   public void keep(ReplicaEffect.KeepFetch fetch) {
     followers.put(fetch.follower(), callers.get(fetch.token()));
   }
 
+  /** Sends an additional response to the follower's kept fetch. */
   @SuppressWarnings("unchecked")
   public void push(ReplicaEffect.Push push) {
-    ((Consumer<Object>) followers.get(push.follower())).accept(push.response());
+    Consumer<Object> callback = (Consumer<Object>) followers.get(push.follower());
+if (callback == null) { throw new IllegalStateException("no fetch of broker " + push.follower() + " was kept for pushes"); }
+callback.accept(push.response());
   }
 
   public void answer(long token, Object response) {
@@ -41,9 +45,9 @@ public final class PendingRequests {
   }
 
   /**
-   * Removes and returns the callback of a request, which the caller must then answer.
+   * Removes and returns the callback of a request, to which the caller must then pass the response.
    *
-   * @throws IllegalStateException when the request was already answered
+   * @throws IllegalStateException if the request already has its response
    */
   @SuppressWarnings("unchecked")
   public Consumer<Object> take(long token) {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica;
 
+import io.tidemark.internal.protocol.metadata.RestoreState;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveSettings;
@@ -68,6 +71,7 @@ import java.util.function.Supplier;
  * would start from a log end offset that is about to change.
  */
 public final class ReplicaCore {
+  /** How long after the last write a changed high watermark is stored with a write of its own. */
   private static final long CHECKPOINT_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   private final int self;
@@ -75,35 +79,41 @@ public final class ReplicaCore {
   private final ReplicaSettings settings;
   private final ReplicationThrottle throttle;
 
-  /** Null without an object store. */
-  private final ArchiveSettings archive;
+  /** The settings for uploads to the object store; null if the node has no store. */
+  private final @Nullable ArchiveSettings archive;
 
   private Supplier<ReplicaInput.Disk> disk = () -> ReplicaInput.Disk.EMPTY;
   private ReplicaMemoryAccount memory = new ReplicaMemoryAccount(MemoryBudget.unlimited(), "");
-  private LogWriter writer;
+  /** Holds the log's durable state, and orders the writes to it; null until the log is recovered. */
+  private @Nullable LogWriter writer;
 
-  /** Null until the log is recovered. */
-  private ReplicaCompactor compaction;
+  /** Compacts the log in every role; null until the log is recovered. */
+  private @Nullable ReplicaCompactor compaction;
 
   /** The latest {@link ReplicaInput.LimitCompaction}. Its offset is −1 until one has arrived. */
   private ReplicaInput.LimitCompaction compactionLimit = new ReplicaInput.LimitCompaction(-1, 0);
 
-  private PartitionView view;
+  /** The partition's latest metadata; null until the broker first sends it. */
+  private @Nullable PartitionView view;
   private ReplicaRole role = Idle.UNATTACHED;
+  /** The offset below which this replica knows records to be committed. Each role starts from the previous role's value. */
   private long highWatermark;
   private final RequestIdGenerator ids = new RequestIdGenerator(1);
   private final UnknownProducerPolicy unknownProducers = new UnknownProducerPolicy();
   private final ReplicaInvariants invariants = new ReplicaInvariants();
   private long nextCheckpoint;
+  /** The number of invalid batches that this replica has fetched in its earlier roles. */
   private long refusedBatches;
 
-  /** A replica on a node without an object store. */
+  /** Creates a replica on a node without an object store. */
   public ReplicaCore(
       int self, PartitionId partition, ReplicaSettings settings, ReplicationThrottle throttle) {
     this(self, partition, settings, throttle, null);
   }
 
   /**
+   * Creates a replica that stays idle until it has both its recovered log and the partition's metadata.
+   *
    * @param throttle shared by all replicas of the node
    */
   public ReplicaCore(
@@ -111,7 +121,7 @@ public final class ReplicaCore {
       PartitionId partition,
       ReplicaSettings settings,
       ReplicationThrottle throttle,
-      ArchiveSettings archive) {
+      @Nullable ArchiveSettings archive) {
     this.archive = archive;
     this.self = self;
     this.throttle = throttle;
@@ -120,72 +130,36 @@ public final class ReplicaCore {
   }
 
   /**
+   * Handles one input, and returns the effects that the caller must execute in order.
+   *
    * @param now monotonic time in nanoseconds, not negative
    */
   public List<ReplicaEffect> on(ReplicaInput input, long now) {
     ReplicaStep step = new ReplicaStep(now);
-    if (input instanceof ReplicaInput.Asked ask) {
-      asked(ask, step);
-    } else if (input instanceof ReplicaInput.LogPersisted persisted) {
-      persisted(persisted.log(), step);
-    } else if (input instanceof ReplicaInput.Answered answer) {
-      if (role instanceof Active active) {
-        active.answered(answer.requestId(), answer.response(), step);
-      }
-    } else if (input instanceof ReplicaInput.RecordsSent sent) {
-      throttle.toFollowers().take(sent.bytes(), now);
-    } else if (input instanceof ReplicaInput.CheckRetention check) {
-      if (role instanceof PartitionLeaderCore leading) {
-        leading.checkRetention(check, step);
-      }
-    } else if (input instanceof ReplicaInput.ArchiveUsed used) {
-      if (role instanceof PartitionLeaderCore leading) {
-        leading.archiveUsed(used, step);
-      }
-    } else if (input instanceof ReplicaInput.TrailerRead read) {
-      if (role instanceof PartitionFollowerCore following) {
-        following.follower().trailerRead(read.requestId(), read.event(), read.failure(), step);
-      }
-    } else if (input instanceof ReplicaInput.CheckCompaction check) {
-      if (mayCompact()) {
-        compaction.check(check, followers(), step);
-      }
-    } else if (input instanceof ReplicaInput.Cleaned cleaned) {
-      compaction.cleaned(cleaned, step);
-    } else if (input instanceof ReplicaInput.BackupRead read) {
-      if (role instanceof RestoringCore restoring) {
-        restoring.read(read, step);
-      }
-    } else if (input instanceof ReplicaInput.LimitCompaction limit) {
-      compactionLimit = limit;
-    } else if (input instanceof ReplicaInput.IsrAnswered answer) {
-      if (role instanceof PartitionLeaderCore leading) {
-        leading.isrAnswered(answer.requestId(), answer.error(), answer.state(), step);
-      }
-    } else if (input instanceof ReplicaInput.ViewChanged changed) {
-      viewChanged(changed.view(), step);
-    } else if (input instanceof ReplicaInput.LogRecovered recovered) {
-      recovered(recovered.log(), step);
-    } else if (input instanceof ReplicaInput.LogFailed) {
-      end("the leader's disk failed; it is unknown whether the record was written", step);
-    } else if (input instanceof ReplicaInput.Removed) {
-      end("the partition has moved; it is unknown whether the record was written", step);
-    } else if (input instanceof ReplicaInput.TimePassed) {
-      timePassed(step);
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
-    }
-    afterInput(step);
-    if (writer != null) {
-      invariants.checkStep(role, highWatermark, view, writer.log(), step);
-    }
-    return step.effects();
-  }
+handleInput(input, step);
+afterInput(step);
+if (writer != null) {
+int uncleanEpoch = view == null ? -1 : view.state().uncleanEpoch();
+invariants.checkStep(role, highWatermark, uncleanEpoch, writer.log(), step); }
+return step.effects(); }
 
-  /**
-   * Runs after every input, so that waiting consumers, compaction and uploads see the new log and
-   * high watermark.
-   */
+  private void handleInput(ReplicaInput input, ReplicaStep step) {
+if (input instanceof ReplicaInput.Asked ask) { asked(ask, step);
+} else if (input instanceof ReplicaInput.LogPersisted persisted) { persisted(persisted.log(), step);
+} else if (input instanceof ReplicaInput.Answered reply) {
+if (role instanceof Active active) { active.answered(reply.requestId(), reply.response(), step); }
+} else if (input instanceof ReplicaInput.IsrAnswered response) {
+if (role instanceof PartitionLeaderCore leading) { leading.isrAnswered(response.requestId(), response.error(), response.state(), step); }
+} else if (input instanceof ReplicaInput.RecordsSent sent) { throttle.toFollowers().take(sent.bytes(), step.now());
+} else if (input instanceof ReplicaInput.TimePassed) { timePassed(step);
+} else if (input instanceof ReplicaInput.ViewChanged changed) { viewChanged(changed.view(), step);
+} else if (input instanceof ReplicaInput.LogRecovered recovered) { recovered(recovered.log(), step);
+} else if (input instanceof ReplicaInput.LogFailed) { end("the leader's disk failed; it is unknown whether the record was written", step);
+} else if (input instanceof ReplicaInput.Removed) { end("the partition has moved; it is unknown whether the record was written", step);
+} else if (input instanceof ReplicaInput.Maintenance maintenance) { handleMaintenance(maintenance, step);
+} else { throw new IllegalArgumentException("unknown input " + input); } }
+
+  /** Lets waiting consumers, compaction and uploads react to the log and the high watermark, which any input may have changed. */
   private void afterInput(ReplicaStep step) {
     if (writer != null) {
       memory.count(writer.log().producers(), step.now());
@@ -194,38 +168,12 @@ public final class ReplicaCore {
       highWatermark = active.highWatermark();
     }
     if (role instanceof PartitionFollowerCore following) {
-      following.answerReaders(step);
-    }
-    if (mayCompact()) {
-      if (archive != null) {
-        compaction.limitBy(uploadLimit());
-      }
-      compaction.advance(view, highWatermark, compactionLimit, step);
-    }
-    if (archive != null && role instanceof PartitionLeaderCore leading) {
-      leading.uploadUpTo(compaction.awaitedUpload(), step);
-    }
-  }
+      following.answerReaders(step); }
+advanceMaintenance(step); }
 
-  private UploadCompactionLimit uploadLimit() {
-    if (role instanceof PartitionLeaderCore leading) {
-      return new UploadCompactionLimit(
-          leading.leader().archived(),
-          archive.uploadIntervalMs(),
-          leading.uploads().isUploadingBase());
-    }
-    return new UploadCompactionLimit(
-        role instanceof PartitionFollowerCore following
-            ? following.follower().archived()
-            : FetchResponse.Archived.UNKNOWN,
-        0,
-        false);
-  }
+  // Becoming a leader or a follower
 
-  private boolean mayCompact() {
-    return compaction != null && view != null && role != Idle.ENDED;
-  }
-
+  /** Starts from the log that was recovered from disk, and begins a role if the metadata has already arrived. */
   private void recovered(LogState log, ReplicaStep step) {
     writer = new LogWriter(log);
     compaction = new ReplicaCompactor(writer, throttle.cleaning(), settings.retentionCheckMs());
@@ -236,33 +184,7 @@ public final class ReplicaCore {
     }
   }
 
-  private void persisted(LogState log, ReplicaStep step) {
-    LogState before = writer.log();
-    LogEvent event = writer.persisted(log, step);
-    highWatermark = Math.max(log.localStartOffset(), Math.min(highWatermark, log.endOffset()));
-    compaction.persisted(event, before, step);
-    if (role instanceof Active active) {
-      active.persisted(event, step);
-    } else if (role == Idle.AWAITING_WRITE) {
-      takeRole(step);
-    }
-    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
-  }
-
-  private void end(String message, ReplicaStep step) {
-    endRole(message, step);
-    role = Idle.ENDED;
-    if (writer != null) {
-      writer.close();
-      compaction.releaseTurn();
-      compaction.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);
-    }
-  }
-
-  /**
-   * Ignores metadata with an older partition epoch. Metadata with the same leader epoch keeps the
-   * role.
-   */
+  /** Applies the partition's metadata, unless it is older than what the replica already has. A new leader epoch or broker epoch replaces the role, and any other change is passed to the current role. */
   private void viewChanged(PartitionView newer, ReplicaStep step) {
     PartitionView older = view;
     if (role == Idle.ENDED
@@ -271,6 +193,7 @@ public final class ReplicaCore {
     }
     view = newer;
     if (writer == null) {
+// The role begins when the log has been recovered.
       return;
     }
     boolean sameRole =
@@ -278,8 +201,7 @@ public final class ReplicaCore {
             && newer.state().leaderEpoch() == older.state().leaderEpoch()
             && newer.brokerEpoch() == older.brokerEpoch();
     // A restore usually ends with a new leader epoch. After a forced quorum recovery, it ends
-    // without
-    // one, and the replica must become idle to take part in the election.
+// without one, and the replica must become idle to take part in the election.
     boolean restoreHasEnded = role instanceof RestoringCore && newer.restore().source() == null;
     if (!sameRole || restoreHasEnded) {
       endRole("the leadership has moved; it is unknown whether the record was written", step);
@@ -290,22 +212,7 @@ public final class ReplicaCore {
     }
   }
 
-  /**
-   * Releases the replica's memory and its permits to catch up, restore and compact. The actor may
-   * stop without a final input, and other replicas would then keep waiting for those permits.
-   */
-  public void close() {
-    memory.close();
-    if (role instanceof PartitionFollowerCore following) {
-      following.releaseTurn();
-    } else if (role instanceof RestoringCore restoring) {
-      restoring.releaseTurn();
-    }
-    if (compaction != null) {
-      compaction.releaseTurn();
-    }
-  }
-
+  /** Ends the current role, whose waiting requests fail with this message. */
   private void endRole(String message, ReplicaStep step) {
     refusedBatches = refusedBatches();
     if (role instanceof Active active) {
@@ -314,163 +221,105 @@ public final class ReplicaCore {
     role = Idle.UNATTACHED;
   }
 
-  private void takeRole(ReplicaStep step) {
-    // Discard an unfinished copy of a compacted log. It may lack keys, so it must not lead, and
-    // only the leader that it was copied from could complete it.
-    if (!writer.isBusy() && writer.log().isHalfCopied()) {
-      writer.write(new LogEvent.LogRestarted(writer.log().startOffset()), step);
-    }
-    if (writer.isBusy()) {
-      role = Idle.AWAITING_WRITE;
-      return;
-    }
-    LogState log = writer.log();
-    highWatermark = Math.max(highWatermark, log.cleaning().highWatermark());
-    highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
-    PartitionState state = view.state();
-    if (state.leader() == self) {
-      InSyncReplicas isr = new InSyncReplicas(self, view, settings, ids);
-      PartitionLeaderCore leading =
-          new PartitionLeaderCore(
-              isr,
-              new SlowFollowerDetector(isr, settings),
-              settings,
-              writer,
-              new LeaderStart(
-                  highWatermark,
-                  unknownProducers,
-                  memory,
-                  throttle.toFollowers(),
-                  archive,
-                  ids,
-                  step.now()));
-      role = leading;
-      leading.start(step);
-      report("leading from offset " + log.endOffset(), step);
-    } else if (state.leader() != PartitionState.NO_LEADER) {
-      FollowerIdentity identity =
-          new FollowerIdentity(
-              partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
-      PartitionFollowerCore following =
-          new PartitionFollowerCore(
-              new FollowerCore(identity, settings, writer, highWatermark, ids),
-              writer,
-              throttle,
-              disk);
-      role = following;
-      following.start(view, step);
-      report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
-    } else if (view.restore().source() != null) {
-      RestoringCore restoring =
-          new RestoringCore(view.restore().source(), writer, throttle.restores(), disk, ids);
-      role = restoring;
-      restoring.timePassed(step);
-    } else {
-      role = Idle.UNATTACHED;
-    }
-  }
+  /** Begins the role that the metadata assigns to this replica, or waits until the write in progress is durable. */
+private void takeRole(ReplicaStep step) {
+LogState log = writer().log();
+// Discard an unfinished copy of a compacted log. It may lack keys, so it must not lead, and
+// only the leader that it was copied from could complete it.
+if (!writer().isBusy() && log.isHalfCopied()) { writer().write(new LogEvent.LogRestarted(log.startOffset()), step); }
+if (writer().isBusy()) { role = Idle.AWAITING_WRITE; return; }
+// Only committed records are compacted or deleted, so the high watermark covers both.
+highWatermark = Math.max(highWatermark, log.cleaning().highWatermark());
+highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
 
-  
+RestoreState restore = view().restore().source();
+if (leaderId() == self) { becomeLeader(step);
+} else if (leaderId() != PartitionState.NO_LEADER) { becomeFollower(step);
+} else if (restore != null) { beginRestore(restore, step);
+} else { role = Idle.UNATTACHED; } }
 
-  private static void report(String message, ReplicaStep step) {
-    step.add(ReplicaEffect.Report.info(message));
-  }
+  /** Starts leading. The leader keeps its whole log, and the followers adapt their logs to it. */
+private void becomeLeader(ReplicaStep step) {
+var isr = new InSyncReplicas(self, view(), settings, ids);
+var slowFollowers = new SlowFollowerDetector(isr, settings);
+var context = new LeaderStart(highWatermark, unknownProducers, memory, throttle.toFollowers(), archive, ids, step.now());
+var leading = new PartitionLeaderCore(isr, slowFollowers, settings, writer(), context);
+role = leading;
+leading.start(step);
+reportRole("leading", step); }
 
-  private void asked(ReplicaInput.Asked ask, ReplicaStep step) {
-    ReplicaRequest<?> request = ask.request();
-    String diskFullReason =
-        request instanceof ProduceRequest && !ask.internal() && isLeader()
-            ? disk.get().refusal()
-            : null;
-    if (diskFullReason != null) {
-      unknownProducers.refused(request, log(), step.now());
-      step.answer(
-          ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), diskFullReason));
-      return;
-    }
-    if (request instanceof ConfirmEpochRequest confirm) {
-      step.answer(ask.token(), confirmEpoch(confirm));
-      return;
-    }
-    if (request instanceof WakeFollowerRequest wakeUp) {
-      wakeFollower(ask.token(), wakeUp, step);
-      return;
-    }
-    if (request instanceof CompactRequest
-        && request.partition().equals(partition)
-        && mayCompact()) {
-      compaction.request(ask.token(), step);
-      return;
-    }
-    if (request instanceof ReadStreamRequest read && request.partition().equals(partition)) {
-      readStream(ask.token(), read, step);
-      return;
-    }
-    // Do not report restore progress while the replica is marked offline, because the broker may
-    // still replace its log.
-    if (role instanceof RestoringCore restoring
-        && !view.state().offline().contains(self)
-        && request.equals(new BackupRequest.DescribeRestore(partition, leaderEpoch()))) {
-      step.answer(ask.token(), restoring.progress());
-      return;
-    }
-    // The comparison includes the topic ID, so a request for a deleted topic cannot reach a new
-    // topic of the same name.
-    if (role instanceof PartitionLeaderCore leading && request.partition().equals(partition)) {
-      leading.asked(ask, step);
-      return;
-    }
-    // The epoch is checked before the role, because a sender with a newer epoch must wait until
-    // this replica has learned of that epoch.
-    ErrorCode error = checkPartitionAndEpoch(request);
-    if (error == ErrorCode.NONE) {
-      if (role instanceof PartitionFollowerCore following
-          && request instanceof FetchRequest fetch
-          && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
-        following.read(ask, fetch, consumer, step);
-        return;
-      }
-      error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    }
-    unknownProducers.refused(request, log(), step.now());
-    String reason = "broker " + self + " is not the leader of this partition; nothing was written";
-    step.answer(ask.token(), request.refused(error, currentLeader(), reason));
-  }
+  /** Starts fetching from the leader. The log is not truncated to the high watermark first, because later records may be committed too. Instead, the first fetch reveals where the logs diverge (KIP-101). */
+private void becomeFollower(ReplicaStep step) {
+var identity = new FollowerIdentity(partition, self, view().brokerEpoch(), /* directoryId= */ null, leaderId(), leaderEpoch());
+var follower = new FollowerCore(identity, settings, writer(), highWatermark, ids);
+var following = new PartitionFollowerCore(follower, writer(), throttle, disk);
+role = following;
+following.start(view(), step);
+reportRole("following broker " + leaderId(), step); }
+
+  /** Starts filling the log from a backup, while the partition has no leader. */
+private void beginRestore(RestoreState restore, ReplicaStep step) {
+var restoring = new RestoringCore(restore, writer(), throttle.restores(), disk, ids);
+role = restoring;
+restoring.timePassed(step); }
+
+  private void reportRole(String activity, ReplicaStep step) {
+step.add(ReplicaEffect.Report.info(activity + " from offset " + writer().log().endOffset())); }
+
+  // Requests
+
+  /** Handles the requests that a replica serves in any role, and passes the others to its current role. A client's write is rejected here if the disk is nearly full. */
+private void asked(ReplicaInput.Asked ask, ReplicaStep step) {
+ReplicaRequest<?> request = ask.request();
+boolean isClientWrite = request instanceof ProduceRequest && !ask.internal();
+String diskFullReason = isClientWrite && isLeader() ? disk.get().refusal() : null;
+if (diskFullReason != null) { reject(ask, ErrorCode.DISK_FULL, diskFullReason, step);
+} else if (request instanceof ConfirmEpochRequest confirm) { step.answer(ask.token(), confirmEpoch(confirm));
+} else if (request instanceof WakeFollowerRequest wakeUp) { wakeFollower(ask.token(), wakeUp, step);
+} else if (request instanceof CompactRequest && isForThisPartition(request) && mayCompact()) { compactor().request(ask.token(), step);
+} else if (request instanceof ReadStreamRequest read && isForThisPartition(request)) { readStream(ask.token(), read, step);
+} else { passToRole(ask, step); } }
+
+  /** Lets the current role serve a request, or rejects the request if only the leader could serve it. */
+private void passToRole(ReplicaInput.Asked ask, ReplicaStep step) {
+ReplicaRequest<?> request = ask.request();
+if (role instanceof PartitionLeaderCore leading && isForThisPartition(request)) { leading.asked(ask, step); return; }
+// Do not report restore progress while the replica is marked offline, because the broker may
+// still replace its log.
+if (role instanceof RestoringCore restoring && !view().state().offline().contains(self) && request.equals(new BackupRequest.DescribeRestore(partition, leaderEpoch()))) {
+step.answer(ask.token(), restoring.progress()); return; }
+// The epoch is checked before the role, because a sender with a newer epoch must wait until
+// this replica has learned of that epoch.
+ErrorCode error = checkPartitionAndEpoch(request);
+if (error == ErrorCode.NONE) {
+if (role instanceof PartitionFollowerCore following && request instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
+following.read(ask, fetch, consumer, step); return; }
+error = ErrorCode.NOT_LEADER_OR_FOLLOWER; }
+String reason = "broker " + self + " is not the leader of this partition; nothing was written";
+reject(ask, error, reason, step); }
 
   /**
-   * Confirms a leader's epoch if it is the newest that this replica knows. The replica need not be
-   * following yet, because it cannot have led in an epoch that it does not know.
+   * Checks that the request is for this partition, and names either the current leader epoch or no epoch. Returns the error to respond with, or NONE.
    */
-  private ConfirmEpochResponse confirmEpoch(ConfirmEpochRequest request) {
-    ErrorCode error = checkPartitionAndEpoch(request);
-    return error == ErrorCode.NONE
-        ? new ConfirmEpochResponse(ErrorCode.NONE, self, leaderEpoch())
-        : ConfirmEpochResponse.failed(error);
-  }
-
-  private void wakeFollower(long token, WakeFollowerRequest request, ReplicaStep step) {
-    ErrorCode error = checkPartitionAndEpoch(request);
-    if (error == ErrorCode.NONE && role instanceof PartitionFollowerCore following) {
-      following.wakeUp(step);
+  private ErrorCode checkPartitionAndEpoch(ReplicaRequest<?> request) {
+    int requestEpoch = request.leaderEpoch();
+    if (!isForThisPartition(request)) {
+      return ErrorCode.UNKNOWN_TOPIC_ID;
     }
-    step.answer(token, new WakeFollowerResponse(error));
-  }
-
-  /** Returns whether it is this replica's turn to read its backup. Only then may it read ahead. */
-  public boolean hasRestoreTurn() {
-    return role instanceof RestoringCore restoring && restoring.hasTurn();
-  }
-
-  private void readStream(long token, ReadStreamRequest request, ReplicaStep step) {
-    LogState log = role == Idle.ENDED ? null : log();
-    long committed =
-        log == null || log.isHalfCopied() ? 0 : Math.min(highWatermark, log.endOffset());
-    if (log == null || request.walk().offset() >= committed) {
-      step.answer(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
-    } else {
-      step.add(new ReplicaEffect.WalkAndAnswer(token, request.walk(), request.maxWaitMs(), log));
+    if (requestEpoch >= 0 && requestEpoch < leaderEpoch()) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
     }
+    return requestEpoch > leaderEpoch() ? ErrorCode.UNKNOWN_LEADER_EPOCH : ErrorCode.NONE;
   }
+
+  /** Returns whether the request names this partition. The comparison includes the topic ID, so a request for a deleted topic cannot reach a new topic of the same name. */
+private boolean isForThisPartition(ReplicaRequest<?> request) { return request.partition().equals(partition); }
+
+  /** Responds with an error that names the current leader. */
+private void reject(ReplicaInput.Asked ask, ErrorCode error, String reason, ReplicaStep step) {
+// Remember a rejected batch, so that a new producer's next batch cannot overtake its retry.
+unknownProducers.refused(ask.request(), log(), step.now());
+step.answer(ask.token(), ask.request().refused(error, currentLeader(), reason)); }
 
   /**
    * Returns the response of a broker that runs no replica of the partition. If the request names an
@@ -485,54 +334,130 @@ public final class ReplicaCore {
         "this broker runs no replica of the partition; nothing was written");
   }
 
-  private CurrentLeader currentLeader() {
-    return new CurrentLeader(leaderId(), leaderEpoch());
-  }
-
   /**
-   * Returns NONE if the request is for this partition, and names the current leader epoch or none.
+   * Confirms a leader's epoch if it is the newest that this replica knows. The replica need not be
+   * following yet, because it cannot have led in an epoch that it does not know.
    */
-  private ErrorCode checkPartitionAndEpoch(ReplicaRequest<?> request) {
-    int requestEpoch = request.leaderEpoch();
-    if (!request.partition().equals(partition)) {
-      return ErrorCode.UNKNOWN_TOPIC_ID;
-    }
-    if (requestEpoch >= 0 && requestEpoch < leaderEpoch()) {
-      return ErrorCode.FENCED_LEADER_EPOCH;
-    }
-    return requestEpoch > leaderEpoch() ? ErrorCode.UNKNOWN_LEADER_EPOCH : ErrorCode.NONE;
+  private ConfirmEpochResponse confirmEpoch(ConfirmEpochRequest request) {
+    ErrorCode error = checkPartitionAndEpoch(request);
+    return error == ErrorCode.NONE
+        ? new ConfirmEpochResponse(ErrorCode.NONE, self, leaderEpoch())
+        : ConfirmEpochResponse.failed(error);
   }
 
+  /** Makes an idle follower fetch again, because its leader is waiting for an acknowledgement. */
+  private void wakeFollower(long token, WakeFollowerRequest request, ReplicaStep step) {
+    ErrorCode error = checkPartitionAndEpoch(request);
+    if (error == ErrorCode.NONE && role instanceof PartitionFollowerCore following) {
+      following.wakeUp(step);
+    }
+    step.answer(token, new WakeFollowerResponse(error));
+  }
+
+  /** Starts reading a page of the records of one entity or state machine, provided that this replica knows the requested offset to be committed. */
+  private void readStream(long token, ReadStreamRequest request, ReplicaStep step) {
+    LogState log = role == Idle.ENDED ? null : log();
+    long readableEnd = 0;
+// An unfinished copy of a compacted log may lack some of the requested records.
+if (log != null && !log.isHalfCopied()) { readableEnd = Math.min(highWatermark, log.endOffset()); }
+if (log == null || request.walk().offset() >= readableEnd) {
+      step.answer(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
+    } else {
+      step.add(new ReplicaEffect.WalkAndAnswer(token, request.walk(), request.maxWaitMs(), log));
+    }
+  }
+
+  // Completed writes and timeouts
+
+  /** Continues after a write has become durable. If the next role was waiting for that write, it begins now. */
+  private void persisted(LogState log, ReplicaStep step) {
+    LogState before = writer().log(); LogEvent event = writer().persisted(log, step);
+// The write may have removed records at either end of the log.
+    highWatermark = Math.max(log.localStartOffset(), Math.min(highWatermark, log.endOffset()));
+    compactor().persisted(event, before, step);
+    if (role instanceof Active active) {
+      active.persisted(event, step);
+    } else if (role == Idle.AWAITING_WRITE) {
+      takeRole(step);
+    }
+    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
+  }
+
+  /** Runs the role's timeouts, and writes the high watermark and the age of the producer state to the log when they are due. */
   private void timePassed(ReplicaStep step) {
     if (role instanceof Active active) {
       active.timePassed(step);
     }
-    if (isCheckpointDue() && step.now() >= nextCheckpoint && !writer.isBusy()) {
-      writer.write(new HighWatermarkCheckpointed(highWatermark), step);
+    if (isCheckpointDue() && step.now() >= nextCheckpoint && !writer().isBusy()) {
+      writer().write(new HighWatermarkCheckpointed(highWatermark), step);
     }
     if (role instanceof Active && step.now() >= memory.agesAt()) {
-      writer.write(memory.age(highWatermark, step.now()), step);
+      writer().write(memory.age(highWatermark, step.now()), step);
     }
   }
 
+  /** Returns whether the high watermark has changed since it was stored. Every append stores it, so only an idle log needs an extra write. */
   private boolean isCheckpointDue() {
-    return role instanceof Active && highWatermark != writer.log().highWatermark();
+    return role instanceof Active && highWatermark != writer().log().highWatermark();
   }
 
-  /** When {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
+  /** Returns when {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
   public long nextDeadline(long now) {
-    long next =
-        role instanceof Active active
-            ? Math.min(active.nextDeadline(now), memory.agesAt())
-            : Long.MAX_VALUE;
-    next = mayCompact() ? Math.min(next, compaction.nextDeadline()) : next;
-    return isCheckpointDue() && !writer.isBusy() ? Math.min(next, nextCheckpoint) : next;
+    long next = NEVER;
+if (role instanceof Active active) { next = Math.min(active.nextDeadline(now), memory.agesAt()); }
+if (mayCompact()) { next = Math.min(next, compactor().nextDeadline()); }
+if (isCheckpointDue() && !writer().isBusy()) { next = Math.min(next, nextCheckpoint); }
+return next;
+  }
+
+  // Retention, compaction, tiered storage and backups
+
+  /** Passes an input for background work to the role or the compactor. An input for a role that has ended is dropped. */
+private void handleMaintenance(ReplicaInput.Maintenance input, ReplicaStep step) {
+if (input instanceof ReplicaInput.CheckRetention check) {
+if (role instanceof PartitionLeaderCore leading) { leading.checkRetention(check, step); }
+} else if (input instanceof ReplicaInput.CheckCompaction check) {
+if (mayCompact()) { compactor().check(check, followers(), step); }
+} else if (input instanceof ReplicaInput.Cleaned result) { compactor().cleaned(result, step);
+} else if (input instanceof ReplicaInput.LimitCompaction limit) { compactionLimit = limit;
+} else if (input instanceof ReplicaInput.ArchiveUsed result) {
+if (role instanceof PartitionLeaderCore leading) { leading.archiveUsed(result, step); }
+} else if (input instanceof ReplicaInput.TrailerRead read) {
+if (role instanceof PartitionFollowerCore following) { following.follower().trailerRead(read.requestId(), read.event(), read.failure(), step); }
+} else if (input instanceof ReplicaInput.BackupRead read) {
+if (role instanceof RestoringCore restoring) { restoring.read(read, step); }
+} else { throw new IllegalArgumentException("unknown input " + input); } }
+
+  /** Continues compaction and, on a leader, starts the upload to the object store that is due. */
+private void advanceMaintenance(ReplicaStep step) {
+if (mayCompact()) {
+if (archive != null) { compactor().limitBy(uploadLimit(archive.uploadIntervalMs())); }
+compactor().advance(view(), highWatermark, compactionLimit, step); }
+if (archive != null && role instanceof PartitionLeaderCore leading) { leading.uploadUpTo(compactor().awaitedUpload(), step); } }
+
+  /** Returns how far this replica knows the log to be uploaded, which limits how far it may compact. */
+private UploadCompactionLimit uploadLimit(long uploadIntervalMs) {
+if (role instanceof PartitionLeaderCore leading) { return new UploadCompactionLimit(leading.leader().archived(), uploadIntervalMs, leading.uploads().isUploadingBase()); }
+FetchResponse.Archived archived = FetchResponse.Archived.UNKNOWN;
+if (role instanceof PartitionFollowerCore following) { archived = following.follower().archived(); }
+return new UploadCompactionLimit(archived, /* uploadIntervalMs= */ 0, /* isUploadingBase= */ false); }
+
+  /** Returns whether the replica has its log and its metadata, and has not stopped. */
+  private boolean mayCompact() {
+    return compaction != null && view != null && role != Idle.ENDED;
   }
 
   /** Returns whether {@link ReplicaInput.CheckRetention} is needed at intervals. */
   public boolean checksRetention() {
-    return leaderId() == self && view.topic().hasRetention();
+    return leaderId() == self && view().topic().hasRetention();
   }
+
+  /** Returns whether it is this replica's turn to read its backup. Only then may it read ahead. */
+  public boolean hasRestoreTurn() {
+    return role instanceof RestoringCore restoring && restoring.hasTurn();
+  }
+
+  // Setting up and stopping
 
   /**
    * Sets the source of disk space readings. Call this before the first input.
@@ -551,23 +476,42 @@ public final class ReplicaCore {
     memory = ofNode;
   }
 
-  /** The notice for the broker when this replica has failed. */
+  /** Stops the replica for good, and fails all waiting requests. */
+  private void end(String message, ReplicaStep step) {
+    endRole(message, step);
+    role = Idle.ENDED;
+    if (writer != null) {
+      writer.close();
+      compactor().releaseTurn(); compactor().fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);
+    }
+  }
+
+  /** Returns the notice that tells the broker that this replica has failed. */
   public ReplicaNotice failure(String reason, boolean damaged) {
     int ledEpoch = leaderId() == self ? leaderEpoch() : -1;
     return new ReplicaNotice.ReplicaFailed(partition, ledEpoch, reason, damaged);
   }
 
-  public boolean isLeader() {
-    return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
+  /**
+   * Releases the replica's memory and its permits to catch up, restore and compact. The actor may
+   * stop without a final input, and other replicas would then keep waiting for those permits.
+   */
+  public void close() {
+    memory.close();
+    if (role instanceof PartitionFollowerCore following) {
+      following.releaseTurn();
+    } else if (role instanceof RestoringCore restoring) {
+      restoring.releaseTurn();
+    }
+    if (compaction != null) {
+      compaction.releaseTurn();
+    }
   }
 
-  /** Null while this replica is not the leader. */
-  public PartitionLeaderCore leading() {
-    return role instanceof PartitionLeaderCore leading ? leading : null;
-  }
+  // The replica's state, for the actor, the controller and monitoring
 
-  /** The durable log; null until it is recovered. */
-  public LogState log() {
+  /** Returns the log's durable state, or null until the log is recovered. */
+  public @Nullable LogState log() {
     return writer == null ? null : writer.log();
   }
 
@@ -575,21 +519,46 @@ public final class ReplicaCore {
     return highWatermark;
   }
 
-  public CompactionStatus compactionStatus() {
-    return compaction == null ? CompactionStatus.NONE : compaction.status();
+  public int leaderId() {
+    return view == null ? PartitionState.NO_LEADER : view.state().leader();
   }
 
-  /** Why this replica cannot use the object store; null if the store works or is not needed. */
-  public String archiveFailure() {
-    if (role instanceof PartitionFollowerCore following) {
-      return following.follower().trailerFailure();
+  /** Returns the newest leader epoch that this replica knows, or −1 until the first metadata has arrived. */
+  public int leaderEpoch() {
+    return view == null ? -1 : view.state().leaderEpoch();
+  }
+
+  private CurrentLeader currentLeader() {
+    return new CurrentLeader(leaderId(), leaderEpoch());
+  }
+
+  /** Returns whether this replica leads, and has durably recorded the start of its epoch. */
+  public boolean isLeader() {
+    return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
+  }
+
+  /** Returns the leader role, or null while this replica is not the leader. */
+  public @Nullable PartitionLeaderCore leading() {
+    return role instanceof PartitionLeaderCore leading ? leading : null;
+  }
+
+  /** Returns the progress of the followers by broker ID; empty unless this replica is the leader. */
+  public Map<Integer, FollowerProgress> followers() {
+    return role instanceof PartitionLeaderCore leading ? leading.leader().followers() : Map.of();
+  }
+
+  /** Returns when the longest lag of a follower began; {@link Long#MAX_VALUE} if no follower lags. */
+  public long followersLagSince() {
+    long since = Long.MAX_VALUE;
+    if (role instanceof PartitionLeaderCore leading) {
+      for (int replica : view().state().replicas()) {
+        FollowerProgress progress = leading.leader().followers().get(replica);
+        if (progress != null) {
+          since = Math.min(since, progress.lagsSince(writer().log().endOffset()));
+        }
+      }
     }
-    if (role instanceof PartitionLeaderCore leading && archive != null) {
-      return leading.uploads().failure();
-    }
-    return leading() == null || view.topic().tiering() == null && !log().hasRemotePart()
-        ? null
-        : "the topic is tiered, but tidemark.backup.url is not set on this node";
+    return since;
   }
 
   /**
@@ -617,45 +586,38 @@ public final class ReplicaCore {
             epochs));
   }
 
-  /** The progress of the followers by broker ID; empty unless this replica is the leader. */
-  public Map<Integer, FollowerProgress> followers() {
-    return leading() == null ? Map.of() : leading().leader().followers();
-  }
-
-  /** When the longest lag of a follower began; {@link Long#MAX_VALUE} if no follower lags. */
-  public long followersLagSince() {
-    long since = Long.MAX_VALUE;
-    if (role instanceof PartitionLeaderCore leading) {
-      for (int replica : view.state().replicas()) {
-        FollowerProgress progress = leading.leader().followers().get(replica);
-        if (progress != null) {
-          since = Math.min(since, progress.lagsSince(log().endOffset()));
-        }
-      }
-    }
-    return since;
-  }
-
-  /**
-   * Number of fetched batches that were rejected since the start, because they were damaged or
-   * misplaced.
-   */
-  public long refusedBatches() {
-    return refusedBatches
-        + (role instanceof PartitionFollowerCore following ? following.badBatches() : 0);
-  }
-
   /** Returns whether this replica keeps committed records that its leader lacks. */
   public boolean isAheadOfLeader() {
     return role instanceof PartitionFollowerCore following && following.isAheadOfLeader();
   }
 
-  /** −1 until the first metadata has arrived. */
-  public int leaderEpoch() {
-    return view == null ? -1 : view.state().leaderEpoch();
+  /**
+   * Returns the number of fetched batches that were rejected since the start, because they were damaged or
+   * misplaced.
+   */
+  public long refusedBatches() {
+    if (role instanceof PartitionFollowerCore following) { return refusedBatches + following.badBatches(); }
+return refusedBatches;
   }
 
-  public int leaderId() {
-    return view == null ? PartitionState.NO_LEADER : view.state().leader();
+  public CompactionStatus compactionStatus() {
+    return compaction == null ? CompactionStatus.NONE : compaction.status();
   }
+
+  /** Returns why this replica cannot use the object store, or null if the store works or is not needed. */
+  public @Nullable String archiveFailure() {
+    if (role instanceof PartitionFollowerCore following) {
+      return following.follower().trailerFailure();
+    }
+    if (role instanceof PartitionLeaderCore leading) {
+if (archive != null) { return leading.uploads().failure(); }
+if (view().topic().tiering() != null || writer().log().hasRemotePart()) { return "the topic is tiered, but tidemark.backup.url is not set on this node"; } }
+return null;
+  }
+
+  private LogWriter writer() { if (writer == null) { throw new IllegalStateException("a replica has no role and no writes before its log is recovered"); } return writer; }
+
+  private ReplicaCompactor compactor() { if (compaction == null) { throw new IllegalStateException("a replica does not compact before its log is recovered"); } return compaction; }
+
+  private PartitionView view() { if (view == null) { throw new IllegalStateException("a replica has no role before its first metadata"); } return view; }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.NEW_ROLE_COMMITS_NOTHING;
 import static io.tidemark.internal.invariant.Invariant.TRUNCATION_KEEPS_COMMITTED_RECORDS;
 
@@ -14,14 +15,19 @@ import io.tidemark.internal.replication.ReplicaStep;
  * miscalculation then stops this replica instead of losing acknowledged records.
  */
 final class ReplicaInvariants {
-  private ReplicaRole previousRole;
+  private @Nullable ReplicaRole previousRole;
   private long previousHighWatermark;
 
-  /** Null unless this replica leads. */
-  private PartitionLeaderInvariants leadership;
+  /** The checks for the current leader epoch; null unless this replica leads. */
+  private @Nullable PartitionLeaderInvariants leadership;
 
+  /**
+   * Checks the replica's state, and the effects of the input that it has just handled.
+   *
+   * @param uncleanEpoch the leader epoch of the partition's last unclean election
+   */
   void checkStep(
-      ReplicaRole role, long highWatermark, PartitionView view, LogState log, ReplicaStep step) {
+      ReplicaRole role, long highWatermark, int uncleanEpoch, LogState log, ReplicaStep step) {
     if (role != previousRole) {
       beginRole(role, highWatermark, log);
     }
@@ -32,7 +38,7 @@ final class ReplicaInvariants {
       following.follower().checkInvariants(step);
       for (int i = 0; i < step.effects().size(); i++) {
         if (step.effects().get(i) instanceof ReplicaEffect.Persist persist) {
-          checkFollowerWrite(persist.event(), log, highWatermark, view.state().uncleanEpoch());
+          checkFollowerWrite(persist.event(), log, highWatermark, uncleanEpoch);
         }
       }
     }
@@ -40,6 +46,7 @@ final class ReplicaInvariants {
     previousHighWatermark = highWatermark;
   }
 
+  /** Checks that a change of role has not raised the high watermark, and starts the checks for the new role. */
   private void beginRole(ReplicaRole role, long highWatermark, LogState log) {
     long stored = Math.max(log.highWatermark(), log.cleaning().highWatermark());
     NEW_ROLE_COMMITS_NOTHING.check(
@@ -54,6 +61,7 @@ final class ReplicaInvariants {
             : null;
   }
 
+  /** Checks that a follower's write discards committed records only after an unclean election. */
   private static void checkFollowerWrite(
       LogEvent event, LogState log, long highWatermark, int uncleanEpoch) {
     long lostFrom = Math.max(log.startOffset(), firstLostOffset(event, log, highWatermark));

@@ -31,21 +31,24 @@ sealed interface ReplicaRole {
   /** The replica leads, follows, or reads a backup. */
   sealed interface Active extends ReplicaRole
       permits PartitionLeaderCore, PartitionFollowerCore, RestoringCore {
-    /** Handles another replica's answer. Ignores answers to requests of an earlier role. */
+    /** Handles the response to a request that this replica has sent. It ignores responses to requests of an earlier role. */
     void answered(long requestId, ReplicaResponse response, ReplicaStep step);
 
+    /** Continues after this event has become durable in the log. */
     void persisted(LogEvent event, ReplicaStep step);
 
     /** Applies metadata with the same leader epoch. */
     void viewChanged(PartitionView newer, ReplicaStep step);
 
+    /** Carries out the timeouts, retries and periodic checks that are due. */
     void timePassed(ReplicaStep step);
 
+    /** Returns the monotonic time in nanoseconds at which {@link #timePassed} must be called next. */
     long nextDeadline(long now);
 
     long highWatermark();
 
-    /** Fails all waiting requests, so that their senders find the next leader. */
+    /** Ends the role and fails all waiting requests, so that their senders find the next leader. */
     void end(CurrentLeader next, String reason, ReplicaStep step);
   }
 

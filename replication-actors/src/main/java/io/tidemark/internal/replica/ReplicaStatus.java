@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.compaction.CompactionStatus;
 
@@ -19,29 +20,29 @@ public record ReplicaStatus(
     long endOffset,
     long highWatermark,
     long bytes,
-    String failure,
+    @Nullable String failure,
     boolean damaged,
     CompactionStatus compaction,
     boolean aheadOfLeader,
     ArchiveStatus archive) {
-  /** A replica that is neither compacted nor tiered. */
+  /** Creates the status of a replica that is neither compacted nor tiered. */
   public ReplicaStatus(
       PartitionId partition,
       long startOffset,
       long endOffset,
       long highWatermark,
-      String failure,
+      @Nullable String failure,
       boolean damaged) {
     this(
         partition,
         startOffset,
         endOffset,
         highWatermark,
-        0,
+        /* bytes= */ 0,
         failure,
         damaged,
         CompactionStatus.NONE,
-        false,
+        /* aheadOfLeader= */ false,
         ArchiveStatus.NONE);
   }
 }

@@ -1,6 +1,8 @@
 package io.tidemark.internal.replica;
 
-import static io.tidemark.internal.retry.RetryState.NEVER;
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.metadata.RestoreState;
@@ -35,18 +37,18 @@ final class RestoringCore implements ReplicaRole.Active {
   /**
    * The restore to read from. The first read opens its backup, and this field is null afterwards.
    */
-  private RestoreState source;
+  private @Nullable RestoreState source;
 
   private final Backoff pauseMs = new Backoff(50, 2_000);
 
   /** A downloaded event that waits for the previous write to finish; null if there is none. */
-  private LogEvent unwritten;
+  private @Nullable LogEvent unwritten;
 
   private boolean complete;
   private boolean hasTurn;
 
   /** The last read, if it has failed. */
-  private ReplicaInput.BackupRead failed;
+  private ReplicaInput.@Nullable BackupRead failed;
 
   RestoringCore(
       RestoreState source,
@@ -61,6 +63,7 @@ final class RestoringCore implements ReplicaRole.Active {
     this.reading = new RetryState(ids);
   }
 
+  /** Handles the result of a download: the next event to write, the end of the backup, or a failure, which is retried after a backoff. */
   void read(ReplicaInput.BackupRead read, ReplicaStep step) {
     if (!reading.awaits(read.requestId())) {
       return;
@@ -68,7 +71,7 @@ final class RestoringCore implements ReplicaRole.Active {
     reading.end(step.now());
     if (read.failure() != null && failed == null) {
       step.add(
-          new ReplicaEffect.Report(true, "cannot read the backup, and retries: " + read.failure()));
+          ReplicaEffect.Report.warning("cannot read the backup, and retries: " + read.failure()));
       pauseMs.reset();
     }
     failed = read.failure() == null ? null : read;
@@ -76,15 +79,16 @@ final class RestoringCore implements ReplicaRole.Active {
     complete = failed == null && unwritten == null;
     if (unwritten == null) {
       releaseTurn();
-      reading.retryAt(step.now() + pauseMs.next() * ReplicaSettings.NANOS_PER_MS);
+      reading.retryAt(step.now() + MILLISECONDS.toNanos(pauseMs.next()));
     }
     timePassed(step);
   }
 
+  /** Returns how far the log has been restored, and why the last read failed, if it did. */
   RestoreProgress progress() {
     long end = writer.log().endOffset();
     boolean isWritten = complete && !writer.isBusy();
-    if (failed != null) {
+    if (failed != null && failed.failure() != null) {
       return new RestoreProgress(end, isWritten && !failed.lost(), failed.lost(), failed.failure());
     }
     return isWritten ? RestoreProgress.completeAt(end) : RestoreProgress.copyingAt(end);
@@ -140,10 +144,12 @@ final class RestoringCore implements ReplicaRole.Active {
     return writer.log().highWatermark();
   }
 
+  /** Returns whether this is one of the few replicas of the node that may download their backups now. */
   boolean hasTurn() {
     return hasTurn;
   }
 
+  /** Gives up the permission to download, so that another replica of the node can have it. */
   void releaseTurn() {
     hasTurn = false;
     turns.leave(this);

@@ -1,9 +1,9 @@
 /**
  * The logic of one replica of a partition. Depending on the cluster metadata, the replica leads
- * ({@code PartitionLeaderCore}), follows ({@code PartitionFollowerCore}), or restores its log from
- * a backup ({@code RestoringCore}).
+ * ({@code PartitionLeaderRole}), follows ({@code PartitionFollowerRole}), or restores its log from
+ * a backup ({@code RestoringRole}).
  *
- * <p>A class whose name ends in Core has no actor, clock or I/O. It receives inputs and returns
+ * <p>{@code ReplicaCore} and its roles have no actor, clock or I/O. They receive inputs and return
  * effects, which {@code replica.actor} executes in production and the simulator executes in tests.
  *
  * <p>Fetching, truncation and the high watermark are in {@code replication}, because the controller

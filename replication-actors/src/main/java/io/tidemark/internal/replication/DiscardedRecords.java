@@ -47,12 +47,14 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
     return Optional.empty();
   }
 
+  /** Describes the records from this offset to the log's end, if there are any. */
   private static Optional<DiscardedRecords> from(long offset, LogState log, String reason) {
     return offset < log.endOffset()
         ? Optional.of(new DiscardedRecords(offset, log.endOffset(), reason))
         : Optional.empty();
   }
 
+  /** Explains to operators why the follower has emptied its log. */
   private static String reasonFor(LogEvent.LogRestarted restarted, LogState log) {
     if (restarted.cleanedHighWatermark() > 0) {
       return "it has to copy the leader's compacted log from the start";
@@ -65,7 +67,7 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
         .formatted(log.lastEpoch(), restarted.startOffset());
   }
 
-  /** The number of discarded offsets. In a compacted log, some of them no longer had a record. */
+  /** Returns the number of discarded offsets. In a compacted log, some of them no longer had a record. */
   public long count() {
     return untilOffset - fromOffset;
   }
@@ -76,16 +78,10 @@ public record DiscardedRecords(long fromOffset, long untilOffset, String reason)
    * @param leader −1 if the partition has no leader
    */
   public String describe(int node, String partition, int leader, int leaderEpoch) {
-    return "Node %s truncated %s of %s%s, because %s"
-        .formatted(
-            node,
-            count() == 1
-                ? "offset " + fromOffset
-                : "offsets %s to %s".formatted(fromOffset, untilOffset - 1),
-            partition,
-            leader < 0 || leader == node
-                ? ""
-                : " to follow node %s in leader epoch %s".formatted(leader, leaderEpoch),
-            reason);
+    String offsets = "offset " + fromOffset;
+if (count() != 1) { offsets = "offsets %s to %s".formatted(fromOffset, untilOffset - 1); }
+String purpose = "";
+if (leader >= 0 && leader != node) { purpose = " to follow node %s in leader epoch %s".formatted(leader, leaderEpoch); }
+return "Node %s truncated %s of %s%s, because %s".formatted(node, offsets, partition, purpose, reason);
   }
 }

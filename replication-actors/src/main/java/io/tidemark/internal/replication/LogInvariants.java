@@ -16,6 +16,7 @@ import io.tidemark.internal.log.LogState;
 final class LogInvariants {
   private LogInvariants() {}
 
+  /** Checks that the log's offsets, vote and leader epochs after a write are what the written event should have produced. */
   static void checkWrite(LogState before, LogEvent event, LogState after) {
     LOG_OFFSETS_ARE_ORDERED.check(
         after.localStartOffset() <= after.highWatermark()

@@ -55,6 +55,7 @@ public final class LogResponses {
         Archived.NONE);
   }
 
+  /** Describes the compacted part of the log, so that a follower can tell whether it has missed tombstones or transaction markers. */
   private static Cleaned compactedPart(CompactionState compaction) {
     if (compaction.highWatermark() == 0) {
       return Cleaned.NONE;

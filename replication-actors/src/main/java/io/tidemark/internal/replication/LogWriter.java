@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
@@ -24,10 +25,11 @@ import java.util.List;
 public final class LogWriter {
   private final Deque<LogEvent> queue = new ArrayDeque<>();
   private LogState log;
-  private LogEvent inFlight;
+  /** The event that is being written; null while the writer is idle. */
+  private @Nullable LogEvent inFlight;
 
-  /** The log's state including the append in flight; null until a leader needs it. */
-  private LogState ahead;
+  /** The cached result of {@link #withInFlight}; null until it is needed for the append in flight. */
+  private @Nullable LogState ahead;
 
   private long startedAt;
   private long lastWriteNanos;
@@ -37,13 +39,13 @@ public final class LogWriter {
     this.log = recovered;
   }
 
-  /** The durable state. */
+  /** Returns the log's state after the last durable write. */
   public LogState log() {
     return log;
   }
 
   /**
-   * The log's state including the append in flight, which lets replication overlap with the local
+   * Returns the log's state including the append in flight, which lets replication overlap with the local
    * write. That append can still fail, so this state must not be acknowledged or shown to
    * consumers.
    */
@@ -59,9 +61,10 @@ public final class LogWriter {
    * Call this only while an append is in flight.
    */
   public ByteBuffer inFlight(long from, int maxBytes) {
-    List<RecordBatch> found = new ArrayList<>();
+    if (!(inFlight instanceof BatchesAppended append)) { throw new IllegalStateException("no append is being written"); }
+List<RecordBatch> found = new ArrayList<>();
     int bytes = 0;
-    for (RecordBatch batch : ((BatchesAppended) inFlight).content().list()) {
+    for (RecordBatch batch : append.content().list()) {
       if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
         break;
       }
@@ -73,31 +76,32 @@ public final class LogWriter {
     return RecordBatches.join(found);
   }
 
-  /** The size of the append in flight; 0 for none. */
+  /** Returns the size of the append that is being written, or 0 if there is none. */
   public int inFlightBytes() {
     return inFlight instanceof BatchesAppended it ? it.batches().remaining() : 0;
   }
 
+  /** Returns whether a write has started and is not durable yet. */
   public boolean isBusy() {
     return inFlight != null;
   }
 
-  /** When the write in flight began. The value is meaningful only while {@link #isBusy}. */
+  /** Returns when the write in flight began. The value is meaningful only while {@link #isBusy}. */
   public long startedAt() {
     return startedAt;
   }
 
-  /** How long the last finished write took. */
+  /** Returns how long the last finished write took. */
   public long lastWriteNanos() {
     return lastWriteNanos;
   }
 
-  /** The shorter of the last two write durations, so that a single slow write does not count. */
+  /** Returns the shorter of the last two write durations, so that a single slow write does not count. */
   public long usualWriteNanos() {
     return Math.min(lastWriteNanos, earlierWriteNanos);
   }
 
-  /** Returns whether an event of the cleaner is queued or in flight. */
+  /** Returns whether an event of log compaction is queued or being written. */
   public boolean hasCleanerEvent() {
     return inFlight instanceof LogEvent.CleanerEvent
         || queue.stream().anyMatch(LogEvent.CleanerEvent.class::isInstance);
@@ -109,7 +113,7 @@ public final class LogWriter {
     next(step);
   }
 
-  /** Returns the event that is now durable, and starts the next one. */
+  /** Completes the write in flight, which has produced the given state, and starts the next queued write. Returns the event that is now durable. */
   public LogEvent persisted(LogState state, ReplicaStep step) {
     LogEvent written = inFlight;
     if (written == null) {
@@ -126,7 +130,7 @@ public final class LogWriter {
   }
 
   /**
-   * Drops the queued events when the replica's role ends. The log cleaner's events are kept,
+   * Drops the queued events when the replica's role ends. The events of log compaction are kept,
    * because compaction continues across roles.
    */
   public void dropQueued() {

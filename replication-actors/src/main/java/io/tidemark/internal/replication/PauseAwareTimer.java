@@ -21,17 +21,18 @@ public final class PauseAwareTimer {
   private long waitedNanos;
   private long polledAt;
 
-  /** The time to wait for one replica after the others needed {@code othersNanos}. */
+  /** Returns how long to wait for one replica after the other replicas have finished in {@code othersNanos}. */
   public static long limit(long leastNanos, long othersNanos) {
     return Math.max(leastNanos, SLOWER * othersNanos);
   }
 
+  /** Starts measuring a new wait. */
   public void start(long now) {
     waitedNanos = 0;
     polledAt = now;
   }
 
-  /** Returns whether the wait has reached the limit, which may differ from one call to the next. */
+  /** Polls the timer, and returns whether the wait has reached the timeout, which may differ from one call to the next. */
   public boolean isOver(long limit, long now) {
     limitNanos = limit;
     waitedNanos = waitedNanos(now);
@@ -39,12 +40,13 @@ public final class PauseAwareTimer {
     return waitedNanos >= limit;
   }
 
+  /** Returns the time since the timer was started, without the pauses of this process. */
   public long waitedNanos(long now) {
     return waitedNanos
         + Math.max(0, Math.min(now - polledAt, limitNanos / POLLS_PER_TIMEOUT * 3 / 2));
   }
 
-  /** When {@link #isOver} must be called again. */
+  /** Returns when {@link #isOver} must be called again. */
   public long nextLook() {
     return polledAt + Math.min(limitNanos / POLLS_PER_TIMEOUT, limitNanos - waitedNanos);
   }

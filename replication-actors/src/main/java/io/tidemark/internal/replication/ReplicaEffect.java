@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveTask;
 import io.tidemark.internal.format.StreamWalk;
@@ -25,26 +26,30 @@ import java.nio.ByteBuffer;
  */
 public sealed interface ReplicaEffect {
 
-  /** Writes the event. The result is a later input. At most one write is outstanding. */
+  /** Writes the event to the log. A later input reports that it is durable, and no other write starts before then. */
   record Persist(LogEvent event) implements ReplicaEffect {}
 
-  /** Answers the request that the token identifies. Tokens in other effects mean the same. */
+  /** Responds to the request that the token identifies. Tokens in other effects mean the same. */
   record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
 
   /**
-   * Remembers the sender of this unanswered fetch as the destination of each later {@link Push} to
+   * Remembers the sender of this pending fetch as the destination of each later {@link Push} to
    * that follower, replacing the previous destination.
    */
   record KeepFetch(int follower, long token) implements ReplicaEffect {}
 
-  /** Sends a further answer to the follower's kept fetch. */
+  /** Sends an additional response to the follower's fetch that {@link KeepFetch} has remembered. */
   record Push(int follower, FetchResponse response) implements ReplicaEffect {}
 
   /**
-   * Reads [{@code from}, {@code limit}) in the state {@code log}, adds the records to {@code head}
-   * and sends it. All offsets in {@code head} are determined before the records are read.
+   * Reads the records from {@code from} up to but excluding {@code limit}, and responds to a fetch with them.
    *
+   * @param head the response without records. Its offsets are determined before the records are read
+   * @param log the state of the log in which to read
    * @param throttled whether {@code ReplicaInput.RecordsSent} must report the number of bytes
+   * @param readsCommitted whether the response must list the aborted transactions
+   * @param zeroCopy whether the records may be sent directly from their files
+   * @param untilRecord whether the response may exceed the size limit until it contains a record
    */
   record ReadAndAnswer(
       long token,
@@ -65,14 +70,14 @@ public sealed interface ReplicaEffect {
     private static final int REGION_OFFSETS = 50_000;
 
     /**
-     * Batches below this offset can be sent directly from their files (zero-copy). That is
+     * Returns the offset below which batches can be sent directly from their files (zero-copy). That is
      * impossible where the response must list aborted transactions, which requires reading the
      * batches.
      */
     public long regionLimit() {
       long near = Math.min(limit, from + REGION_OFFSETS);
       if (!zeroCopy
-          || readsCommitted && !log.transactions().aborted().overlapping(from, near).isEmpty()) {
+          || (readsCommitted && !log.transactions().aborted().overlapping(from, near).isEmpty())) {
         return from;
       }
       return readsCommitted ? near : limit;
@@ -92,6 +97,7 @@ public sealed interface ReplicaEffect {
       return answerWith(read, log.transactions().aborted());
     }
 
+    /** Builds the response from the batches that were read, and looks up their aborted transactions in the given index. */
     public FetchResponse answerWith(ByteBuffer read, AbortedTransactionIndex aborted) {
       ByteBuffer records = untilRecord ? read : RecordBatches.atMost(read, maxBytes);
       return readsCommitted
@@ -99,10 +105,7 @@ public sealed interface ReplicaEffect {
           : head.withRecords(records);
     }
 
-    /**
-     * Ends the answer at the first gap. While the disk was read, records may have been deleted at
-     * the offset or within the range.
-     */
+    /** Builds the response from the batches before the first gap in their offsets. A gap means that records were deleted while the disk was being read. */
     public FetchResponse answerUpToGap(ByteBuffer records) {
       ByteBuffer whole = RecordBatches.upToGap(records, from);
       return records.hasRemaining() && !whole.hasRemaining()
@@ -112,7 +115,7 @@ public sealed interface ReplicaEffect {
 
     /**
      * Corrects the result of a read that overlapped with compaction or tiering. If those deleted
-     * the stored batches, the offset still exists, so the reader gets an empty response instead of
+     * the stored batches, the offset still exists, so the sender gets an empty response instead of
      * OFFSET_OUT_OF_RANGE, and fetches again.
      *
      * @param now the log after the read
@@ -120,7 +123,7 @@ public sealed interface ReplicaEffect {
     public FetchResponse checked(FetchResponse response, LogState now) {
       boolean replaced =
           now.cleaning().pass() != log.cleaning().pass()
-              || now.startOffset() <= from && from < now.localStartOffset();
+              || (now.startOffset() <= from && from < now.localStartOffset());
       return replaced && response.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? head : response;
     }
 
@@ -132,7 +135,7 @@ public sealed interface ReplicaEffect {
 
   /**
    * Finds the first record below {@code limit} with this {@code timestamp} (ms since the epoch) or
-   * a later one. Answers with it, or with {@code notFound}.
+   * a later one. Responds with that record's offset, or with {@code notFound}.
    */
   record FindAndAnswer(
       long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
@@ -142,10 +145,9 @@ public sealed interface ReplicaEffect {
      *
      * @param found the matching record; null if there is none
      */
-    public ListOffsetsResponse answerWith(BatchReader.OffsetAndTimestamp found) {
-      return found == null
-          ? notFound
-          : new ListOffsetsResponse(
+    public ListOffsetsResponse answerWith(BatchReader.@Nullable OffsetAndTimestamp found) {
+      if (found == null) { return notFound; }
+return new ListOffsetsResponse(
               ErrorCode.NONE,
               found.offset(),
               found.timestamp(),
@@ -169,7 +171,7 @@ public sealed interface ReplicaEffect {
 
   /**
    * Reads a page of the records of one entity or state machine, beginning at a committed offset,
-   * and answers with that page.
+   * and responds with that page.
    */
   record WalkAndAnswer(long token, StreamWalk walk, int maxWaitMs, LogState log)
       implements ReplicaEffect {}
@@ -177,45 +179,54 @@ public sealed interface ReplicaEffect {
   /**
    * Sends a request to the replica on another broker.
    *
-   * @param requestId returned with the answer; the same applies to all requests
+   * @param requestId returned with the response; the same applies to all requests
    */
   record Send(long requestId, int to, ReplicaRequest<?> request) implements ReplicaEffect {}
 
-  /** Asks the transaction coordinator. Its answer is a {@code ReplicaInput.Answered}. */
+  /** Requests the transaction coordinator's confirmation that this partition is part of a transaction. The response arrives as a {@code ReplicaInput.ResponseReceived}. */
   record Verify(long requestId, TransactionRequest.AddPartitions request)
       implements ReplicaEffect {}
 
-  /** Passes a request to this partition's coordinator on the same broker, which answers it. */
+  /** Passes a request to this partition's coordinator on the same broker, which responds to it. */
   record Forward(long token, ReplicaRequest<?> request) implements ReplicaEffect {}
 
+  /** Proposes a new set of in-sync replicas to the controller. The response arrives as a {@code ReplicaInput.IsrResponseReceived}. */
   record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
 
   /** Tells the broker that this leader's disk has long been much slower than its followers'. */
   record DiskIsSlow() implements ReplicaEffect {}
 
-  /** Send {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
-  record CheckRetention() implements ReplicaEffect {}
+/** Writes a line for operators to the application's logger. */
+record Report(boolean warning, String message) implements ReplicaEffect {
+/** Reports something that an operator may have to act on. */
+public static Report warning(String message) { return new Report(true, message); }
 
-  /** Send {@code ReplicaInput.CheckCompaction} now. */
-  record CheckCompaction() implements ReplicaEffect {}
+/** Reports a routine event, such as a change of the replica's role. */
+public static Report info(String message) { return new Report(false, message); }
+}
+
+/** Background work on a partition's log: retention, compaction, tiered storage and backups. */
+sealed interface Maintenance extends ReplicaEffect {}
+
+  /** Triggers a {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
+  record CheckRetention() implements Maintenance {}
+
+  /** Triggers a {@code ReplicaInput.CheckCompaction}, which supplies the time and the free disk space. */
+  record CheckCompaction() implements Maintenance {}
+
+  /** Runs one step of a compaction pass on a thread that may block. {@code ReplicaInput.CompactionStepCompleted} has the result. */
+  record Clean(LogCleaner cleaner) implements Maintenance {}
+
+  /** Uploads records to the object store, or lists its objects, on a thread that may block. {@code ReplicaInput.ArchiveTaskCompleted} has the result. */
+  record UseArchive(ArchiveTask task) implements Maintenance {}
 
   /**
-   * Runs one step of the cleaner on a thread that may block. {@code ReplicaInput.Cleaned} has the
-   * result.
-   */
-  record Clean(LogCleaner cleaner) implements ReplicaEffect {}
-
-  /** Runs the task on a thread that may block. {@code ReplicaInput.ArchiveUsed} has the result. */
-  record UseArchive(ArchiveTask task) implements ReplicaEffect {}
-
-  /**
-   * Reads the log's state at the leader's local start offset from the object store. {@code
+   * Reads the log's state at the leader's local start offset from the object store, where it is the trailer of an uploaded object. {@code
    * ReplicaInput.TrailerRead} has the result.
    *
    * @param epoch the leader epoch of the record before the local start offset
    */
-  record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch)
-      implements ReplicaEffect {}
+  record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch) implements Maintenance {}
 
   /**
    * Reads the next event for this log from a backup, on a thread that may block. {@code
@@ -223,8 +234,7 @@ public sealed interface ReplicaEffect {
    *
    * @param begins the restore whose backup must be opened, in the first read; null in later reads
    */
-  record ReadBackup(long requestId, RestoreState begins, LogState log) implements ReplicaEffect {}
+  record ReadBackup(long requestId, @Nullable RestoreState begins, LogState log) implements Maintenance {}
 
-  /** Writes a line for operators to the application's logger. */
-  record Report(boolean warning, String message) implements ReplicaEffect {}
+  
 }

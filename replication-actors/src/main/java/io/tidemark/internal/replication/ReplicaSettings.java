@@ -1,11 +1,13 @@
 package io.tidemark.internal.replication;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 /**
  * The size limits and timeouts with which a node's leaders and followers replicate their logs.
  *
  * @param fetchMaxBytes maximum size of a fetch in bytes; the first batch may exceed it
  * @param fetchMaxWaitMs how long a fetch waits at the leader for data, in ms
- * @param fetchMinBytes a waiting fetch is answered as soon as this many bytes are available
+ * @param fetchMinBytes the leader responds to a waiting fetch as soon as this many bytes are available
  * @param lagTimeMaxMs how long a follower may fail to catch up before it is removed from the ISR,
  *     in ms
  * @param requestTimeoutMs how long to wait for a response before the request counts as lost, in
@@ -34,16 +36,13 @@ public record ReplicaSettings(
   /** While no data arrives, the wait of each fetch is doubled up to this limit. */
   public static final int IDLE_WAIT_MAX_MS = 10_000;
 
-  /**
-   * Minimum time from a follower's last update of the high watermark to an empty answer with the
-   * next update. Without it, empty answers would double the number of messages under light load.
-   */
-  public static final long HIGH_WATERMARK_INTERVAL_NANOS = 100_000_000;
+  /** The minimum time from a follower's last update of the high watermark to an empty response with the next update. Without it, empty responses would double the number of messages under light load. */
+  public static final long HIGH_WATERMARK_INTERVAL_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * The minimum time between high watermark updates for a follower that may be serving consumers.
    */
-  public static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = 5_000_000;
+  public static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = MILLISECONDS.toNanos(5);
 
   /**
    * A single write counts as slow if it is late by {@link #slowFollowerTimeMaxMs} divided by this
@@ -51,12 +50,12 @@ public record ReplicaSettings(
    */
   public static final int SLOW_WRITES = 4;
 
-  public static final long NANOS_PER_MS = 1_000_000;
+  
 
   public static final ReplicaSettings DEFAULT =
-      new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000, 800, 5_000);
+      new ReplicaSettings(/* fetchMaxBytes= */ 1 << 20, /* fetchMaxWaitMs= */ 500, /* fetchMinBytes= */ 1, /* lagTimeMaxMs= */ 30_000, /* requestTimeoutMs= */ 2_000, /* retryBackoffMs= */ 50, /* pendingMaxBytes= */ 16 << 20, /* retentionCheckMs= */ 30_000, /* slowFollowerTimeMaxMs= */ 800, /* flushTimeMaxMs= */ 5_000);
 
-  /** Settings under which only the lag time limits how long a slow disk is waited for. */
+  /** Creates settings that do not detect slow disks, so that a slow follower leaves the ISR only after the maximum lag time. */
   public ReplicaSettings(
       int fetchMaxBytes,
       int fetchMaxWaitMs,
@@ -80,15 +79,15 @@ public record ReplicaSettings(
   }
 
   /**
-   * How long an idle fetch may wait. It is much shorter than the lag time, so that the follower
+   * Returns how long the fetch of an idle follower may wait at the leader. It is much shorter than the lag time, so that the follower
    * does not seem to lag.
    */
   public int idleWaitMaxMs() {
     return (int) Math.max(fetchMaxWaitMs, Math.min(IDLE_WAIT_MAX_MS, lagTimeMaxMs / 3 - 1));
   }
 
-  /** A replica's write counts as slow if it ends this long after the other replicas' writes. */
+  /** Returns by how much a replica's write must outlast the other replicas' writes to count as slow. */
   public long slowWriteNanos() {
-    return slowFollowerTimeMaxMs * NANOS_PER_MS / SLOW_WRITES;
+    return MILLISECONDS.toNanos(slowFollowerTimeMaxMs) / SLOW_WRITES;
   }
 }

@@ -14,12 +14,15 @@ public final class ReplicaStep {
   private final List<ReplicaEffect> effects = new ArrayList<>();
 
   /**
+   * Begins a step at the given time.
+   *
    * @param now monotonic time in nanoseconds, not negative
    */
   public ReplicaStep(long now) {
     this.now = now;
   }
 
+  /** Returns the monotonic time of this step in nanoseconds. */
   public long now() {
     return now;
   }
@@ -28,11 +31,12 @@ public final class ReplicaStep {
     effects.add(effect);
   }
 
+  /** Adds the effect that responds to the request which the token identifies. */
   public void answer(long token, ReplicaResponse response) {
     add(new ReplicaEffect.Answer(token, response));
   }
 
-  /** The effects, in the order in which they must be executed. */
+  /** Returns the effects, in the order in which they must be executed. */
   public List<ReplicaEffect> effects() {
     return effects;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.compaction.BatchSource;
@@ -50,7 +52,7 @@ import java.util.function.Predicate;
  */
 public final class ReplicaScenario {
   public static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 0);
-  public static final long MS = ReplicaSettings.NANOS_PER_MS;
+  public static final long MS = MILLISECONDS.toNanos(1);
   private static final int SETTLE_MS = 250;
   private static final int MAX_STEPS = 10_000;
 
@@ -348,7 +350,7 @@ public final class ReplicaScenario {
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       proposals.add(new Proposal(replica.id, propose));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
-      input(replica.id, new ReplicaInput.CheckRetention(now / ReplicaSettings.NANOS_PER_MS, false));
+      input(replica.id, new ReplicaInput.CheckRetention(NANOSECONDS.toMillis(now), false));
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       input(
           replica.id,

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
@@ -29,15 +31,19 @@ import java.util.function.Function;
 final class ArchiveAccess {
 
   /**
+   * The result of an upload, a listing or a read of the log's state, as an input for the replica.
+   *
    * @param failure null unless a read of the disk or the store has failed
    */
-  record Ended(ReplicaInput input, Throwable failure)
+  record Ended(ReplicaInput input, @Nullable Throwable failure)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
+   * The response to a fetch or a timestamp search that needed the object store.
+   *
    * @param failure null unless the store has failed
    */
-  record ReadEnded(long token, ReplicaResponse response, String failure)
+  record ReadEnded(long token, ReplicaResponse response, @Nullable String failure)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
@@ -46,20 +52,22 @@ final class ArchiveAccess {
    */
   private static final long FETCH_WAIT_MS = 500;
 
-  private static final long SEARCH_WAIT_MS = 20_000;
+  private static final long SEARCH_WAIT_MS = SECONDS.toMillis(20);
 
   private final ActorContext<ReplicaMessage> context;
-  private final NodeObjectStore archive;
+  private final @Nullable NodeObjectStore archive;
   private final PartitionId partition;
   private final LogAccess log;
   private volatile boolean closed;
 
   /**
+   * Creates the access for the replica whose actor has this context.
+   *
    * @param archive null on a node without a store
    */
   ArchiveAccess(
       ActorContext<ReplicaMessage> context,
-      NodeObjectStore archive,
+      @Nullable NodeObjectStore archive,
       PartitionId partition,
       LogAccess log) {
     this.context = context;
@@ -68,7 +76,9 @@ final class ArchiveAccess {
     this.log = log;
   }
 
-  void run(ArchiveTask task) {
+  /** Starts an upload or a listing of the partition's objects. */
+void run(ArchiveTask task) { NodeObjectStore store = archive;
+if (store == null) { throw new IllegalStateException("a node without an object store has no uploads"); }
     ClusterClock clock = ClusterClock.get(context.getSystem());
     BatchSource disk = log.sourceOf(task.log());
     BatchSource source =
@@ -82,11 +92,12 @@ final class ArchiveAccess {
           return batches;
         };
     context.pipeToSelf(
-        archive.upload(() -> task.run(source, archive.folderOf(partition), clock.stampMs())),
+        store.upload(() -> task.run(source, store.folderOf(partition), clock.stampMs())),
         (progress, failure) ->
             new Ended(new ReplicaInput.ArchiveUsed(task, progress, reasonOf(failure)), failure));
   }
 
+  /** Starts reading the log's state at the leader's local start offset, from which a follower of a tiered topic continues. */
   void run(ReplicaEffect.ReadTrailer read) {
     context.pipeToSelf(
         remote(it -> it.install(read.startOffset(), read.localStartOffset(), read.epoch())),
@@ -95,6 +106,7 @@ final class ArchiveAccess {
                 new ReplicaInput.TrailerRead(read.requestId(), event, reasonOf(failure)), null));
   }
 
+  /** Reads the records for a fetch from the object store. If the store is slow, the response has no records. */
   void answer(ReplicaEffect.ReadAndAnswer read) {
     context.pipeToSelf(
         remote(it -> it.read(read.log(), read.from(), read.limit(), read.maxBytes()))
@@ -124,27 +136,27 @@ final class ArchiveAccess {
         });
   }
 
+  /** Runs a read of this partition's objects, which fails if the node has no object store. */
   private <T> CompletableFuture<T> remote(Function<RemoteLogReader, CompletableFuture<T>> read) {
-    return archive == null
-        ? CompletableFuture.failedFuture(
+    if (archive == null) { return CompletableFuture.failedFuture(
             new IllegalStateException(
                 "old records are in an object store, but tidemark.backup.url is not set on this node"))
-        : archive.read(partition, read);
+        ; } return archive.read(partition, read);
   }
 
   /**
-   * Tells readers to wait if the store is unreachable, and reports a storage error if an object is
+   * Returns the error code for a failed read: a retriable error if the store is unreachable, and a storage error if an object is
    * lost.
    */
   private static ErrorCode errorOf(Throwable failure) {
     Throwable cause = causeOf(failure);
-    return cause instanceof TimeoutException
-            || cause instanceof ObjectStoreException it && !it.isLost()
+    boolean isTemporary = cause instanceof TimeoutException || (cause instanceof ObjectStoreException storeFailure && !storeFailure.isLost());
+return isTemporary
         ? ErrorCode.OFFSET_NOT_AVAILABLE
         : ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
-  private static Throwable causeOf(Throwable failure) {
+  private static @Nullable Throwable causeOf(Throwable failure) {
     return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
@@ -152,7 +164,7 @@ final class ArchiveAccess {
    * Describes a failure. For a store failure, this uses the outer message, because it names the
    * object and the root cause may not.
    */
-  private static String reasonOf(Throwable failure) {
+  private static @Nullable String reasonOf(@Nullable Throwable failure) {
     if (failure == null) {
       return null;
     }
@@ -161,6 +173,7 @@ final class ArchiveAccess {
         : LogAccess.reasonOf(failure);
   }
 
+  /** Makes running uploads fail at their next read of the log, because the replica has stopped. */
   void close() {
     closed = true;
   }

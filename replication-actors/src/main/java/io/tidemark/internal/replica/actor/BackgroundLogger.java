@@ -14,16 +14,14 @@ import org.slf4j.MDC;
 
 /**
  * Writes an actor's log lines on a separate thread. If the application's log file is on a hanging
- * disk, logging directly would block the actors that send and answer heartbeats, and running nodes
+ * disk, logging directly would block the actors that send and respond to heartbeats, and running nodes
  * would be taken for dead. Lines are dropped while 10,000 others are waiting. Repetitions of a
  * warning or an error are summarized, because these actors retry.
  */
 public final class BackgroundLogger {
   private static final Executor THREAD =
       new ThreadPoolExecutor(
-          0,
-          1,
-          10,
+          /* corePoolSize= */ 0, /* maximumPoolSize= */ 1, /* keepAliveTime= */ 10,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(10_000),
           BackgroundLogger::daemon,
@@ -55,6 +53,7 @@ public final class BackgroundLogger {
     write(log -> log.error(format, arguments));
   }
 
+  /** Queues a log line for the logging thread, together with the actor's current MDC. */
   private void write(Consumer<Logger> line) {
     Logger log = EscapingLogger.of(context.getLog(), throttle);
     Map<String, String> source = MDC.getCopyOfContextMap();

@@ -20,6 +20,8 @@ public final class CoreFaultReporter {
   }
 
   /**
+   * Logs the exception, and shows it in the cluster's status for a short time.
+   *
    * @param decider the name of the failed component for the message, such as "the controller"
    */
   public void report(String decider, RuntimeException cause) {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.actor;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.dispatch.PreciseTimer;
@@ -12,10 +15,10 @@ import java.time.Duration;
  * can be two ticks (20 ms) late, so shorter delays use a {@code PreciseTimer}.
  */
 public final class DeadlineTimer {
-  private static final long NANOS_PER_MS = 1_000_000;
+  
 
   /** Two ticks of Akka's scheduler with its default setting. */
-  private static final long SHORT_NANOS = 20 * NANOS_PER_MS;
+  private static final long SHORT_NANOS = MILLISECONDS.toNanos(20);
 
   /** The common origin of all timers, so that their times can be compared. */
   private static final long ORIGIN = System.nanoTime();
@@ -23,9 +26,11 @@ public final class DeadlineTimer {
   private final TimerScheduler<ReplicaMessage> timers;
   private final ReplicaMessage tick;
   private final PreciseTimer<ReplicaMessage> soon;
-  private long firesAt = Long.MAX_VALUE;
+  private long firesAt = NEVER;
 
   /**
+   * Creates a timer that is not set yet.
+   *
    * @param tick the message to send; it is dropped if the actor has stopped
    */
   public DeadlineTimer(
@@ -35,18 +40,19 @@ public final class DeadlineTimer {
     this.soon = new PreciseTimer<>(actor, tick);
   }
 
-  /** Monotonic time in nanoseconds, starting at zero. */
+  /** Returns the monotonic time in nanoseconds, starting at zero. */
   public long now() {
     return sinceOrigin();
   }
 
-  /** The same clock as {@link #now}, for threads that have no timer. */
+  /** Returns the same time as {@link #now}, for threads that have no timer. */
   static long sinceOrigin() {
     return System.nanoTime() - ORIGIN;
   }
 
+  /** Notes that the actor has received the timer's message, so that a later deadline can be scheduled. */
   public void fired() {
-    firesAt = Long.MAX_VALUE;
+    firesAt = NEVER;
   }
 
   /**
@@ -64,7 +70,7 @@ public final class DeadlineTimer {
       soon.scheduleIn(wait);
     } else {
       soon.cancel();
-      timers.startSingleTimer(tick, Duration.ofMillis(Math.max(1, wait / NANOS_PER_MS)));
+      timers.startSingleTimer(tick, Duration.ofMillis(Math.max(1, NANOSECONDS.toMillis(wait))));
     }
   }
 }

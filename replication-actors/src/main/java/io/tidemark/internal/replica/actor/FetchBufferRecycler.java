@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.channel.socket.FrameBufferPool;
 import io.tidemark.internal.log.LogEvent;
 import java.nio.ByteBuffer;
@@ -15,10 +17,12 @@ import java.util.function.Consumer;
  */
 @SuppressWarnings("ByteBufferBackingArray") // It needs the whole array, and reads nothing.
 final class FetchBufferRecycler {
-  private static final long READERS_STAY_NANOS = 5_000_000_000L;
+  /** How long recycling is suspended after a read from this replica's cache. */
+  private static final long READERS_STAY_NANOS = SECONDS.toNanos(5);
 
   private final Consumer<byte[]> pool;
-  private byte[] array;
+  /** The array to recycle when its records are durable; null if there is none. */
+  private byte @Nullable [] array;
   private boolean wasRead;
   private long readAt;
 
@@ -36,10 +40,12 @@ final class FetchBufferRecycler {
     array = isLarge && !isWanted ? records.array() : null;
   }
 
+  /** Cancels the pending recycling, because new metadata may make this replica the leader. */
   void viewChanged() {
     array = null;
   }
 
+  /** Notes a read from this replica's cache, which suspends recycling for a few seconds. */
   void read(long now) {
     wasRead = true;
     readAt = now;

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.logging.NodeLoggerNames;
@@ -16,7 +18,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
- * Reads the records for a fetch that a replica has decided to answer, and sends the response.
+ * Reads the records for a fetch that a replica has decided to serve, and sends the response.
  * Recent records come from memory at once. Older records and timestamp searches need the disk, and
  * are handled on another thread so that the replica's actor never blocks.
  */
@@ -27,7 +29,7 @@ public final class FetchResponder {
    *
    * @param failure null when the read succeeded
    */
-  public record ReadCompleted(ReplicaEffect.Answer answer, boolean throttled, Throwable failure)
+  public record ReadCompleted(ReplicaEffect.Answer answer, boolean throttled, @Nullable Throwable failure)
       implements ReplicaMessage.Local {}
 
   /** Continues a timestamp search on the disk, because the object store has no matching record. */
@@ -42,7 +44,7 @@ public final class FetchResponder {
    * Minimum interval between two error reports, because readers repeat failed fetches and timestamp
    * searches.
    */
-  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long QUIET_NANOS = MINUTES.toNanos(1);
 
   private final ActorContext<ReplicaMessage> context;
   private final Supplier<String> name;
@@ -53,6 +55,8 @@ public final class FetchResponder {
   private long loggedAt = System.nanoTime() - QUIET_NANOS;
 
   /**
+   * Creates the responder for the replica whose actor has this context.
+   *
    * @param name readable name of the partition
    */
   public FetchResponder(
@@ -68,6 +72,7 @@ public final class FetchResponder {
     this.pendingRequests = pendingRequests;
   }
 
+  /** Responds to a fetch from the cache, or starts reading its records from disk. */
   public void answer(ReplicaEffect.ReadAndAnswer read) {
     ByteBuffer cached = log.cached(read.from(), read.limit(), read.maxBytes());
     if (cached != null) {
@@ -117,10 +122,12 @@ public final class FetchResponder {
                 failure));
   }
 
+  /** Sends the response for a completed disk read. */
   public void wasRead(ReadCompleted read) {
     answer(read.answer(), read.throttled());
   }
 
+  /** Sends a response and, for a throttled follower, has its records charged to the replication quota. */
   private void answer(ReplicaEffect.Answer answer, boolean throttled) {
     pendingRequests.answer(answer.token(), answer.response());
     if (throttled && answer.response() instanceof FetchResponse fetch) {
@@ -132,6 +139,7 @@ public final class FetchResponder {
     return read.failed(readFailed(read.from(), failure));
   }
 
+  /** Returns true at most once a minute, which limits how often failed reads are logged. */
   private boolean mayLogFailure() {
     long now = System.nanoTime();
     if (now - loggedAt < QUIET_NANOS) {
@@ -141,6 +149,7 @@ public final class FetchResponder {
     return true;
   }
 
+  /** Logs a failed disk read, and returns the error code for its response. */
   private ErrorCode readFailed(long offset, Throwable failure) {
     if (mayLogFailure()) {
       LOG.error(
@@ -153,6 +162,7 @@ public final class FetchResponder {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
+  /** Logs a failed timestamp search, and returns its error response. */
   ListOffsetsResponse searchFailed(ReplicaEffect.FindAndAnswer find, Throwable failure) {
     if (mayLogFailure()) {
       LOG.error(

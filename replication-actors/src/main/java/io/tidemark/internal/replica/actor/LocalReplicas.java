@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -40,7 +41,7 @@ public final class LocalReplicas {
    * @param internal whether it comes from a coordinator on this broker. Only such requests can
    *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
    *     it
-   * @param answer receives the answer on the replica's thread; receives nothing when the replica
+   * @param answer receives the response on the replica's thread; receives nothing when the replica
    *     stops
    */
   public record Request(
@@ -63,7 +64,7 @@ public final class LocalReplicas {
   private static final String STOPPED =
       "the replica has stopped; it is unknown whether the record was written";
 
-  /** A running replica and its unanswered requests. */
+  /** A running replica and its pending requests. */
   private record Running(
       ActorRef<ReplicaMessage> ref,
       Set<Pending<?>> pending,
@@ -97,7 +98,7 @@ public final class LocalReplicas {
   private volatile Supplier<List<PartitionId>> loaded = List::of;
   private volatile Supplier<List<PartitionId>> calling = List::of;
 
-  /** From now on, the partition's session requests go to this standby. */
+  /** Registers the standby that receives the partition's commands and queries from now on. */
   public void attach(
       PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
     standbys.put(partition, standby);
@@ -107,20 +108,22 @@ public final class LocalReplicas {
     standbys.remove(partition);
   }
 
+  /** Sets the function that lists the partitions whose standbys have loaded their state. */
   public void setLoaded(Supplier<List<PartitionId>> source) {
     loaded = source;
   }
 
+  /** Sets the function that lists the partitions whose standbys may be running external calls. */
   public void setCalling(Supplier<List<PartitionId>> source) {
     calling = source;
   }
 
-  /** The partitions whose standbys may be running external calls. */
+  /** Returns the partitions whose standbys may be running external calls. */
   public List<PartitionId> calling() {
     return calling.get();
   }
 
-  /** The partitions with loaded standbys. */
+  /** Returns the partitions whose standbys have loaded their state. */
   public List<PartitionId> loaded() {
     return loaded.get();
   }
@@ -153,7 +156,7 @@ public final class LocalReplicas {
     return offsets;
   }
 
-  /** Publishes the rules by which a replica accepts batches. */
+  /** Publishes the topic settings that a replica uses, so that other threads can validate its batches. */
   void applies(PartitionId partition, ReplicaTopicConfig rules) {
     Running found = running.get(partition);
     if (found != null) {
@@ -161,7 +164,7 @@ public final class LocalReplicas {
     }
   }
 
-  /** Removes a replica, unless a new one of the same partition has already been added. */
+  /** Removes a replica and fails its pending requests, unless a new one of the same partition has already been added. */
   void leave(PartitionId partition, ActorRef<ReplicaMessage> replica) {
     Running left = running.get(partition);
     if (left != null && left.ref().equals(replica)) {
@@ -170,20 +173,21 @@ public final class LocalReplicas {
     }
   }
 
+  /** Fails a request to a stopped replica, unless the request already has its response. */
   private static void refuse(Running left, Pending<?> pending) {
     if (left.pending().remove(pending)) {
       pending.refuse(STOPPED);
     }
   }
 
-  /** The last epoch in which the running replica has served as the leader; −1 for none. */
+  /** Returns the last epoch in which the running replica has served as the leader; −1 for none. */
   public int ledEpoch(PartitionId partition) {
     Running found = running.get(partition);
     return found == null ? -1 : found.offsets().ledEpoch();
   }
 
-  /** Returns null when no replica of the partition runs here. */
-  public ActorRef<ReplicaMessage> find(PartitionId partition) {
+  /** Returns the actor of the partition's replica, or null if none runs here. */
+  public @Nullable ActorRef<ReplicaMessage> find(PartitionId partition) {
     Running found = running.get(partition);
     return found == null ? null : found.ref();
   }
@@ -191,7 +195,7 @@ public final class LocalReplicas {
   /**
    * Sends a request to the local replica.
    *
-   * @param answer receives exactly one answer, even if the replica stops
+   * @param answer receives exactly one response, even if the replica stops
    * @param <A> type of the response
    */
   public <A extends ReplicaResponse> void ask(ReplicaRequest<A> request, Consumer<A> answer) {
@@ -199,7 +203,7 @@ public final class LocalReplicas {
   }
 
   /**
-   * Like {@link #ask}, but checks a compressed batch on the caller's thread. Even a small batch can
+   * Sends a produce request to the local replica, but first validates a compressed batch on the caller's thread. Even a small batch can
    * take long to decompress, and the replica's thread also serves the followers.
    *
    * @return how many bytes it has decompressed
@@ -221,6 +225,8 @@ public final class LocalReplicas {
   }
 
   /**
+   * Sends a request to the local replica or its standby. The callback receives exactly one response, which is an error if the replica is not running or stops.
+   *
    * @param internal whether the request comes from a coordinator of this broker
    */
   public <A extends ReplicaResponse> void ask(
@@ -247,19 +253,19 @@ public final class LocalReplicas {
       found.ref().tell(once);
     }
     if (running.get(request.partition()) != found) {
-      // The replica may have stopped before this request was added, and would not answer it.
+      // The replica may have stopped before this request was added, and would not respond to it.
       refuse(found, pending);
     }
   }
 
   /** Combines a replica's published offsets with the log failure that its broker has recorded. */
-  public ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
+  public ReplicaStatus status(PartitionId partition, @Nullable String failure, boolean damaged) {
     Running found = running.get(partition);
     return (found == null ? new ReplicaOffsets() : found.offsets())
         .status(partition, failure, damaged);
   }
 
-  /** The longest time for which a follower of one of this node's leaders has lagged behind. */
+  /** Returns the longest time for which a follower of one of this node's leaders has lagged behind. */
   public long maxFollowerLagMs() {
     return running.values().stream().mapToLong(it -> it.offsets().followerLagMs()).max().orElse(0);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
@@ -53,7 +54,7 @@ public final class LogAccess {
    * @param source reads events back from the journal
    * @param cacheBudget memory limit for all caches of the node
    * @param diskFull returns why records are rejected; null while there is enough disk space
-   * @param freeBytes returns the free disk space that a cleaning pass may use
+   * @param freeBytes returns the free disk space that a compaction pass may use
    * @param eraseCheckpoint deletes the state checkpoint of a persistence ID if it is below the
    *     offset up to which the log is compacted; blocks on the disk
    */
@@ -62,7 +63,7 @@ public final class LogAccess {
       String snapshotStore,
       JournalEntrySource source,
       LogTailCache.Budget cacheBudget,
-      Supplier<String> diskFull,
+      Supplier<@Nullable String> diskFull,
       LongSupplier freeBytes,
       ObjLongConsumer<String> eraseCheckpoint) {}
 
@@ -74,12 +75,13 @@ public final class LogAccess {
   private final FetchBufferRecycler recycler;
   private final Executor blocking;
   private final NodeDiskReads reads;
-  private final Supplier<String> diskFull;
+  private final Supplier<@Nullable String> diskFull;
   private final LongSupplier freeBytes;
   private final LongConsumer eraseCheckpoint;
   private final ClusterClock clock;
   private ActorRef<PartitionLog.Command> writer;
-  private LogEvent writing;
+  /** The event that is being written; null if there is none. */
+  private @Nullable LogEvent writing;
   private LogState state = LogState.EMPTY;
 
   /**
@@ -133,6 +135,7 @@ public final class LogAccess {
     writer = starter.get();
   }
 
+  /** Returns the node's last measurement of its free disk space. */
   ReplicaInput.Disk disk() {
     return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull.get());
   }
@@ -141,10 +144,12 @@ public final class LogAccess {
     return recycler;
   }
 
+  /** Sets the state that the log's actor has recovered from disk. */
   void recovered(LogState recovered) {
     setState(recovered);
   }
 
+  /** Sets the log's durable state. If compaction has advanced, it also deletes an older state checkpoint, which could still contain the erased data. */
   private void setState(LogState next) {
     long compactedTo = next.cleaning().highWatermark();
     if (compactedTo > state.cleaning().highWatermark()) {
@@ -153,11 +158,12 @@ public final class LogAccess {
     state = next;
   }
 
-  /** The log after its last durable event. */
+  /** Returns the log's state after its last durable event. */
   LogState state() {
     return state;
   }
 
+  /** Sends an event to the log's actor, which notifies the owner when the event is durable. */
   public void persist(LogEvent event) {
     writing = event;
     writer.tell(new PartitionLog.Persist(event));
@@ -168,7 +174,7 @@ public final class LogAccess {
     writer.tell(new PartitionLog.Stop());
   }
 
-  /** The event in flight is durable, so its records can be read. */
+  /** Updates the log's state and the cache after the event in flight has become durable. */
   public void persisted(LogState after) {
     setState(after);
     if (writing instanceof LogEvent.BatchesAppended appended && recycler.release(appended)) {
@@ -185,13 +191,13 @@ public final class LogAccess {
     writing = null;
   }
 
-  /** Returns whether the cache still has batches. */
+  /** Empties the cache if the log is idle, and returns whether the cache still has batches. */
   public boolean expireCache() {
     return cache.expire(System.nanoTime());
   }
 
   /** Returns the batches if they are in memory; otherwise null. */
-  public ByteBuffer cached(long from, long limit, int maxBytes) {
+  public @Nullable ByteBuffer cached(long from, long limit, int maxBytes) {
     recycler.read(System.nanoTime());
     // The cache may still hold batches that compaction has replaced.
     return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
@@ -214,9 +220,9 @@ public final class LogAccess {
   }
 
   /** The result of a disk read: file regions for a zero-copy transfer, or otherwise the records. */
-  private record Fetched(List<FileRegion> regions, ByteBuffer records) {}
+  private record Fetched(List<FileRegion> regions, @Nullable ByteBuffer records) {}
 
-  /** Reads the answer to a fetch from disk, on another thread than the actor's. */
+  /** Reads the response to a fetch from disk, on another thread than the actor's. */
   CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
     // Only external clients' fetches use zero-copy, so that flag selects the queue.
     return shared(
@@ -226,24 +232,22 @@ public final class LogAccess {
               if (fetched == null) {
                 return read.failed(ErrorCode.OFFSET_NOT_AVAILABLE);
               }
-              return fetched.regions().isEmpty()
+              return fetched.records() != null
                   ? read.answerUpToGap(fetched.records().duplicate())
                   : read.head().withRegions(fetched.regions());
             });
   }
 
+  /** Locates a fetch's batches in their files for a zero-copy transfer, or reads them if that is not possible. This blocks on the disk. */
   private Fetched fetch(ReplicaEffect.ReadAndAnswer read) throws IOException {
     List<FileRegion> regions =
         reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
-    return new Fetched(
-        regions,
-        regions.isEmpty()
-            ? reader.read(read.log(), read.from(), read.limit(), read.maxBytes())
-            : null);
+    if (!regions.isEmpty()) { return new Fetched(regions, null); }
+return new Fetched(regions, reader.read(read.log(), read.from(), read.limit(), read.maxBytes()));
   }
 
   /** The result of a search below an offset; {@code found} is null if no record matches. */
-  private record Searched(BatchReader.OffsetAndTimestamp found, long limit) {}
+  private record Searched(BatchReader.@Nullable OffsetAndTimestamp found, long limit) {}
 
   /** Searches the disk for a timestamp, on another thread than the actor's. */
   CompletionStage<ListOffsetsResponse> find(ReplicaEffect.FindAndAnswer find) {
@@ -322,7 +326,7 @@ public final class LogAccess {
         : new IllegalStateException("the log's actor has stopped");
   }
 
-  /** The message of the original cause, because the outer exceptions only repeat it. */
+  /** Returns the message of the failure's root cause, because the outer exceptions only repeat it. */
   public static String reasonOf(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null) {

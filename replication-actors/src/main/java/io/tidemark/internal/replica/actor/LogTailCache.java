@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -35,6 +37,7 @@ public final class LogTailCache {
       this.used = memory.open(MemoryCategory.TAIL_CACHE, "logs");
     }
 
+    /** Returns whether a cache of this size must evict batches to keep the node within the budget. */
     private boolean isExceeded(long cacheBytes) {
       long maxBytes = used.limit();
       long reserved = maxBytes / 8;
@@ -43,6 +46,7 @@ public final class LogTailCache {
           : used.bytes() > maxBytes && usedBySmall.get() > reserved;
     }
 
+    /** Accounts for a change in the size of one cache. */
     private void resized(long from, long to) {
       used.add(to - from);
       usedBySmall.addAndGet((to > SMALL_BYTES ? 0 : to) - (from > SMALL_BYTES ? 0 : from));
@@ -59,7 +63,7 @@ public final class LogTailCache {
    * How long batches are kept. Readers that keep up have read them long before that. Keeping them
    * longer causes pauses, because the garbage collector copies all live objects.
    */
-  private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETENTION_NANOS = SECONDS.toNanos(1);
 
   /**
    * Once a response has this size, only batches that are adjacent in memory are added to it,
@@ -106,13 +110,14 @@ public final class LogTailCache {
       batches.put(batch.baseOffset(), batch);
       count(batch.sizeInBytes());
     }
-    // Over budget, even the newest batch is evicted unless it is tiny. One large batch for each of
-    // thousands of logs could exhaust the heap.
-    while (batches.size() > 1 && bytes > MAX_BYTES
-        || (batches.size() > 1 || bytes > LAST_BYTES) && budget.isExceeded(bytes)) {
-      removeFirst();
-    }
-  }
+    while (mustEvict()) { removeFirst(); } }
+
+/** Returns whether the cache exceeds its own size limit or the node's budget. */
+private boolean mustEvict() {
+if (batches.size() > 1) { return bytes > MAX_BYTES || budget.isExceeded(bytes); }
+// Over budget, even the newest batch is evicted unless it is tiny. One large batch for each of
+// thousands of logs could exhaust the heap.
+return bytes > LAST_BYTES && budget.isExceeded(bytes); }
 
   /**
    * Empties the cache if the log is idle, which frees its memory for other logs.
@@ -126,6 +131,7 @@ public final class LogTailCache {
     return !batches.isEmpty();
   }
 
+  /** Marks the batches that are cached now for eviction after the retention time. */
   private void startGeneration(long now) {
     generationStartOffset = batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
     generationStartedAt = now;
@@ -135,6 +141,7 @@ public final class LogTailCache {
     count(-batches.pollFirstEntry().getValue().sizeInBytes());
   }
 
+  /** Removes the batches that a truncation of the log to this offset has discarded. */
   public void truncate(long endOffset) {
     while (!batches.isEmpty() && batches.lastEntry().getValue().lastOffset() >= endOffset) {
       count(-batches.pollLastEntry().getValue().sizeInBytes());
@@ -155,7 +162,7 @@ public final class LogTailCache {
    * Returns batches of the range [{@code from}, {@code limit}), at most {@code maxBytes} but at
    * least one batch. Returns null when {@code from} is before the cached batches.
    */
-  public ByteBuffer read(long from, long limit, int maxBytes) {
+  public @Nullable ByteBuffer read(long from, long limit, int maxBytes) {
     Long first = batches.floorKey(from);
     if (first == null) {
       return null;
@@ -167,7 +174,7 @@ public final class LogTailCache {
       if (batch.baseOffset() >= limit || (size > 0 && size + batch.sizeInBytes() > maxBytes)) {
         break;
       }
-      if (size >= NO_COPY_BYTES && !batch.isBehind(last)) {
+      if (last != null && size >= NO_COPY_BYTES && !batch.isBehind(last)) {
         break;
       }
       if (batch.nextOffset() > from) {

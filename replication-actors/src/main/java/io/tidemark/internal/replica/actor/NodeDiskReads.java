@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
@@ -12,7 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Runs the disk reads with which a node's replicas answer requests, such as fetches, on background
+ * Runs the disk reads with which a node's replicas serve requests, such as fetches, on background
  * threads. Reads wait in a {@link DiskReadQueue}, which limits how many run at once and lets a
  * retried request share the read that is already under way. This class is thread-safe.
  *
@@ -50,6 +51,7 @@ final class NodeDiskReads implements Extension {
     return Id.INSTANCE.get(system);
   }
 
+  /** Creates a queue whose reads may use the dispatcher's number of threads divided by {@code divisor}. */
   private static Readers readers(ExtendedActorSystem system, String dispatcher, int divisor) {
     var config = system.settings().config();
     String path = dispatcher + ".thread-pool-executor.fixed-pool-size";
@@ -72,7 +74,7 @@ final class NodeDiskReads implements Extension {
     }
 
     /**
-     * Completes with a result that other requests may share, or with null if the read was rejected
+     * Queues a read. The stage completes with a result that other requests may share, or with null if the read was rejected
      * or dropped.
      */
     @SuppressWarnings("unchecked") // Reads with equal keys have the same type of result.
@@ -90,7 +92,7 @@ final class NodeDiskReads implements Extension {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The requests get the failure.
-    private void start(DiskReadQueue.Job<Request> job) {
+    private void start(DiskReadQueue.@Nullable Job<Request> job) {
       if (job != null) {
         // The callback is added first, or a series of fast reads would recurse on the caller's
         // thread.
@@ -100,7 +102,8 @@ final class NodeDiskReads implements Extension {
       }
     }
 
-    private void finish(DiskReadQueue.Job<Request> job, Object result, Throwable failure) {
+    /** Gives a read's result to all requests that share it, drops expired requests, and starts the next read. */
+    private void finish(DiskReadQueue.Job<Request> job, @Nullable Object result, @Nullable Throwable failure) {
       DiskReadQueue.Completion<Request> completion;
       synchronized (queue) {
         completion = queue.finish(job, System.nanoTime());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.archive.RemoteLogReader;
 import io.tidemark.internal.archive.RemoteReadCache;
@@ -35,20 +36,22 @@ public final class NodeObjectStore implements AutoCloseable {
 
   private final FencedObjectStore store;
   private final ArchiveSettings settings;
-  private final Supplier<UUID> clusterId;
-  private final ThreadPoolExecutor uploads = pool("tidemark-upload", 4, 100_000);
-  private final ThreadPoolExecutor reads = pool("tidemark-remote-read", 8, 1_000);
+  private final Supplier<@Nullable UUID> clusterId;
+  private final ThreadPoolExecutor uploads = pool("tidemark-upload", /* threads= */ 4, /* queueCapacity= */ 100_000);
+  private final ThreadPoolExecutor reads = pool("tidemark-remote-read", /* threads= */ 8, /* queueCapacity= */ 1_000);
   private final RemoteReadCache cache;
   private final MemoryAccount uploading;
   private volatile CompletableFuture<?> announcing = CompletableFuture.completedFuture(null);
 
   /**
+   * Wraps the store, which is closed when this object is closed.
+   *
    * @param clusterId returns null until this node has metadata
    */
   public NodeObjectStore(
       FencedObjectStore store,
       ArchiveSettings settings,
-      Supplier<UUID> clusterId,
+      Supplier<@Nullable UUID> clusterId,
       MemoryBudget memory) {
     this.store = store;
     this.settings = settings;
@@ -105,6 +108,7 @@ public final class NodeObjectStore implements AutoCloseable {
     return settings;
   }
 
+  /** Returns the partition's folder in the store. This fails until the node knows its cluster's ID, which is part of the path. */
   PartitionFolder folderOf(PartitionId id) {
     UUID cluster = clusterId.get();
     if (cluster == null) {
@@ -113,12 +117,14 @@ public final class NodeObjectStore implements AutoCloseable {
     return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
   }
 
+  /** Runs a read of a partition's uploaded records through the node's cache. */
   <T> CompletableFuture<T> read(
       PartitionId id, Function<RemoteLogReader, CompletableFuture<T>> read) {
     return CompletableFuture.completedFuture(id)
         .thenCompose(it -> read.apply(new RemoteLogReader(folderOf(it), cache)));
   }
 
+  /** Runs a task on the upload pool, and charges the size of one object to the memory budget while it runs. */
   <T> CompletableFuture<T> upload(Supplier<T> task) {
     return run(
         uploads,

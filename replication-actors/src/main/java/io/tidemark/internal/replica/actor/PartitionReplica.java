@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.log.LogState;
+import akka.actor.typed.javadsl.ReceiveBuilder;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -53,7 +56,7 @@ import java.util.function.Function;
 /**
  * The actor for one replica of a partition. It converts messages into inputs for {@link
  * ReplicaCore}, which makes all replication decisions, and executes the returned effects: writing
- * the log through a child actor, reading records, and sending requests and responses.
+ * the log through a child actor, reading records, and sending requests and responses. Retention, compaction and backups are left to {@link LogMaintenance}.
  *
  * <p>If the log fails, it is unknown what has reached the disk. The actor then notifies its broker
  * and stops. The broker starts a new actor, which recovers from the files.
@@ -67,7 +70,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   public record Remove() implements ReplicaMessage.Local {}
 
   /**
-   * Runs {@code ready} when there are readable records after this offset, or when the replica's
+   * Runs {@code ready} when there are readable records at or after this offset, or when the replica's
    * role has changed. Does not run it when the replica stops first.
    */
   public record AwaitRecords(long beyond, IsolationLevel isolation, NewRecordWaiters.WakeUp ready)
@@ -94,14 +97,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
-  private record CheckRetention() implements ReplicaMessage.Local {}
+  
 
   private record ExpireCache() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
-  private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
-
-  private record CleanerStepped(CleanerProgress progress, Throwable failure)
-      implements ReplicaMessage.Local, DeadLetterSuppression {}
+  
 
   /**
    * Objects that all replicas of a node share.
@@ -125,7 +125,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       ActorRef<BrokerMessage> broker,
       Function<PartitionId, String> topicNames,
       RequestGate gate,
-      NodeObjectStore archive,
+      @Nullable NodeObjectStore archive,
       BackupCatalogProvider backups) {}
 
   private static final ExpireCache EXPIRE_CACHE = new ExpireCache();
@@ -142,7 +142,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final PendingRequests pendingRequests;
   private final FetchResponder reads;
   private final ArchiveAccess archive;
-  private final ReplicaBackupReader backup;
+  private final LogMaintenance maintenance;
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
   private final TruncationRecorder truncations;
@@ -158,7 +158,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * The topic's name, cached so that it is still known after the topic's deletion; null until the
    * first metadata arrives.
    */
-  private String topic;
+  private @Nullable String topic;
 
   /**
    * Whether the buffers of fetch responses are recycled. This is false for internal topics, whose
@@ -190,7 +190,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.wakeUps = new NewRecordWaiters(core);
     this.channels = DataChannels.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
-    this.backup = new ReplicaBackupReader(node.backups(), partition);
+    
 
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.controllerAnswers =
@@ -205,16 +205,19 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     core.watchDisk(log::disk);
     this.reads = new FetchResponder(context, this::name, node.self(), log, pendingRequests);
     this.archive = new ArchiveAccess(context, node.archive(), partition, log);
-    this.offsets = node.running().enter(partition, context.getSelf());
+    var backup = new ReplicaBackupReader(node.backups(), partition);
+this.maintenance = new LogMaintenance(context, log, archive, backup, this::reportIfDamaged);
+this.offsets = node.running().enter(partition, context.getSelf());
   }
 
+  /** Creates the replica's behavior. It recovers its log at once, but neither leads nor follows until the broker sends it the partition's metadata. */
   public static Behavior<ReplicaMessage> create(NodeContext node, PartitionId partition) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(timers -> new PartitionReplica(context, timers, node, partition)));
   }
 
-  /** The name of a replica's log: {@code <topic id>-<partition>@<broker>}. */
+  /** Returns the name of a replica's log: {@code <topic id>-<partition>@<broker>}. */
   public static String persistenceId(PartitionId partition, int broker) {
     return partition + "@" + broker;
   }
@@ -246,38 +249,39 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Receive<ReplicaMessage> handlers() {
-    return newReceiveBuilder()
-        .onMessage(ReplicaMessage.Ask.class, this::onAsk)
-        .onMessage(ReplicaMessage.Reply.class, this::onReply)
-        .onMessage(WrappedLogNotice.class, this::onLogNotice)
-        .onMessage(LocalReplicas.Request.class, it -> ask(it.request(), it.internal(), it.answer()))
-        .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
-        .onMessage(FetchResponder.Sent.class, this::onSent)
-        .onMessage(ArchiveAccess.Ended.class, this::onArchiveUsed)
-        .onMessage(ArchiveAccess.ReadEnded.class, this::onRemoteRead)
-        .onMessage(FetchResponder.SearchDisk.class, this::onSearchDisk)
-        .onMessage(TimePassed.class, this::onTimePassed)
-        .onMessage(AwaitRecords.class, this::onAwaitRecords)
-        .onMessage(ExpireCache.class, this::onExpireCache)
-        .onMessage(CheckRetention.class, this::onCheckRetention)
-        .onMessage(CheckCompaction.class, this::onCheckCompaction)
-        .onMessage(CleanerStepped.class, this::onCleanerStepped)
-        .onMessage(ReplicaBackupReader.Read.class, it -> run(backup.ended(it)))
-        .onMessage(LocalReplicas.LimitCompaction.class, it -> run(it.limit()))
-        .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
-        .onMessage(ReportLogEnd.class, this::onReportLogEnd)
-        .onMessage(TakeView.class, this::onTakeView)
-        .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
-        .onMessage(Stop.class, this::onStop)
-        .onMessage(Remove.class, this::onRemove)
-        .build();
+ReceiveBuilder<ReplicaMessage> handlers = newReceiveBuilder()
+// Replication
+.onMessage(ReplicaMessage.Ask.class, this::onAsk)
+.onMessage(ReplicaMessage.Reply.class, this::onReply)
+.onMessage(WrappedLogNotice.class, this::onLogNotice)
+.onMessage(LocalReplicas.Request.class, this::onLocalRequest)
+.onMessage(TimePassed.class, this::onTimePassed)
+.onMessage(TakeView.class, this::onTakeView)
+.onMessage(WrappedControllerResponse.class, this::onControllerResponse)
+.onMessage(ReportLogEnd.class, this::onReportLogEnd)
+// Reading records
+.onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
+.onMessage(FetchResponder.Sent.class, this::onSent)
+.onMessage(AwaitRecords.class, this::onAwaitRecords)
+.onMessage(ArchiveAccess.ReadEnded.class, this::onRemoteRead)
+.onMessage(FetchResponder.SearchDisk.class, this::onSearchDisk)
+.onMessage(ExpireCache.class, this::onExpireCache)
+// Monitoring and stopping
+.onMessage(ReplicaMessage.Describe.class, this::onDescribe)
+.onMessage(Stop.class, this::onStop)
+.onMessage(Remove.class, this::onRemove);
+return maintenance.addHandlers(handlers, this::run).build();
   }
 
+  // Replication: messages become inputs for the core
+
+  /** Handles a request from a member of the cluster, such as a follower's fetch or a producer's batch. */
   private Behavior<ReplicaMessage> onAsk(ReplicaMessage.Ask ask) {
     pass(ask, ask.request());
     return this;
   }
 
+  /** Passes a request through the node's authorization and on to the core, and sends the response back to the sender. */
   private <A extends ReplicaResponse> void pass(ReplicaMessage.Ask ask, ReplicaRequest<A> request) {
     node.gate()
         .pass(
@@ -285,9 +289,17 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
             request,
             response ->
                 channels.tell(ask.replyTo(), new ReplicaMessage.Reply(ask.requestId(), response)),
-            answer -> ask(request, false, answer));
+            answer -> ask(request, /* internal= */ false, answer));
   }
 
+  /** Handles a request from this process, which has already been authorized. */
+private Behavior<ReplicaMessage> onLocalRequest(LocalReplicas.Request local) { return ask(local.request(), local.internal(), local.answer()); }
+
+  /**
+   * Passes an authorized request to the core, which sees only a token in place of the callback.
+   *
+   * @param internal whether the request comes from a coordinator of this broker
+   */
   private <A extends ReplicaResponse> Behavior<ReplicaMessage> ask(
       ReplicaRequest<?> request, boolean internal, Consumer<A> answer) {
     long token = pendingRequests.remember(answer);
@@ -295,11 +307,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new ReplicaInput.Asked(token, request, internal, clock.stampMs()));
   }
 
-  private Behavior<ReplicaMessage> onAwaitRecords(AwaitRecords await) {
-    wakeUps.add(await.beyond(), await.isolation(), await.ready());
-    return this;
-  }
-
+  /** Handles the response to a request of this replica, usually the leader's response to a fetch. */
   private Behavior<ReplicaMessage> onReply(ReplicaMessage.Reply reply) {
     if (reusesFrames && reply.response() instanceof FetchResponse fetched) {
       log.fetched().received(fetched.records(), System.nanoTime());
@@ -307,78 +315,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new ReplicaInput.Answered(reply.requestId(), reply.response()));
   }
 
-  private Behavior<ReplicaMessage> onExpireCache(ExpireCache tick) {
-    if (!log.expireCache()) {
-      timers.cancel(tick);
-    }
-    return this;
-  }
-
-  private Behavior<ReplicaMessage> onCheckRetention(CheckRetention tick) {
-    boolean full = log.disk().nearlyFull();
-    return run(new ReplicaInput.CheckRetention(clock.now().reachedMs(full), full));
-  }
-
-  private Behavior<ReplicaMessage> onCheckCompaction(CheckCompaction tick) {
-    return run(
-        new ReplicaInput.CheckCompaction(clock.now().reachedMs(), log.disk(), UUID.randomUUID()));
-  }
-
-  private Behavior<ReplicaMessage> onCleanerStepped(CleanerStepped step) {
-    String failure = step.failure() == null ? null : LogAccess.reasonOf(step.failure());
-    if (LogDamage.isIn(step.failure())) {
-      node.broker().tell(new DamageFound(partition, failure));
-    }
-    return run(new ReplicaInput.Cleaned(step.progress(), failure, log.disk()));
-  }
-
-  /** Responds with the replica's state. The request is dropped while the log is recovering. */
-  private Behavior<ReplicaMessage> onDescribe(ReplicaMessage.Describe describe) {
-    if (core.log() != null) {
-      describe
-          .replyTo()
-          .tell(
-              ReplicaDescriber.describe(partition, node.self(), core, truncations, deadline.now()));
-    }
-    return this;
-  }
-
-  private Behavior<ReplicaMessage> onReportLogEnd(ReportLogEnd request) {
-    core.logEnd().map(ReplicaMessage.LogEndDescribed::new).ifPresent(request.replyTo()::tell);
-    return this;
-  }
-
-  /** Applies new metadata. A replica that is being removed ignores it. */
-  private Behavior<ReplicaMessage> onTakeView(TakeView take) {
-    if (removed) {
-      return this;
-    }
-    if (topic == null) {
-      topic = node.topicNames().apply(partition);
-      core.countIn(
-          new ReplicaMemoryAccount(MemoryBudgetExtension.of(getContext().getSystem()), topic));
-    }
-    node.running().applies(partition, take.view().topic());
-
-    reusesFrames = !take.view().topic().internal();
-    log.fetched().viewChanged();
-    wakeUps.all();
-    node.broker().tell(new ViewTaken(partition, take.view()));
-    run(new ReplicaInput.ViewChanged(take.view()));
-    if (!core.checksRetention()) {
-      timers.cancel(new CheckRetention());
-    } else if (!timers.isTimerActive(new CheckRetention())) {
-      timers.startTimerWithFixedDelay(
-          new CheckRetention(), Duration.ofMillis(node.settings().retentionCheckMs()));
-    }
-    return this;
-  }
-
-  private Behavior<ReplicaMessage> onControllerResponse(WrappedControllerResponse wrapped) {
-    return run(
-        ReplicaInput.IsrAnswered.of(wrapped.answer().requestId(), wrapped.answer().response()));
-  }
-
+  /** Handles the notice of the log's actor that a write is durable, or that the log has been recovered. */
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
     if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
       truncations.persisted();
@@ -396,31 +333,104 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
   }
 
-  private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
-    if (LogDamage.isIn(read.failure())) {
-      node.broker().tell(new DamageFound(partition, LogAccess.reasonOf(read.failure())));
+  private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
+    deadline.fired();
+    return run(new ReplicaInput.TimePassed());
+  }
+
+  /** Applies new metadata, which may make this replica the leader or a follower. A replica that is being removed ignores it. */
+  private Behavior<ReplicaMessage> onTakeView(TakeView take) {
+    if (removed) {
+      return this;
     }
+    if (topic == null) {
+      topic = node.topicNames().apply(partition);
+      core.countIn(
+          new ReplicaMemoryAccount(MemoryBudgetExtension.of(getContext().getSystem()), topic));
+    }
+    node.running().applies(partition, take.view().topic());
+
+    reusesFrames = !take.view().topic().internal();
+    log.fetched().viewChanged();
+    wakeUps.all();
+    node.broker().tell(new ViewTaken(partition, take.view()));
+    run(new ReplicaInput.ViewChanged(take.view()));
+    maintenance.scheduleRetentionChecks(timers, core.checksRetention(), node.settings().retentionCheckMs());
+    return this;
+  }
+
+  /** Handles the controller's response to a proposed change of the in-sync replicas. */
+  private Behavior<ReplicaMessage> onControllerResponse(WrappedControllerResponse wrapped) {
+    return run(
+        ReplicaInput.IsrAnswered.of(wrapped.answer().requestId(), wrapped.answer().response()));
+  }
+
+  /** Reports the log's end for a leader election. The request is dropped while the log can still change. */
+  private Behavior<ReplicaMessage> onReportLogEnd(ReportLogEnd request) {
+    core.logEnd().map(ReplicaMessage.LogEndDescribed::new).ifPresent(request.replyTo()::tell);
+    return this;
+  }
+
+  // Replication: the core's effects become writes, messages and timers
+
+  /** Passes an input to the core, and executes the resulting effects in order. It then sets the timer to the core's next deadline, and publishes the new offsets. */
+  private Behavior<ReplicaMessage> run(ReplicaInput input) {
+    long now = deadline.now();
+    for (ReplicaEffect effect : core.on(input, now)) {
+      perform(effect);
+    }
+    deadline.schedule(core.nextDeadline(now), now);
+    maintenance.maybeReleaseReadAhead(core.hasRestoreTurn());
+    wakeUps.advanced();
+    offsets.update(core);
+    return this;
+  }
+
+  private void perform(ReplicaEffect effect) {
+if (effect instanceof ReplicaEffect.Persist persist) { persist(persist);
+} else if (effect instanceof ReplicaEffect.Send send) { send(send);
+} else if (effect instanceof ReplicaEffect.Answer respond) { pendingRequests.answer(respond.token(), respond.response());
+} else if (effect instanceof ReplicaEffect.ReadAndAnswer read) { readRecords(read);
+} else if (effect instanceof ReplicaEffect.KeepFetch fetch) { pendingRequests.keep(fetch);
+} else if (effect instanceof ReplicaEffect.Push push) { pendingRequests.push(push);
+} else if (effect instanceof ReplicaEffect.ProposeIsr proposal) { proposeIsr(proposal);
+} else if (effect instanceof ReplicaEffect.Maintenance work) { maintenance.execute(work);
+} else { executeAuxiliary(effect); } }
+
+  /** Starts a write to the log. {@link #onLogNotice} continues when it is durable. */
+private void persist(ReplicaEffect.Persist persist) {
+truncations.writing(persist.event(), log.state(), core.leaderId(), core.leaderEpoch());
+log.persist(persist.event()); }
+
+  /** Sends a request to the replica on another broker. {@link #onReply} handles the response. */
+  private void send(ReplicaEffect.Send send) {
+    var ask =
+        new ReplicaMessage.Ask(send.requestId(), send.request(), getContext().getSelf().narrow());
+    node.remote().ask(send.to(), ask);
+  }
+
+  /** Sends a proposed ISR to the controller by way of the broker, which knows where the controller is. */
+private void proposeIsr(ReplicaEffect.ProposeIsr proposal) {
+node.broker().tell(new BrokerMessage.AskController(proposal.requestId(), proposal.request(), controllerAnswers)); }
+
+  // Reading records
+
+  /** Responds to a fetch with records from the local log, or from the object store if they are no longer on the disk. */
+private void readRecords(ReplicaEffect.ReadAndAnswer read) {
+if (read.isRemote()) { archive.answer(read); } else { reads.answer(read); } }
+
+  private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
+    if (read.failure() != null) { reportIfDamaged(read.failure()); }
     reads.wasRead(read);
     return this;
   }
 
-  private Behavior<ReplicaMessage> onArchiveUsed(ArchiveAccess.Ended ended) {
-    if (LogDamage.isIn(ended.failure())) {
-      node.broker().tell(new DamageFound(partition, LogAccess.reasonOf(ended.failure())));
-    }
-    return run(ended.input());
-  }
-
+  /** Sends the response to a request whose records were read from the object store. */
   private Behavior<ReplicaMessage> onRemoteRead(ArchiveAccess.ReadEnded read) {
     if (read.failure() != null && offsets.remoteReadFailed(read.failure())) {
-      report(new ReplicaEffect.Report(true, "cannot read old records: " + read.failure()));
+      report(ReplicaEffect.Report.warning("cannot read old records: " + read.failure()));
     }
     pendingRequests.answer(read.token(), read.response());
-    return this;
-  }
-
-  private Behavior<ReplicaMessage> onSearchDisk(FetchResponder.SearchDisk search) {
-    reads.answer(search.find());
     return this;
   }
 
@@ -428,133 +438,60 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new ReplicaInput.RecordsSent(sent.bytes()));
   }
 
-  private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
-    deadline.fired();
-    return run(new ReplicaInput.TimePassed());
+  private Behavior<ReplicaMessage> onAwaitRecords(AwaitRecords await) {
+    wakeUps.add(await.beyond(), await.isolation(), await.ready());
+    return this;
   }
 
-  private Behavior<ReplicaMessage> onRemove(Remove remove) {
-    if (!removed) {
-      removed = true;
-      wasAheadOfLeader = core.isAheadOfLeader();
-      run(new ReplicaInput.Removed());
-      log.stop();
+  private Behavior<ReplicaMessage> onExpireCache(ExpireCache tick) {
+    if (!log.expireCache()) {
+      timers.cancel(tick);
     }
     return this;
   }
 
-  private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
-    if (removed) {
-      return Behaviors.stopped();
-    }
-    Throwable cause = LogAccess.failureOf(terminated);
-    run(new ReplicaInput.LogFailed());
-    reportFailure(cause);
-    return Behaviors.stopped();
-  }
+  // Lookups, coordinators and monitoring
 
-  private void reportFailure(Throwable cause) {
-    isStopKnown = true;
-    node.broker().tell(core.failure(LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
-  }
+  /** Executes an effect that neither replicates nor maintains the log: a lookup, a request to a coordinator, or a report. */
+private void executeAuxiliary(ReplicaEffect effect) {
+if (effect instanceof ReplicaEffect.FindAndAnswer search) { searchTimestamp(search);
+} else if (effect instanceof ReplicaEffect.WalkAndAnswer read) { reads.answer(read);
+} else if (effect instanceof ReplicaEffect.Forward forward) { forwardToCoordinator(forward);
+} else if (effect instanceof ReplicaEffect.Verify verify) { verifyTransaction(verify);
+} else if (effect instanceof ReplicaEffect.DiskIsSlow) { node.broker().tell(new ReplicaNotice.DiskIsSlow());
+} else if (effect instanceof ReplicaEffect.Report report) { report(report);
+} else { throw new IllegalArgumentException("unknown effect " + effect); } }
 
-  private Behavior<ReplicaMessage> onStop(Stop stop) {
-    isStopKnown = true;
-    return Behaviors.stopped();
-  }
+  /** Starts a timestamp search at the oldest records, which may be in the object store. */
+private void searchTimestamp(ReplicaEffect.FindAndAnswer search) {
+if (search.log().hasRemotePart()) { archive.answer(search); } else { reads.answer(search); } }
 
-  private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
-    node.running().leave(partition, getContext().getSelf());
-    if (!removed && !isStopKnown && !FatalFailureMonitor.get(getContext().getSystem()).isEnding()) {
-      reportFailure(new IllegalStateException("its actor was stopped"));
-    }
-    core.close();
-    archive.close();
-    backup.close();
-    log.close();
-    if (removed) {
-      node.broker().tell(new ReplicaRemoved(partition, wasAheadOfLeader));
-    }
+  /** Continues a timestamp search on the disk, after the object store had no matching record. */
+  private Behavior<ReplicaMessage> onSearchDisk(FetchResponder.SearchDisk search) {
+    reads.answer(search.find());
     return this;
   }
 
-  private Behavior<ReplicaMessage> run(ReplicaInput input) {
-    long now = deadline.now();
-    for (ReplicaEffect effect : core.on(input, now)) {
-      perform(effect);
+  /** Hands a request to the coordinator whose state this partition stores, which responds directly to the sender. */
+private void forwardToCoordinator(ReplicaEffect.Forward forward) {
+node.broker().tell(new AskCoordinator(forward.request(), pendingRequests.take(forward.token())::accept)); }
+
+  /** Requests the transaction coordinator's confirmation that this partition is part of a transaction. */
+private void verifyTransaction(ReplicaEffect.Verify verify) {
+// The callback runs on another thread, so it must not touch this actor's state.
+ActorRef<ReplicaMessage> self = getContext().getSelf();
+Consumer<Response> callback = response -> self.tell(new ReplicaMessage.Reply(verify.requestId(), (ReplicaResponse) response));
+node.broker().tell(new AskCoordinator(verify.request(), callback)); }
+
+  /** Responds with the replica's state. The request is dropped while the log is recovering. */
+  private Behavior<ReplicaMessage> onDescribe(ReplicaMessage.Describe describe) {
+    LogState state = core.log(); if (state != null) {
+      describe
+          .replyTo()
+          .tell(
+              ReplicaDescriber.describe(partition, node.self(), core, state, truncations, deadline.now()));
     }
-    deadline.schedule(core.nextDeadline(now), now);
-    backup.releaseUnless(core.hasRestoreTurn());
-    wakeUps.advanced();
-    offsets.update(core);
     return this;
-  }
-
-  private void perform(ReplicaEffect effect) {
-    if (effect instanceof ReplicaEffect.Persist persist) {
-      truncations.writing(persist.event(), core.log(), core.leaderId(), core.leaderEpoch());
-      log.persist(persist.event());
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
-      archive.answer(read);
-    } else if (effect instanceof ReplicaEffect.FindAndAnswer find && find.log().hasRemotePart()) {
-      archive.answer(find);
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
-      reads.answer(read);
-    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
-      reads.answer(find);
-    } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
-      reads.answer(walk);
-    } else if (effect instanceof ReplicaEffect.Send send) {
-      send(send);
-
-    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
-      pendingRequests.keep(fetch);
-    } else if (effect instanceof ReplicaEffect.Push push) {
-      pendingRequests.push(push);
-    } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
-      node.broker()
-          .tell(
-              new BrokerMessage.AskController(
-                  propose.requestId(), propose.request(), controllerAnswers));
-    } else if (effect instanceof ReplicaEffect.Forward forward) {
-      node.broker()
-          .tell(
-              new AskCoordinator(forward.request(), pendingRequests.take(forward.token())::accept));
-    } else if (effect instanceof ReplicaEffect.Verify verify) {
-      ActorRef<ReplicaMessage> self = getContext().getSelf();
-      node.broker()
-          .tell(
-              new AskCoordinator(
-                  verify.request(),
-                  response ->
-                      self.tell(
-                          new ReplicaMessage.Reply(
-                              verify.requestId(), (ReplicaResponse) response))));
-    } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
-      node.broker().tell(new ReplicaNotice.DiskIsSlow());
-    } else if (effect instanceof ReplicaEffect.CheckRetention) {
-      getContext().getSelf().tell(new CheckRetention());
-    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
-      getContext().getSelf().tell(new CheckCompaction());
-    } else if (effect instanceof ReplicaEffect.Clean clean) {
-      getContext().pipeToSelf(log.clean(clean.cleaner()), CleanerStepped::new);
-    } else if (effect instanceof ReplicaEffect.UseArchive use) {
-      archive.run(use.task());
-    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
-      archive.run(read);
-    } else if (effect instanceof ReplicaEffect.ReadBackup read) {
-      backup.read(read, getContext());
-    } else if (effect instanceof ReplicaEffect.Report report) {
-      report(report);
-    } else if (effect instanceof ReplicaEffect.Answer answer) {
-      pendingRequests.answer(answer.token(), answer.response());
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
-    }
-  }
-
-  private String name() {
-    return partition.describe(topic == null ? node.topicNames().apply(partition) : topic);
   }
 
   private void report(ReplicaEffect.Report report) {
@@ -569,9 +506,61 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
   }
 
-  private void send(ReplicaEffect.Send send) {
-    var ask =
-        new ReplicaMessage.Ask(send.requestId(), send.request(), getContext().getSelf().narrow());
-    node.remote().ask(send.to(), ask);
+  private String name() {
+    return partition.describe(topic == null ? node.topicNames().apply(partition) : topic);
   }
+
+  // Stopping and failing
+
+  private Behavior<ReplicaMessage> onStop(Stop stop) {
+    isStopKnown = true;
+    return Behaviors.stopped();
+  }
+
+  /** Ends the replica's role and stops the log's actor. This actor waits for that actor to terminate, so that the broker never deletes files that are still being written. */
+  private Behavior<ReplicaMessage> onRemove(Remove remove) {
+    if (!removed) {
+      removed = true;
+      wasAheadOfLeader = core.isAheadOfLeader();
+      run(new ReplicaInput.Removed());
+      log.stop();
+    }
+    return this;
+  }
+
+  /** Stops this actor after the log's actor has stopped. Unless the replica is being removed, that means that the log has failed. */
+  private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
+    if (removed) {
+      return Behaviors.stopped();
+    }
+    Throwable cause = LogAccess.failureOf(terminated);
+    run(new ReplicaInput.LogFailed());
+    reportFailure(cause);
+    return Behaviors.stopped();
+  }
+
+  private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
+    node.running().leave(partition, getContext().getSelf());
+    if (!removed && !isStopKnown && !FatalFailureMonitor.get(getContext().getSystem()).isEnding()) {
+      // Without this report, the broker would believe that the replica is still running.
+reportFailure(new IllegalStateException("its actor was stopped"));
+    }
+    core.close();
+    maintenance.close();
+    log.close();
+    if (removed) {
+      node.broker().tell(new ReplicaRemoved(partition, wasAheadOfLeader));
+    }
+    return this;
+  }
+
+  /** Tells the broker that this replica has failed, so that the broker restarts or repairs it. */
+  private void reportFailure(Throwable cause) {
+    isStopKnown = true;
+    node.broker().tell(core.failure(LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
+  }
+
+  /** Tells the broker if a read has failed because the log's files are damaged, so that the broker repairs them. */
+private void reportIfDamaged(Throwable failure) {
+if (LogDamage.isIn(failure)) { node.broker().tell(new DamageFound(partition, LogAccess.reasonOf(failure))); } }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.DispatcherSelector;
@@ -28,28 +29,31 @@ public final class ReplicaBackupReader {
 
   private final BackupCatalogProvider catalogs;
   private final PartitionId partition;
-  private BackupLogReader source;
+  /** The reader of the partition's backup; null until the first read opens it. */
+  private @Nullable BackupLogReader source;
 
   /**
    * The memory account for data that was downloaded in advance; null while the replica has no
    * permission to restore.
    */
-  private MemoryAccount readAhead;
+  private @Nullable MemoryAccount readAhead;
 
   /** The read that is using the source on another thread, or null. */
-  private ReplicaEffect.ReadBackup running;
+  private ReplicaEffect.@Nullable ReadBackup running;
 
   ReplicaBackupReader(BackupCatalogProvider catalogs, PartitionId partition) {
     this.catalogs = catalogs;
     this.partition = partition;
   }
 
+  /** Starts downloading the log's next event. The first read of a restore opens the backup. */
   void read(ReplicaEffect.ReadBackup read, ActorContext<ReplicaMessage> context) {
     if (read.begins() != null) {
       close();
       source = new BackupLogReader(catalogs, read.begins(), partition);
     }
-    if (readAhead == null) {
+    if (source == null) { throw new IllegalStateException("the first read of a restore must name its backup"); }
+if (readAhead == null) {
       readAhead =
           MemoryBudgetExtension.of(context.getSystem()).open(MemoryCategory.ARCHIVE, "restores");
       source.startReadingAhead(readAhead);
@@ -82,9 +86,11 @@ public final class ReplicaBackupReader {
     return read.input();
   }
 
+  /** Stops downloading in advance, and releases the memory for it. */
   void close() {
     if (readAhead != null) {
-      if (running == null) {
+      // The source is not thread-safe, so leave it alone while a read uses it.
+if (source != null && running == null) {
         source.stopReadingAhead();
       }
       readAhead.close();

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
+import io.tidemark.internal.log.LogState;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ReplicaCore;
@@ -16,45 +18,45 @@ import java.util.concurrent.TimeUnit;
  * the progress of each follower. The replica must have finished loading its log from disk.
  */
 final class ReplicaDescriber {
-  /** A log can have any number of epochs, but the answer has to fit into one message. */
+  /** A log can have any number of epochs, but the response has to fit into one message. */
   private static final int MAX_EPOCHS = 32;
 
   private ReplicaDescriber() {}
 
   static ReplicaMessage.Described describe(
-      PartitionId partition, int self, ReplicaCore core, TruncationRecorder truncations, long now) {
+      PartitionId partition, int self, ReplicaCore core, LogState log, TruncationRecorder truncations, long now) {
     return new ReplicaMessage.Described(
         partition,
         self,
         core.isLeader(),
         core.leaderEpoch(),
-        core.log().lastEpoch(),
-        core.log().startOffset(),
-        core.log().endOffset(),
+        log.lastEpoch(),
+        log.startOffset(),
+        log.endOffset(),
         core.highWatermark(),
         truncations.truncatedRecords(),
         core.refusedBatches(),
         null,
-        core.log().liveBytes(),
-        new ReplicationDetails(epochsOf(core), followersOf(core, now), truncations.recent()));
+        log.liveBytes(),
+        new ReplicationDetails(epochsOf(log), followersOf(core, log, now), truncations.recent()));
   }
 
-  private static List<ReplicationDetails.Epoch> epochsOf(ReplicaCore core) {
-    List<LeaderEpochs.Entry> all = core.log().epochs().entries();
+  private static List<ReplicationDetails.Epoch> epochsOf(LogState log) {
+    List<LeaderEpochs.Entry> all = log.epochs().entries();
     return all.subList(Math.max(0, all.size() - MAX_EPOCHS), all.size()).stream()
         .map(it -> new ReplicationDetails.Epoch(it.epoch(), it.startOffset()))
         .toList();
   }
 
-  private static List<ReplicationDetails.Follower> followersOf(ReplicaCore core, long now) {
+  private static List<ReplicationDetails.Follower> followersOf(ReplicaCore core, LogState log, long now) {
     List<ReplicationDetails.Follower> followers = new ArrayList<>();
     if (core.isLeader()) {
       for (var entry : core.followers().entrySet()) {
         FollowerProgress progress = entry.getValue();
-        long lagNanos = Math.max(0, now - progress.lagsSince(core.log().endOffset()));
+        long lagNanos = Math.max(0, now - progress.lagsSince(log.endOffset()));
         followers.add(
             new ReplicationDetails.Follower(
-                entry.getKey(), progress.endOffset(), TimeUnit.NANOSECONDS.toMillis(lagNanos)));
+                entry.getKey(), progress.endOffset(), NANOSECONDS.toMillis(lagNanos)));
       }
     }
     return followers;

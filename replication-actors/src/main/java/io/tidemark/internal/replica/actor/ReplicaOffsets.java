@@ -1,5 +1,9 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.log.LogState;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ArchiveStatus;
 import io.tidemark.internal.replica.ReplicaCore;
@@ -27,10 +31,10 @@ final class ReplicaOffsets {
       new AtomicReference<>(CompactionStatus.NONE);
 
   private final AtomicLong localStart = new AtomicLong();
-  private final AtomicReference<String> archiveFailure = new AtomicReference<>();
+  private final AtomicReference<@Nullable String> archiveFailure = new AtomicReference<>();
   private final AtomicInteger ledEpoch = new AtomicInteger(-1);
   private final AtomicLong followersLagSince = new AtomicLong(Long.MAX_VALUE);
-  private volatile String readFailure;
+  private volatile @Nullable String readFailure;
   private volatile long readFailedAt;
 
   /**
@@ -46,35 +50,38 @@ final class ReplicaOffsets {
     return isNews;
   }
 
-  private String recentReadFailure() {
+  /** Returns why a read from the object store has failed within the last minute, or null if none has. */
+  private @Nullable String recentReadFailure() {
     String reason = readFailure;
-    return System.nanoTime() - readFailedAt < TimeUnit.MINUTES.toNanos(1) ? reason : null;
+    return System.nanoTime() - readFailedAt < MINUTES.toNanos(1) ? reason : null;
   }
 
   /**
-   * The longest lag of a follower. It is computed on each call, because a silent follower's lag
+   * Returns the longest lag of a follower. It is computed on each call, because a silent follower's lag
    * grows even while the idle leader publishes no updates.
    */
   long followerLagMs() {
-    return TimeUnit.NANOSECONDS.toMillis(
+    return NANOSECONDS.toMillis(
         Math.max(0, DeadlineTimer.sinceOrigin() - followersLagSince.get()));
   }
 
+  /** Returns the last epoch in which the replica has served as the leader, or −1 if it has not. */
   int ledEpoch() {
     return ledEpoch.get();
   }
 
+  /** Publishes the core's current values. Only the replica's actor calls this. */
   void update(ReplicaCore core) {
     if (core.isLeader()) {
       ledEpoch.setRelease(core.leaderEpoch());
     }
-    if (core.log() != null) {
-      start.setRelease(core.log().startOffset());
+    LogState log = core.log(); if (log != null) {
+      start.setRelease(log.startOffset());
       // Publish this before the end offset, from which readers conclude that the log is recovered.
-      localStart.setRelease(core.log().hasRemotePart() ? core.log().localStartOffset() : 0);
-      end.setRelease(core.log().endOffset());
+      localStart.setRelease(log.hasRemotePart() ? log.localStartOffset() : 0);
+      end.setRelease(log.endOffset());
       followersLagSince.setRelease(core.followersLagSince());
-      bytes.setRelease(core.log().liveBytes());
+      bytes.setRelease(log.liveBytes());
       highWatermark.setRelease(core.highWatermark());
       compaction.setRelease(core.compactionStatus());
       aheadOfLeader.setRelease(core.isAheadOfLeader());
@@ -82,7 +89,8 @@ final class ReplicaOffsets {
     }
   }
 
-  ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
+  /** Combines the published values with the log failure that the broker has recorded, if any. */
+  ReplicaStatus status(PartitionId partition, @Nullable String failure, boolean damaged) {
     // Read the high watermark before the end offset, so that concurrent appends cannot make it
     // appear to be beyond the log's end.
     long committed = highWatermark.get();
@@ -95,7 +103,7 @@ final class ReplicaOffsets {
         bytes.get(),
         failure,
         damaged,
-        compaction.get(),
+        compaction.getAcquire(),
         aheadOfLeader.get(),
         new ArchiveStatus(localStart.get(), upload != null ? upload : recentReadFailure()));
   }

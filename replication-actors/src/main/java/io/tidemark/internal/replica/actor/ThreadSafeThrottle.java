@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -109,7 +110,7 @@ public final class ThreadSafeThrottle {
 
   private static final class LockedTurn extends CleanerPermit {
     private final MemoryAccount memory;
-    private Object holder;
+    private @Nullable Object holder;
 
     LockedTurn(MemoryAccount memory) {
       super(CleanerSizes.DEFAULT);

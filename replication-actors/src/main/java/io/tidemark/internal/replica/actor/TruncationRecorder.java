@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -32,8 +34,8 @@ public final class TruncationRecorder {
   private final List<Entry> recent = new ArrayList<>();
   private long truncatedRecords;
 
-  /** Null unless the write in flight discards records. */
-  private Truncated inFlight;
+  /** The report for the write in flight; null unless that write discards records. */
+  private @Nullable Truncated inFlight;
 
   public TruncationRecorder(
       int self, Supplier<String> partitionName, ActorRef<BrokerMessage> broker) {
@@ -42,7 +44,7 @@ public final class TruncationRecorder {
     this.broker = broker;
   }
 
-  /** Call this when a write begins. A replica has only one write in flight at a time. */
+  /** Prepares a report if the write that is beginning discards records. A replica has only one write in flight at a time. */
   public void writing(LogEvent event, LogState log, int leader, int leaderEpoch) {
     inFlight = null; // The previous write may have failed.
     DiscardedRecords discarded = DiscardedRecords.by(event, log).orElse(null);
@@ -54,7 +56,7 @@ public final class TruncationRecorder {
     }
   }
 
-  /** Call this when the write is durable. */
+  /** Reports the truncation, if any, of the write that has just become durable. */
   public void persisted() {
     if (inFlight == null) {
       return;
@@ -72,13 +74,14 @@ public final class TruncationRecorder {
     return truncatedRecords;
   }
 
+  /** Returns the last truncations with their ages, oldest first. */
   List<ReplicationDetails.Truncation> recent() {
     long now = System.nanoTime();
     return recent.stream()
         .map(
             entry ->
                 new ReplicationDetails.Truncation(
-                    TimeUnit.NANOSECONDS.toMillis(now - entry.atNanos()), entry.description()))
+                    NANOSECONDS.toMillis(now - entry.atNanos()), entry.description()))
         .toList();
   }
 }

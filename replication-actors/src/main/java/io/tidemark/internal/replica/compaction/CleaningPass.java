@@ -1,5 +1,10 @@
 package io.tidemark.internal.replica.compaction;
 
+import static java.util.concurrent.TimeUnit.HOURS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -22,22 +27,22 @@ import java.util.UUID;
  *
  * <p>The pass first waits up to a second for the newest records to be committed. If it has to erase
  * deleted data or urgently free space, it also waits a limited time for those records to be
- * uploaded to the backup store. The {@code LogCleaner} then finds the records that newer ones have
+ * uploaded to the backup store. The {@link LogCleaner} then finds the records that newer ones have
  * replaced (the mark phase) and, if that frees enough space or deleted data must be erased,
  * rewrites the surviving records (the sweep phase). The work is done in small steps with pauses, to
  * leave disk and CPU time for clients. The pauses are omitted once the log has grown by a quarter
  * during the pass.
  *
- * <p>Invariant: at most one cleaner step or one log write of the pass is outstanding.
+ * <p>Invariant: at most one compaction step or one log write of the pass is outstanding.
  */
 final class CleaningPass {
   /** How long the pass waits for its last records to be committed and their transactions to end. */
-  private static final long SETTLE_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+  private static final long SETTLE_NANOS = SECONDS.toNanos(1);
 
-  private static final long PAUSE_MAX_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+  private static final long PAUSE_MAX_NANOS = SECONDS.toNanos(1);
 
   /**
-   * The timeout of a cleaner step, so that a hanging read cannot block compaction of the node's
+   * The timeout of a compaction step, so that a hanging read cannot block compaction of the node's
    * other partitions.
    */
   private static final long STEP_MAX_SECONDS = 120;
@@ -46,13 +51,16 @@ final class CleaningPass {
    * The longest time that a pass which runs for the erasure deadline waits for its records to be
    * uploaded.
    */
-  private static final long UPLOAD_WAIT_MAX_MS = 3_600_000;
+  private static final long UPLOAD_WAIT_MAX_MS = HOURS.toMillis(1);
 
   private enum Phase {
+    /** The event that starts the pass is being written. */
     STARTING,
+    /** The pass waits for its last records to be committed, and perhaps uploaded. */
     SETTLING,
-    /** A cleaner step is running on another thread. */
+    /** A compaction step is running on another thread. */
     WORKING,
+    /** Surviving records are being written. */
     WRITING,
     PAUSING
   }
@@ -60,6 +68,8 @@ final class CleaningPass {
   /** How a pass has ended. */
   sealed interface Outcome {
     /**
+     * The pass has completed.
+     *
      * @param freedBytes 0 if the pass did not sweep
      * @param seenTo the log end offset when the pass began; −1 if another pass must continue its
      *     work
@@ -73,7 +83,10 @@ final class CleaningPass {
     record Obsolete() implements Outcome {}
   }
 
-  private final LogWriter writer;
+  /** The scanning and rewriting of the log, with the log's state and the time when that work began. */
+private record Job(LogObservation atStart, LogCleaner compactor) {}
+
+private final LogWriter writer;
   private final CompactionSchedule schedule;
   private final CleanerSizes sizes;
   private final UUID salt;
@@ -83,7 +96,7 @@ final class CleaningPass {
   private final boolean urgent;
 
   private Phase phase = Phase.STARTING;
-  private long deadline = Long.MAX_VALUE;
+  private long deadline = NEVER;
   private long stepBegan;
   private long settlingSince;
 
@@ -95,15 +108,17 @@ final class CleaningPass {
   /** Whether the pass waits for a regular upload, which can take minutes. */
   private boolean isParked;
 
-  private LogObservation began;
-  private LogCleaner cleaner;
-  private Marked marked;
+  /** The pass's work; null while the pass still waits for records to be committed or uploaded. */
+private @Nullable Job job;
+
+/** The result of the mark phase; null until that phase has ended. */
+private @Nullable Marked marked;
 
   /** The estimated size in bytes of the surviving records that the sweep has yet to write. */
   private long unwritten;
 
-  /** Null while the pass runs. */
-  private Outcome outcome;
+  /** How the pass has ended; null while it runs. */
+  private @Nullable Outcome outcome;
 
   CleaningPass(
       LogWriter writer,
@@ -120,13 +135,15 @@ final class CleaningPass {
     this.purpose = purpose;
   }
 
+  /** Records the start of the pass in the log. The pass continues when that event is durable. */
   void start(long wallClockMs, ReplicaStep step) {
     startedAtWallClockMs = wallClockMs;
     boolean erases = purpose == Purpose.REQUEST || schedule.settings().hasMaxLag();
     writer.write(new LogEvent.CleaningStarted(erases), step);
   }
 
-  Outcome outcome() {
+  /** Returns how the pass has ended, or null while it runs. */
+  @Nullable Outcome outcome() {
     return outcome;
   }
 
@@ -135,6 +152,8 @@ final class CleaningPass {
   }
 
   /**
+   * Continues or ends the pass after a write to the log has become durable.
+   *
    * @param before the log's state before this event
    */
   void persisted(LogEvent event, LogState before, ReplicaStep step) {
@@ -146,7 +165,8 @@ final class CleaningPass {
       deadline = step.now() + SETTLE_NANOS;
     } else if (event instanceof LogEvent.BatchesCleaned
         && log.cleaning().pass() == log.sequenceNr()) {
-      storeResult(true, step);
+      if (marked == null) { throw new IllegalStateException("a sweep has ended without a mark phase"); }
+storeResult(marked, /* swept= */ true, step);
       outcome =
           new Outcome.Done(
               Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end, 0);
@@ -158,7 +178,7 @@ final class CleaningPass {
   }
 
   /**
-   * Continues if the pass has waited long enough.
+   * Starts the next step if the pass has waited long enough. It ends the pass if a step has timed out or the high watermark has gone back.
    *
    * @param limit see {@link ReplicaInput.LimitCompaction}
    */
@@ -180,7 +200,8 @@ final class CleaningPass {
         return;
       }
     }
-    if (phase == Phase.SETTLING && (settled == end && !lacksUpload || step.now() >= deadline)) {
+    boolean hasSettled = settled == end && !lacksUpload;
+if (phase == Phase.SETTLING && (hasSettled || step.now() >= deadline)) {
       FetchResponse.Archived archived =
           (lacksUpload && urgent ? UploadCompactionLimit.NONE : uploads).archived();
       long stable = Math.min(settled, archived.stableOffset());
@@ -190,19 +211,10 @@ final class CleaningPass {
         outcome = new Outcome.Obsolete();
         return;
       }
-      began = at;
-      cleaner =
-          new LogCleaner(
-              new CompactionPassPlan(
-                  log,
-                  stable,
-                  reliedOn,
-                  schedule.retained(at, limit),
-                  salt,
-                  reliedOn < highWatermark),
-              sizes);
+      var plan = new CompactionPassPlan(log, stable, reliedOn, schedule.retained(at, limit), salt, reliedOn < highWatermark);
+job = new Job(at, new LogCleaner(plan, sizes));
       work(step);
-    } else if (cleaner != null && highWatermark < cleaner.plan().highWatermark()) {
+    } else if (job != null && highWatermark < job.compactor().plan().highWatermark()) {
       // The high watermark has gone back. If the pass continued, this replica could become a leader
       // whose log is compacted beyond its high watermark.
       outcome = new Outcome.Obsolete();
@@ -222,48 +234,51 @@ final class CleaningPass {
     return urgent || purpose == Purpose.DEADLINE;
   }
 
+  /** Returns the maximum time for which this pass waits for its records to be uploaded. */
   private long uploadWaitNanos(UploadCompactionLimit uploads) {
-    return urgent
-        ? uploads.waitNanos()
-        : Math.min(UPLOAD_WAIT_MAX_MS, schedule.deadline().retryMs())
-            * ReplicaSettings.NANOS_PER_MS;
+    if (urgent) { return uploads.waitNanos(); }
+return MILLISECONDS.toNanos(Math.min(UPLOAD_WAIT_MAX_MS, schedule.deadline().retryMs()));
   }
 
-  private void storeResult(boolean swept, ReplicaStep step) {
+  /** Writes what the pass has found and erased to the log, so that the schedule survives a restart. */
+private void storeResult(Marked scanResult, boolean swept, ReplicaStep step) {
     LogState log = writer.log();
     var pass = new ErasureProgress.Pass(end, startedAtWallClockMs);
     writer.write(
         new LogEvent.CleaningRecorded(
             log.cleaning().pass(),
-            schedule.passEnded(began, marked, purpose, swept),
-            schedule.deadline().after(began, marked, pass, cleaner.plan().end(), log)),
+            schedule.passEnded(job().atStart(), scanResult, purpose, swept),
+            schedule.deadline().after(job().atStart(), scanResult, pass, job().compactor().plan().end(), log)),
         step);
   }
 
+  /** Starts the next step of scanning or rewriting on another thread. */
   private void work(ReplicaStep step) {
     phase = Phase.WORKING;
-    deadline = step.now() + STEP_MAX_SECONDS * 1_000 * ReplicaSettings.NANOS_PER_MS;
+    deadline = step.now() + SECONDS.toNanos(STEP_MAX_SECONDS);
     stepBegan = step.now();
-    step.add(new ReplicaEffect.Clean(cleaner));
+    step.add(new ReplicaEffect.Clean(job().compactor()));
   }
 
-  /** The offset up to which the pass waits for an upload; 0 for none. */
+  /** Returns the offset up to which the pass waits for an upload; 0 for none. */
   long awaitedUpload() {
     return awaitsUploads() && phase == Phase.SETTLING ? end : 0;
   }
 
+  /** Returns whether the pass waits for a regular upload, during which other partitions may compact. */
   boolean isParked() {
     return isParked;
   }
 
-  /** Returns whether a cleaner step is running. */
+  /** Returns whether a compaction step is running. */
   boolean isWorking() {
     return phase == Phase.WORKING;
   }
 
+  /** Handles the result of a compaction step, and writes the surviving records that the step has produced, if any. */
   void cleaned(ReplicaInput.Cleaned result, ReplicaStep step) {
     phase = Phase.PAUSING;
-    deadline = Long.MAX_VALUE;
+    deadline = NEVER;
     if (result.failure() != null) {
       outcome = new Outcome.Failed("%.500s".formatted(result.failure()));
     } else if (result.progress() instanceof Marked found) {
@@ -284,12 +299,13 @@ final class CleaningPass {
     }
   }
 
+  /** Decides after the mark phase whether to sweep. It ends the pass if a sweep would gain too little or would not fit on the disk. */
   private void marked(Marked found, ReplicaInput.Disk disk, ReplicaStep step) {
-    marked = found;
+    marked = found; LogObservation began = job().atStart();
     long surviving = found.bytes().all() - found.bytes().dead();
     unwritten = CompactionSchedule.share(began.log().liveBytes(), surviving, found);
     if (!schedule.isWorthSweeping(began, found, purpose)) {
-      storeResult(false, step);
+      storeResult(found, /* swept= */ false, step);
       outcome = new Outcome.Done(0, end, began.log().liveBytes() - unwritten);
     } else if (hasRoomFor(unwritten + unwritten / 4, disk)) {
       // The extra quarter leaves room for what producers append during the sweep.
@@ -298,7 +314,7 @@ final class CleaningPass {
   }
 
   /**
-   * Ends the pass if the bytes do not fit, because a failed write would take the replica offline.
+   * Returns whether the bytes fit on the disk. If they do not, it fails the pass, because a failed write would take the replica offline.
    */
   private boolean hasRoomFor(long bytes, ReplicaInput.Disk disk) {
     if (bytes > Math.max(0, disk.freeBytes())) {
@@ -312,12 +328,13 @@ final class CleaningPass {
 
   /**
    * Pauses for as long as the last step took, so the pass uses at most half of a processor and of
-   * the disk. It does not pause once the log has grown by a quarter, or the log would outgrow the
-   * cleaner.
+   * the disk. It does not pause once the log has grown by a quarter, or the log would grow faster than it is compacted.
    */
   private void pause(ReplicaStep step) {
-    boolean behind = writer.log().bytes() - began.log().bytes() > began.log().liveBytes() / 4;
+    LogObservation began = job().atStart(); boolean behind = writer.log().bytes() - began.log().bytes() > began.log().liveBytes() / 4;
     phase = Phase.PAUSING;
     deadline = step.now() + (behind ? 0 : Math.min(step.now() - stepBegan, PAUSE_MAX_NANOS));
   }
+
+private Job job() { if (job == null) { throw new IllegalStateException("the pass has not begun to scan the log"); } return job; }
 }

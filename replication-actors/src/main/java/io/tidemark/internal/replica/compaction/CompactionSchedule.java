@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.compaction;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.log.CleanedRange.Tombstones;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.CompactionHistory.Scan;
@@ -23,7 +26,8 @@ import io.tidemark.internal.replica.model.ReplicaInput;
  * <p>All times are in milliseconds. {@code now} is monotonic, and {@code wallClockMs} is Unix time.
  */
 final class CompactionSchedule {
-  private static final long DAY_MS = 86_400_000;
+  /** Without a maximum lag, new records are scanned after this time, however few they are. */
+  private static final long DAY_MS = DAYS.toMillis(1);
 
   /**
    * With fewer new bytes than this, a pass starts only after {@link #SMALL_PASS_MS}, because each
@@ -31,7 +35,7 @@ final class CompactionSchedule {
    */
   static final long SMALL_PASS_BYTES = 1 << 20;
 
-  private static final long SMALL_PASS_MS = 300_000;
+  private static final long SMALL_PASS_MS = MINUTES.toMillis(5);
 
   /**
    * After a pass, an internal topic is not compacted for space until it has this many new bytes or
@@ -40,7 +44,7 @@ final class CompactionSchedule {
    */
   private static final long REST_BYTES = 64 << 20;
 
-  private static final long REST_MS = 10_000;
+  private static final long REST_MS = SECONDS.toMillis(10);
 
   /**
    * The spare disk space that is required to postpone a pass. It is well above the default of
@@ -54,6 +58,7 @@ final class CompactionSchedule {
    */
   private static final int MAX_WITHOUT_SWEEP = 100;
 
+  /** The time of a scan that has not happened. It can be subtracted from a real time without an overflow. */
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   /** Why a pass runs, which decides how much it must find to rewrite the log. */
@@ -140,21 +145,25 @@ final class CompactionSchedule {
     return deadline;
   }
 
+  /** Returns whether a pass should start now, to erase deleted data or to free space. */
   boolean isDue(LogObservation observation, ReplicaInput.Disk disk) {
     return deadline.isDue(observation)
         || mustEraseWithoutClock(observation)
         || isDueForSpace(observation, disk);
   }
 
+  /** Returns whether a pass is due regardless of the erasure deadline: the last pass was partial, enough new records have accumulated, or old records and tombstones await their routine scan. */
   boolean isDueForSpace(LogObservation observation, ReplicaInput.Disk disk) {
-    return partial
-        || !rests(observation, disk) && (isDirty(observation) || isDirtyWithoutLag(observation))
-        || !settings.hasMaxLag()
-            && (hasNewCleanableRecords(observation) && sinceMarkMs(observation) >= DAY_MS
-                || tombstonesAreDue(observation));
+    if (partial) { return true; }
+if (!rests(observation, disk) && (isDirty(observation) || isDirtyWithoutLag(observation))) { return true; }
+if (settings.hasMaxLag()) {
+// The erasure deadline already brings a pass for old records and expired tombstones.
+return false; }
+boolean isScanOverdue = hasNewCleanableRecords(observation) && sinceMarkMs(observation) >= DAY_MS;
+return isScanOverdue || tombstonesAreDue(observation);
   }
 
-  /** The purpose of a pass that starts now without a request. */
+  /** Returns the purpose of a pass that starts now without a request. */
   Purpose purpose(LogObservation observation) {
     return deadline.isNear(observation) || mustEraseWithoutClock(observation)
         ? Purpose.DEADLINE
@@ -188,21 +197,25 @@ final class CompactionSchedule {
         : observation.now() - erasedAt;
   }
 
+  /** Returns whether records may be compacted now that the last scan did not reach, or had to leave because they were too young. */
   private boolean hasNewCleanableRecords(LogObservation observation) {
     return observation.cleanable() > Math.max(markedTo, observation.log().startOffset())
         && youngTimestamp <= youngAfter(observation);
   }
 
+  /** Returns the newest timestamp that {@code min.compaction.lag.ms} allows to be compacted. */
   private long youngAfter(LogObservation observation) {
     return settings.minLagMs() == 0
         ? Long.MAX_VALUE
         : observation.wallClockMs() - settings.minLagMs();
   }
 
+  /** Returns when the pause after an internal topic's last pass ends. Other topics have no such pause, and get a time in the past. */
   long restEndsAt() {
     return isInternal ? markedAt + REST_MS : NEVER;
   }
 
+  /** Returns whether compaction for space is postponed, because the last pass was recent, little has been appended since, and the disk has ample room. */
   private boolean rests(LogObservation observation, ReplicaInput.Disk disk) {
     return observation.now() < restEndsAt()
         && observation.log().bytes() - markedBytes < REST_BYTES
@@ -210,6 +223,7 @@ final class CompactionSchedule {
         && disk.freeBytes() >= 2 * observation.log().liveBytes() + REST_FREE_BYTES;
   }
 
+  /** Returns whether the uncompacted part of the log has reached {@code min.cleanable.dirty.ratio}, and is large or old enough to justify a pass. */
   private boolean isDirty(LogObservation observation) {
     long sinceMark = sinceMarkMs(observation);
     long dirty =
@@ -221,6 +235,7 @@ final class CompactionSchedule {
         && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
   }
 
+  /** Returns whether the records that are exempt from {@code min.compaction.lag.ms} have reached the dirty ratio on their own since the last scan. */
   private boolean isDirtyWithoutLag(LogObservation observation) {
     // A lower count than at the last scan means that the standby was reloaded and restarted its
     // count.
@@ -231,18 +246,22 @@ final class CompactionSchedule {
         && fresh >= settings.minCleanableDirtyRatio() * observation.log().liveBytes();
   }
 
+  /** Returns whether expired tombstones justify a pass. In a log that still receives records, they trigger only one scan. */
   private boolean tombstonesAreDue(LogObservation observation) {
     return haveExpired(observation.log(), observation.wallClockMs())
         && (!hasNewCleanableRecords(observation)
             || !haveExpired(observation.log(), markedAtWallClockMs));
   }
 
+  /** Returns whether the log has tombstones whose retention period has ended by the given time. */
   private boolean haveExpired(LogState log, long wallClockMs) {
     Tombstones expiring = log.cleaning().range().expiring();
     return !expiring.isEmpty() && wallClockMs - expiring.since() >= settings.deleteRetentionMs();
   }
 
   /**
+   * Returns which records and tombstones a pass that starts now must keep.
+   *
    * @param limit see {@link ReplicaInput.LimitCompaction}
    */
   CompactionPassPlan.Retained retained(LogObservation observation, long limit) {
@@ -269,22 +288,22 @@ final class CompactionSchedule {
         bytes.dead()
             + (observation.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
     double share = erases ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
-    return gain > 0 && gain >= share * bytes.all()
-        || erases && observation.log().hasResidue()
-        || purpose == Purpose.DEADLINE && deadline.needsSweep(observation, marked.erasable())
-        || !settings.hasMaxLag()
-            && haveExpired(observation.log(), observation.wallClockMs())
-            && !hasNewCleanableRecords(observation)
-        || marked.partial()
+    boolean freesEnough = gain > 0 && gain >= share * bytes.all();
+boolean erasesOnRequest = erases && observation.log().hasResidue();
+boolean erasesForDeadline = purpose == Purpose.DEADLINE && deadline.needsSweep(observation, marked.erasable());
+boolean removesTombstones = !settings.hasMaxLag() && haveExpired(observation.log(), observation.wallClockMs()) && !hasNewCleanableRecords(observation);
+return freesEnough || erasesOnRequest || erasesForDeadline || removesTombstones || marked.partial()
         || withoutSweep >= MAX_WITHOUT_SWEEP;
   }
 
   /**
+   * Remembers the result of a completed pass, from which the next pass is scheduled.
+   *
    * @param observation the log and the time when the scan began
    * @return the scan result to store in the log
    */
   Scan passEnded(LogObservation observation, Marked marked, Purpose purpose, boolean swept) {
-    erasedAt = purpose == Purpose.SPACE ? erasedAt : observation.now();
+    if (purpose != Purpose.SPACE) { erasedAt = observation.now(); }
     markedAt = observation.now();
     markedAtWallClockMs = observation.wallClockMs();
     markedTo = marked.firstDirty();

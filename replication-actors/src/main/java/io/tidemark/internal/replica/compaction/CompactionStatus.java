@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.compaction;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Monitoring data about log compaction on one replica. A pass is one run of compaction over the
  * log. The counters start at zero when the replica starts.
@@ -16,13 +18,13 @@ package io.tidemark.internal.replica.compaction;
  *     but did not remove
  */
 public record CompactionStatus(
-    String failure,
+    @Nullable String failure,
     long overdueMs,
-    String overdueReason,
+    @Nullable String overdueReason,
     long passes,
     long freedBytes,
     long cleanedBytes,
     long logBytes,
     long deadBytes) {
-  public static final CompactionStatus NONE = new CompactionStatus(null, 0, null, 0, 0, 0, 0, 0);
+  public static final CompactionStatus NONE = new CompactionStatus(/* failure= */ null, /* overdueMs= */ 0, /* overdueReason= */ null, /* passes= */ 0, /* freedBytes= */ 0, /* cleanedBytes= */ 0, /* logBytes= */ 0, /* deadBytes= */ 0);
 }

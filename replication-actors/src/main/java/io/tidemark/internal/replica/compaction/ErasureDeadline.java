@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.compaction;
 
+import static java.util.concurrent.TimeUnit.DAYS;
 import io.tidemark.internal.log.CleanedRange.Tombstones;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.ErasureProgress;
@@ -23,23 +24,24 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
  * not postpone the deadline.
  */
 record ErasureDeadline(CompactionSettings settings) {
-  private static final long DAY_MS = 86_400_000;
+  
   private static final long LEAST_PERIOD_MS = 50;
   private static final long LEAST_GRACE_MS = 1_000;
 
-  /** How long deletions are collected. The lower limits apply if the two lags are almost equal. */
+  /** Returns how long deletions are collected before a pass erases them. The lower limits apply if the two lags are almost equal. */
   long periodMs() {
-    long least = Math.max(LEAST_PERIOD_MS, Math.min(settings.maxLagMs() / 32, DAY_MS));
+    long least = Math.max(LEAST_PERIOD_MS, Math.min(settings.maxLagMs() / 32, DAYS.toMillis(1)));
     return Math.max(least, (settings.maxLagMs() - settings.minLagMs()) / 4 * 3);
   }
 
+  /** Returns the time between a pass becoming due and the deadline. */
   private long reserveMs() {
     return periodMs() / 3;
   }
 
-  /** The pause after an incomplete pass. */
+  /** Returns how long to pause after an incomplete pass. */
   long retryMs() {
-    return Math.max(LEAST_PERIOD_MS, Math.min(reserveMs() / 4, DAY_MS));
+    return Math.max(LEAST_PERIOD_MS, Math.min(reserveMs() / 4, DAYS.toMillis(1)));
   }
 
   /**
@@ -95,9 +97,10 @@ record ErasureDeadline(CompactionSettings settings) {
     long scannedAt = at.history().scan().at();
     return isNear(at)
         && (usedReserveMs(at.history(), scannedAt) < 0
-            || Math.abs(at.wallClockMs() - scannedAt) >= retryMs() && canGetFurther(at));
+            || (Math.abs(at.wallClockMs() - scannedAt) >= retryMs() && canGetFurther(at)));
   }
 
+  /** Returns whether a new pass could compact beyond the offset at which the last one stopped, or up to the log's end. */
   private boolean canGetFurther(LogObservation at) {
     return at.cleanable() > at.history().erasure().firstDirty()
         || at.cleanable() == at.log().endOffset();
@@ -111,13 +114,12 @@ record ErasureDeadline(CompactionSettings settings) {
     return !hasWork(at) || usedReserveMs(at.history(), at.wallClockMs()) < reserveMs() / 2;
   }
 
-  /** By how much the log has missed its deadline; 0 if it has not. */
+  /** Returns by how much the log has missed its deadline; 0 if it has not. */
   long overdueMs(LogObservation at) {
     long since = at.history().erasure().since();
-    return settings.hasMaxLag() && since > 0 && at.log().mayHaveDataToErase()
-        ? Math.max(
-            0, usedReserveMs(since, at.wallClockMs()) - Math.max(LEAST_GRACE_MS, reserveMs()))
-        : 0;
+    if (!settings.hasMaxLag() || since <= 0 || !at.log().mayHaveDataToErase()) { return 0; }
+long allowedMs = Math.max(LEAST_GRACE_MS, reserveMs());
+return Math.max(0, usedReserveMs(since, at.wallClockMs()) - allowedMs);
   }
 
   private long usedReserveMs(CompactionHistory history, long wallClockMs) {
@@ -138,11 +140,11 @@ record ErasureDeadline(CompactionSettings settings) {
     return found.data()
         || found.remains()
         || began.log().hasResidue()
-        || found.keepsTombstones() && sweepAdvancesTombstones(began);
+        || (found.keepsTombstones() && sweepAdvancesTombstones(began));
   }
 
   /**
-   * Returns the progress after a pass.
+   * Returns up to what time deletions count as erased after a pass.
    *
    * @param pass the log's end offset and the time when the pass started
    * @param reached the offset up to which the pass has read the log
@@ -152,7 +154,7 @@ record ErasureDeadline(CompactionSettings settings) {
       LogObservation began, Marked marked, ErasureProgress.Pass pass, long reached, LogState log) {
     Erasable found = marked.erasable();
     boolean swept = log.cleaning().pass() != began.log().cleaning().pass();
-    if (!settings.hasMaxLag() || marked.partial() || !swept && needsSweep(began, found)) {
+    if (!settings.hasMaxLag() || marked.partial() || (!swept && needsSweep(began, found))) {
       return log.cleaning().history().erasure();
     }
     ErasureProgress before = began.history().erasure();
@@ -160,8 +162,8 @@ record ErasureDeadline(CompactionSettings settings) {
     // Each pass begins a new file, so a later pass that gets that far completes the earlier one.
     boolean isComplete = reached == pass.endOffset() && !log.hasResidue();
     boolean completesPending = reached >= before.pending().endOffset();
-    ErasureProgress.Pass completed =
-        isComplete ? pass : completesPending ? before.pending() : before.completed();
+    ErasureProgress.Pass completed = before.completed();
+if (isComplete) { completed = pass; } else if (completesPending) { completed = before.pending(); }
     long since = Math.min(completed.at(), found.blockedSince());
     if (marked.youngTimestamp() != Long.MIN_VALUE) {
       since = Math.min(since, marked.youngTimestamp());

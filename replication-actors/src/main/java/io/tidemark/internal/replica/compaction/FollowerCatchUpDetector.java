@@ -18,6 +18,8 @@ final class FollowerCatchUpDetector {
   private long advancingUntil;
 
   /**
+   * Compares the followers' log end offsets with those of the previous call, and notes whether an out-of-sync follower has advanced.
+   *
    * @param followers empty unless this replica leads
    * @param now monotonic time in ms
    */
@@ -32,6 +34,7 @@ final class FollowerCatchUpDetector {
         });
   }
 
+  /** Returns whether an out-of-sync follower was seen to advance within the last second. */
   boolean isAnyAdvancing(long now) {
     return now < advancingUntil;
   }

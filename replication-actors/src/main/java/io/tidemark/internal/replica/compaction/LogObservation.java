@@ -20,6 +20,7 @@ record LogObservation(LogState log, long cleanable, long noLagBytes, long now, l
     return log.cleaning().history();
   }
 
+  /** Returns whether the wall-clock time is known and trusted. */
   boolean knowsTime() {
     return wallClockMs > 0;
   }

@@ -1,5 +1,12 @@
 package io.tidemark.internal.replica.compaction;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.HOURS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -33,13 +40,13 @@ import java.util.UUID;
  * appear in the replica's status.
  */
 public final class ReplicaCompactor {
-  private static final long MS = ReplicaSettings.NANOS_PER_MS;
+  
 
   /**
    * How long a pass that only frees space waits for an out-of-sync replica, which would afterwards
    * have to copy the whole log.
    */
-  private static final long OUT_OF_SYNC_WAIT_MS = 3_600_000;
+  private static final long OUT_OF_SYNC_WAIT_MS = HOURS.toMillis(1);
 
   private static final int MAX_WAITING = 100;
   private static final long NOT_DUE = Long.MAX_VALUE;
@@ -61,7 +68,8 @@ public final class ReplicaCompactor {
 
   private final FollowerCatchUpDetector catchUps = new FollowerCatchUpDetector();
 
-  private PartitionView view;
+  /** The partition's metadata; null until the first call of {@link #advance}. */
+  private @Nullable PartitionView view;
   private long highWatermark;
 
   /** The offset of the latest {@link ReplicaInput.LimitCompaction}; −1 until one has arrived. */
@@ -69,8 +77,8 @@ public final class ReplicaCompactor {
 
   private long noLagBytes;
 
-  /** Null while the topic is not compacted. */
-  private CompactionSchedule schedule;
+  /** Decides when a pass is due; null while the topic is not compacted. */
+  private @Nullable CompactionSchedule schedule;
 
   private UploadCompactionLimit uploads = UploadCompactionLimit.NONE;
 
@@ -80,14 +88,15 @@ public final class ReplicaCompactor {
    */
   private boolean needsSpace;
 
-  private CleaningPass pass;
+  /** The running pass; null if there is none. */
+  private @Nullable CleaningPass pass;
   private boolean passIsRequested;
 
   /** Whether the running pass has given the node's permit to other partitions. */
   private boolean hasYielded;
 
   /**
-   * Whether a cleaner step of an abandoned pass is still running. No new pass starts meanwhile, so
+   * Whether a step of an abandoned pass is still running. No new pass starts meanwhile, so
    * that a hanging disk ties up at most one thread.
    */
   private boolean awaitsStep;
@@ -103,7 +112,7 @@ public final class ReplicaCompactor {
   private boolean knowsTime;
   private long dueSince = NOT_DUE;
   private long retryAt;
-  private final Backoff backoffMs = new Backoff(1_000, 600_000);
+  private final Backoff backoffMs = new Backoff(SECONDS.toMillis(1), MINUTES.toMillis(10));
 
   /**
    * An earlier log end offset whose records were not all ready for compaction. Together with the
@@ -124,15 +133,17 @@ public final class ReplicaCompactor {
     return status;
   }
 
+  /** Returns the offset from which a reader on this node still needs the uncompacted records, or {@link Long#MAX_VALUE} if there is no such reader. */
   private long limit() {
     return limit < 0 ? Long.MAX_VALUE : limit;
   }
 
+  /** Sets how far the log has been uploaded, beyond which it is normally not compacted. */
   public void limitBy(UploadCompactionLimit newer) {
     uploads = newer;
   }
 
-  /** The offset up to which a pass waits for an upload; 0 for none. */
+  /** Returns the offset up to which a pass waits for an upload; 0 for none. */
   public long awaitedUpload() {
     return pass == null
         ? 0
@@ -158,8 +169,7 @@ public final class ReplicaCompactor {
     if (!Objects.equals(settings, schedule == null ? null : schedule.settings())) {
       configure(settings, step);
     }
-    if (pass != null && pass.outcome() == null) {
-      advancePass(step);
+    if (pass != null && pass.outcome() == null) { advancePass(pass, step);
     }
     if (pass != null && pass.outcome() != null) {
       ended(pass.outcome(), step);
@@ -187,13 +197,9 @@ public final class ReplicaCompactor {
    * Continues the running pass. While it waits for an upload, it yields the node's permit to other
    * partitions, and it is abandoned if compaction becomes urgent.
    */
-  private void advancePass(ReplicaStep step) {
-    if (!hasYielded || pass.isParked()) {
-      pass.advance(observe(step), highWatermark, limit(), uploads, step);
-    }
-    if (pass.isParked() && isUrgent()) {
-      releaseTurn();
-    } else if (pass.isParked()) {
+  private void advancePass(CleaningPass running, ReplicaStep step) {
+if (!hasYielded || running.isParked()) { running.advance(observe(step), highWatermark, limit(), uploads, step); }
+if (running.isParked() && isUrgent()) { releaseTurn(); } else if (running.isParked()) {
       hasYielded = true;
       permit.leave(this);
     } else if (hasYielded) {
@@ -202,36 +208,35 @@ public final class ReplicaCompactor {
       if (hasYielded) {
         nextCheckNanos = Math.min(nextCheckNanos, step.now() + wait);
       } else {
-        advancePass(step);
+        advancePass(running, step);
       }
     }
   }
 
   private long intervalNanos() {
-    return Math.min(checkIntervalMs, schedule.deadline().retryMs()) * MS;
+    return MILLISECONDS.toNanos(Math.min(checkIntervalMs, schedule().deadline().retryMs()));
   }
 
-  private void configure(CompactionSettings settings, ReplicaStep step) {
-    schedule =
-        settings == null
-            ? null
-            : new CompactionSchedule(
-                settings, view.topic().internal(), writer.log(), step.now() / MS);
-    releaseTurn();
+  /** Applies changed compaction settings, and abandons the running pass. Null disables compaction. */
+private void configure(@Nullable CompactionSettings settings, ReplicaStep step) {
+if (settings == null) { schedule = null; } else {
+long nowMs = NANOSECONDS.toMillis(step.now());
+schedule = new CompactionSchedule(settings, view().topic().internal(), writer.log(), nowMs); }
+releaseTurn();
     dueSince = NOT_DUE;
     retryAt = 0;
     nextCheckNanos = step.now();
-    report(null, 0, 0, 0);
+    report(/* failure= */ null, /* passes= */ 0, /* freedBytes= */ 0, /* deadBytes= */ 0);
   }
 
   public long nextDeadline() {
-    return schedule == null
-        ? Long.MAX_VALUE
-        : Math.min(
-            nextCheckNanos,
-            pass == null || hasYielded && !pass.isParked() ? Long.MAX_VALUE : pass.nextDeadline());
+    if (schedule == null) { return NEVER; }
+// A pass that waits to get the node's permit back cannot act on its own deadline.
+if (pass == null || (hasYielded && !pass.isParked())) { return nextCheckNanos; }
+return Math.min(nextCheckNanos, pass.nextDeadline());
   }
 
+  /** Queues an operator's request to compact the log, which gets its response when a pass has covered the current records. If too many requests wait, the oldest one fails. */
   public void request(long token, ReplicaStep step) {
     if (waiting.size() == MAX_WAITING) {
       answer(waiting.poll(), ErrorCode.REQUEST_TIMED_OUT, "the pass has not ended yet", 0, step);
@@ -241,6 +246,8 @@ public final class ReplicaCompactor {
   }
 
   /**
+   * Starts a pass if one is due and nothing prevents it, and updates the status of overdue compaction.
+   *
    * @param followers empty unless this replica leads
    */
   public void check(
@@ -251,12 +258,12 @@ public final class ReplicaCompactor {
       return;
     }
     knowsTime = check.wallClockMs() > 0;
-    clockDifference = check.wallClockMs() - step.now() / MS;
+    clockDifference = check.wallClockMs() - NANOSECONDS.toMillis(step.now());
     needsSpace =
         check.disk().nearlyFull() || check.disk().freeBytes() < 2 * writer.log().liveBytes();
     LogObservation observation = observe(step);
     if (observation.now() < schedule.restEndsAt()) {
-      nextCheckNanos = Math.min(nextCheckNanos, schedule.restEndsAt() * MS);
+      nextCheckNanos = Math.min(nextCheckNanos, MILLISECONDS.toNanos(schedule.restEndsAt()));
     }
     if (pass == null && !writer.hasCleanerEvent() && schedule.deadline().isMissing(observation)) {
       writer.write(
@@ -266,28 +273,24 @@ public final class ReplicaCompactor {
               schedule.deadline().started(observation)),
           step);
     }
-    catchUps.look(followers, view.state().isr(), observation.now());
+    catchUps.look(followers, view().state().isr(), observation.now());
     boolean due =
         pass != null
             || !waiting.isEmpty()
             || status.failure() != null
             || schedule.isDue(observation, check.disk());
     dueSince = due ? Math.min(dueSince, observation.now()) : NOT_DUE;
-    String obstacle =
-        pass != null
-            ? "the pass is still running"
-            : due ? obstacle(observation, check.disk(), step) : null;
-    if (pass == null && (!due || obstacle != null)) {
-      permit.leave(this);
-    } else if (pass == null) {
-      obstacle = startInTurn(check.salt(), step);
-    }
+    String obstacle = null;
+if (pass != null) { obstacle = "the pass is still running"; } else if (!due) { permit.leave(this); } else {
+obstacle = obstacle(observation, check.disk(), step);
+if (obstacle == null) { obstacle = startInTurn(check.salt(), step); } else { permit.leave(this); } }
     reportOverdue(observation, obstacle);
   }
 
+  /** Captures the log's state and the current time for the schedule's decisions. */
   private LogObservation observe(ReplicaStep step) {
     LogState log = writer.log();
-    long now = step.now() / MS;
+    long now = NANOSECONDS.toMillis(step.now());
     return new LogObservation(
         log,
         Math.min(limit(), stableOffset()),
@@ -296,6 +299,7 @@ public final class ReplicaCompactor {
         knowsTime ? now + clockDifference : 0);
   }
 
+  /** Returns whether disk space is short or an operator is waiting for compaction. */
   private boolean isUrgent() {
     return needsSpace || !waiting.isEmpty();
   }
@@ -311,14 +315,14 @@ public final class ReplicaCompactor {
         : Math.min(stable, Math.max(writer.log().startOffset(), uploads.archived().stableOffset()));
   }
 
-  /** Why a due pass cannot start; null if it can. */
-  private String obstacle(LogObservation observation, ReplicaInput.Disk disk, ReplicaStep step) {
+  /** Returns why a due pass cannot start, or null if it can. If the reason is unlikely to pass soon, it also fails the operators' waiting requests. */
+  private @Nullable String obstacle(LogObservation observation, ReplicaInput.Disk disk, ReplicaStep step) {
     if (highWatermark < observation.log().cleaning().highWatermark()) {
       String reason = "the replica is still catching up with its leader";
       fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
       return reason;
     }
-    if (view.topic().internal() && limit < 0) {
+    if (view().topic().internal() && limit < 0) {
       String reason = "the node has not loaded the journal or the state machines of this partition";
       fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
       return reason;
@@ -334,39 +338,39 @@ public final class ReplicaCompactor {
     if (!waiting.isEmpty()) {
       return null;
     }
-    if (uploads.isUploadingBase() && !disk.nearlyFull()
-        || !needsSpace && !uploads.allows(observation.log(), 0)) {
+    boolean waitsForBase = uploads.isUploadingBase() && !disk.nearlyFull();
+boolean waitsForUpload = !needsSpace && !uploads.allows(observation.log(), 0);
+if (waitsForBase || waitsForUpload) {
       return "the cleaned log is being uploaded";
     }
     if (observation.now() < retryAt) {
-      nextCheckNanos = Math.min(nextCheckNanos, retryAt * MS);
+      nextCheckNanos = Math.min(nextCheckNanos, MILLISECONDS.toNanos(retryAt));
       return "the last pass failed: " + status.failure();
     }
-    boolean inSync = view.state().isr().containsAll(view.state().replicas());
+    boolean inSync = view().state().isr().containsAll(view().state().replicas());
 
-    boolean waitsForDown =
-        schedule.mayWait(observation)
-            && (observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS
-                || schedule.deadline().isDue(observation)
-                    && !schedule.isDueForSpace(observation, disk));
+    boolean isDueOnlyForDeadline = schedule().deadline().isDue(observation) && !schedule().isDueForSpace(observation, disk);
+boolean waitsForDown = schedule().mayWait(observation) && (observation.now() - dueSince < OUT_OF_SYNC_WAIT_MS || isDueOnlyForDeadline);
     boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(observation.now()));
     return !inSync && mayWait ? "a replica is out of sync" : null;
   }
 
+  /** Starts a pass if this replica gets the node's permit. Returns the explanation to show in the status if compaction becomes overdue. */
   private String startInTurn(UUID salt, ReplicaStep step) {
     long wait = permit.await(this);
     if (wait > 0 || writer.hasCleanerEvent()) {
-      nextCheckNanos = Math.min(nextCheckNanos, step.now() + Math.max(wait, 5 * MS));
+      nextCheckNanos = Math.min(nextCheckNanos, step.now() + Math.max(wait, MILLISECONDS.toNanos(5)));
       return "the node is cleaning other partitions";
     }
     passIsRequested = !waiting.isEmpty();
     LogObservation observation = observe(step);
-    Purpose purpose = passIsRequested ? Purpose.REQUEST : schedule.purpose(observation);
-    pass = new CleaningPass(writer, schedule, permit.sizes(), salt, purpose, isUrgent());
+    Purpose purpose = passIsRequested ? Purpose.REQUEST : schedule().purpose(observation);
+    pass = new CleaningPass(writer, schedule(), permit.sizes(), salt, purpose, isUrgent());
     pass.start(observation.wallClockMs(), step);
     return "the pass is still running";
   }
 
+  /** Gives the result of a compaction step to the running pass, or drops it if the pass was abandoned. */
   public void cleaned(ReplicaInput.Cleaned result, ReplicaStep step) {
     awaitsStep = false;
     if (pass != null && pass.outcome() == null) {
@@ -375,6 +379,8 @@ public final class ReplicaCompactor {
   }
 
   /**
+   * Continues the running pass after a write to the log, and discards the last scan if that write has truncated the log.
+   *
    * @param before the log's state before this event
    */
   public void persisted(LogEvent event, LogState before, ReplicaStep step) {
@@ -396,6 +402,7 @@ public final class ReplicaCompactor {
     }
   }
 
+  /** Releases the node's permit after a pass, updates the status, and responds to waiting requests. A failed pass is retried after a backoff. */
   private void ended(Outcome outcome, ReplicaStep step) {
     releaseTurn();
     nextCheckNanos = step.now() + intervalNanos();
@@ -404,29 +411,27 @@ public final class ReplicaCompactor {
       backoffMs.reset();
       retryAt = 0;
       nextCheckNanos = step.now();
-      report(null, 1, done.freedBytes(), done.deadBytes());
+      report(/* failure= */ null, /* passes= */ 1, done.freedBytes(), done.deadBytes());
       step.add(
-          new ReplicaEffect.Report(
-              false, "a cleaning pass freed %s bytes".formatted(done.freedBytes())));
+          ReplicaEffect.Report.info("a cleaning pass freed %s bytes".formatted(done.freedBytes())));
       while (passIsRequested && !waiting.isEmpty() && waiting.peek().endOffset() <= done.seenTo()) {
         answer(waiting.poll(), ErrorCode.NONE, "", done.freedBytes(), step);
       }
     } else if (outcome instanceof Outcome.Failed failed) {
-      retryAt = step.now() / MS + backoffMs.next();
+      retryAt = NANOSECONDS.toMillis(step.now()) + backoffMs.next();
       nextCheckNanos = step.now();
-      report(failed.reason(), 0, 0, status.deadBytes());
+      report(failed.reason(), /* passes= */ 0, /* freedBytes= */ 0, status.deadBytes());
       step.add(
-          new ReplicaEffect.Report(
-              true,
-              "compaction failed, and is retried in %s s; no record is lost: %s"
-                  .formatted(backoffMs.last() / 1_000, failed.reason())));
+          ReplicaEffect.Report.warning("compaction failed, and is retried in %s s; no record is lost: %s"
+                  .formatted(MILLISECONDS.toSeconds(backoffMs.last()), failed.reason())));
       fail(ErrorCode.KAFKA_STORAGE_ERROR, failed.reason(), step);
     } else if (!(outcome instanceof Outcome.Obsolete)) {
       throw new IllegalArgumentException("unknown outcome " + outcome);
     }
   }
 
-  private void report(String failure, int passes, long freedBytes, long deadBytes) {
+  /** Adds the result of a pass to the status, and clears any report of overdue compaction. */
+  private void report(@Nullable String failure, int passes, long freedBytes, long deadBytes) {
     status =
         new CompactionStatus(
             failure,
@@ -439,13 +444,14 @@ public final class ReplicaCompactor {
             deadBytes);
   }
 
-  private void reportOverdue(LogObservation observation, String obstacle) {
+  /** Records in the status for how long compaction has been overdue, and why. */
+  private void reportOverdue(LogObservation observation, @Nullable String obstacle) {
     long stable = stableOffset();
     if (stable >= unstableOffset) {
       unstableOffset = observation.log().endOffset();
       unstableSince = observation.now();
     }
-    CompactionSettings settings = schedule.settings();
+    CompactionSettings settings = schedule().settings();
     long since = dueSince;
     String reason = obstacle;
     if (settings.hasMaxLag() && unstableSince < Math.min(since, observation.now())) {
@@ -459,13 +465,10 @@ public final class ReplicaCompactor {
     long allowed =
         settings.hasMaxLag() ? Math.max(1_000, settings.maxLagMs() / 2) : 2 * OUT_OF_SYNC_WAIT_MS;
     long overdue = Math.max(0, observation.now() - Math.min(since, observation.now()) - allowed);
-    overdue = Math.max(overdue, schedule.deadline().overdueMs(observation));
+    overdue = Math.max(overdue, schedule().deadline().overdueMs(observation));
     if (overdue > 0 && reason == null) {
-      reason =
-          limit() < stable
-              ? "an outbox, or this node's copy of the state, has not read the record at offset %s"
-                  .formatted(limit())
-              : "the last pass could not erase everything, and another one will follow";
+      if (limit() < stable) { reason = "an outbox, or this node's copy of the state, has not read the record at offset %s"
+                  .formatted(limit()); } else { reason = "the last pass could not erase everything, and another one will follow"; }
     }
     status =
         new CompactionStatus(
@@ -479,7 +482,7 @@ public final class ReplicaCompactor {
             status.deadBytes());
   }
 
-  /** Drops the running pass, and lets other replicas of the node clean. */
+  /** Drops the running pass, if any, and releases the node's permit so that other replicas can compact. */
   public void releaseTurn() {
     awaitsStep |= pass != null && pass.isWorking();
     hasYielded = false;
@@ -487,7 +490,7 @@ public final class ReplicaCompactor {
     permit.leave(this);
   }
 
-  /** Answers all waiting requests with an error. */
+  /** Responds to all waiting requests with an error. */
   public void fail(ErrorCode error, String reason, ReplicaStep step) {
     while (!waiting.isEmpty()) {
       answer(waiting.poll(), error, reason, 0, step);
@@ -496,9 +499,13 @@ public final class ReplicaCompactor {
 
   private void answer(
       Request request, ErrorCode error, String reason, long freedBytes, ReplicaStep step) {
-    CurrentLeader leader = new CurrentLeader(view.state().leader(), view.state().leaderEpoch());
+    CurrentLeader leader = new CurrentLeader(view().state().leader(), view().state().leaderEpoch());
     step.answer(
         request.token(),
         new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
   }
+
+private PartitionView view() { if (view == null) { throw new IllegalStateException("compaction cannot begin before the first metadata"); } return view; }
+
+private CompactionSchedule schedule() { if (schedule == null) { throw new IllegalStateException("only a compacted topic has passes"); } return schedule; }
 }

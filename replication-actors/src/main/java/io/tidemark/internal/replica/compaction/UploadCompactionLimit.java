@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.compaction;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -20,7 +22,7 @@ public record UploadCompactionLimit(
     Archived archived, long uploadIntervalMs, boolean isUploadingBase) {
   static final UploadCompactionLimit NONE = new UploadCompactionLimit(Archived.NONE, 0, false);
 
-  private static final long MAX_WAIT_MS = 10_000;
+  private static final long MAX_WAIT_MS = SECONDS.toMillis(10);
 
   /** Returns whether a pass up to this offset needs no further upload. */
   boolean allows(LogState log, long offset) {
@@ -28,10 +30,10 @@ public record UploadCompactionLimit(
   }
 
   /**
-   * How long an urgent pass waits for an upload. The wait is limited so that data can be erased
+   * Returns how long an urgent pass waits for an upload. The wait is limited so that data can be erased
    * even while the store is unreachable.
    */
   long waitNanos() {
-    return Math.min(MAX_WAIT_MS, uploadIntervalMs) * ReplicaSettings.NANOS_PER_MS;
+    return MILLISECONDS.toNanos(Math.min(MAX_WAIT_MS, uploadIntervalMs));
   }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
@@ -20,11 +23,11 @@ import java.nio.ByteBuffer;
  */
 public final class HighWatermarkPause {
 
-  private static final long MAX_HOLD_MS = 20_000;
+  private static final long MAX_HOLD_MS = SECONDS.toMillis(20);
 
   private final LeaderCore leader;
   private final LogWriter writer;
-  private long endsAt = Long.MAX_VALUE;
+  private long endsAt = NEVER;
 
   public HighWatermarkPause(LeaderCore leader, LogWriter writer) {
     this.leader = leader;
@@ -34,7 +37,7 @@ public final class HighWatermarkPause {
   /** Pauses the high watermark. A repeated request does not extend the pause. */
   public void start(long maxPauseMs, long now) {
     long limit = Math.max(0, Math.min(maxPauseMs, MAX_HOLD_MS));
-    endsAt = Math.min(endsAt, now + limit * ReplicaSettings.NANOS_PER_MS);
+    endsAt = Math.min(endsAt, now + MILLISECONDS.toNanos(limit));
     leader.holdHighWatermark(true);
   }
 
@@ -46,6 +49,7 @@ public final class HighWatermarkPause {
     return paused.withEpochs(epochs);
   }
 
+  /** Ends the pause if it has expired. */
   public void timePassed(long now) {
     if (now >= endsAt) {
       release();
@@ -53,10 +57,11 @@ public final class HighWatermarkPause {
   }
 
   private void release() {
-    endsAt = Long.MAX_VALUE;
+    endsAt = NEVER;
     leader.holdHighWatermark(false);
   }
 
+  /** Returns when the current pause expires, or {@code NEVER} if there is none. */
   public long nextDeadline() {
     return endsAt;
   }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -34,7 +37,7 @@ public final class IdleFollowerNotifier {
     this.leader = leader;
     this.isr = isr;
     this.writer = writer;
-    this.silenceNanos = settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    this.silenceNanos = MILLISECONDS.toNanos(settings.requestTimeoutMs());
 
     this.endOffset = writer.log().endOffset();
   }
@@ -58,7 +61,7 @@ public final class IdleFollowerNotifier {
   /**
    * Returns the progress of an in-sync follower; null for the leader and for out-of-sync followers.
    */
-  private FollowerProgress inSync(int replica) {
+  private @Nullable FollowerProgress inSync(int replica) {
     return isr.isInMaximalIsr(replica) ? leader.followers().get(replica) : null;
   }
 
@@ -75,20 +78,19 @@ public final class IdleFollowerNotifier {
     return true;
   }
 
-  private long wakeUpAt(int replica) {
-    FollowerProgress progress = inSync(replica);
-    boolean isMissed =
-        progress != null
-            && progress.hasFetched()
+  /** Returns when to wake an in-sync follower, or {@code NEVER} if it is up to date or its fetch is waiting here. */
+private long wakeUpAt(int replica, FollowerProgress progress) {
+boolean isMissed = progress.hasFetched()
             && (progress.endOffset() < endOffset || progress.startOffset() < leader.startOffset())
             && !leader.holdsFetchOf(replica);
-    return isMissed ? progress.wakeUpAt(silenceNanos) : Long.MAX_VALUE;
+    return isMissed ? progress.wakeUpAt(silenceNanos) : NEVER;
   }
 
+  /** Sends a wake-up request to each in-sync follower whose next fetch is overdue. */
   public void timePassed(ReplicaStep step) {
     for (int replica : isr.view().state().replicas()) {
-      if (step.now() >= wakeUpAt(replica)) {
-        leader.followers().get(replica).woken(step.now());
+      FollowerProgress progress = inSync(replica);
+if (progress != null && step.now() >= wakeUpAt(replica, progress)) { progress.woken(step.now());
         var wakeUp = new WakeFollowerRequest(isr.view().partition(), leader.epoch());
         step.add(new ReplicaEffect.Send(NO_REQUEST, replica, wakeUp));
       }
@@ -96,9 +98,10 @@ public final class IdleFollowerNotifier {
   }
 
   public long nextDeadline() {
-    long next = Long.MAX_VALUE;
+    long next = NEVER;
     for (int replica : isr.view().state().replicas()) {
-      next = Math.min(next, wakeUpAt(replica));
+      FollowerProgress progress = inSync(replica);
+if (progress != null) { next = Math.min(next, wakeUpAt(replica, progress)); }
     }
     return next;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
@@ -28,8 +30,7 @@ import java.util.function.Consumer;
  * Confirms that a partition's leader has not been replaced before it tells a client where the log
  * ends.
  *
- * <p>During a network partition, a new leader may have committed more records, and the old leader's
- * answer would cause a stale read. The leader therefore asks every replica that could have been
+ * <p>During a network partition, a new leader may have committed more records, and the old leader's response would cause a stale read. The leader therefore asks every replica that could have been
  * elected, namely the in-sync and the eligible leader replicas (KIP-966), whether it is still in
  * this leader epoch. This is Raft's read index (thesis §6.4), with the electable replicas in place
  * of a majority. Asking all these replicas once is called a round, and the waiting requests share a
@@ -50,6 +51,9 @@ public final class LeadershipCheck {
   }
 
   /**
+   * One attempt to have the epoch confirmed by all electable replicas.
+   *
+   * @param covered the client requests that wait for this round
    * @param questions the replicas that have not confirmed, by request ID
    */
   private record Round(long startedAt, List<Waiting> covered, Map<Long, Integer> questions) {}
@@ -69,7 +73,7 @@ public final class LeadershipCheck {
   /** The total number of requests that wait for the rounds in flight. */
   private int covered;
 
-  private long nextRoundAt = Long.MAX_VALUE;
+  private long nextRoundAt = NEVER;
 
   /** The replicas that have fetched in this epoch, and are therefore able to confirm it. */
   private final Set<Integer> following = new HashSet<>();
@@ -96,7 +100,7 @@ public final class LeadershipCheck {
     this.epochStartedAt = epochStartedAt;
   }
 
-  /** Runs {@code answer} when the leadership is confirmed, and refuses the request otherwise. */
+  /** Runs {@code answer} when the leadership is confirmed, and rejects the request otherwise. */
   public void confirm(ReplicaInput.Asked ask, Consumer<ReplicaStep> answer, ReplicaStep step) {
     if (covered + waiting.size() >= MAX_WAITING) {
       fail(new Waiting(ask, answer), ErrorCode.REQUEST_TIMED_OUT, step);
@@ -111,11 +115,13 @@ public final class LeadershipCheck {
     maybeStartRound(step);
   }
 
+  /** Returns whether all waiting requests only measure latency, so that no client is being delayed. */
   private boolean hasOnlyProbes() {
     return rounds.stream().allMatch(it -> it.covered().stream().allMatch(Waiting::isProbe))
         && waiting.stream().allMatch(Waiting::isProbe);
   }
 
+  /** Starts a round for the waiting requests, unless the pacer postpones it so that more requests can share it. */
   private void maybeStartRound(ReplicaStep step) {
     boolean starts = !waiting.isEmpty() && pacer.tryStart(0, false, step.now());
     nextRoundAt = pacer.nextDeadline(step.now());
@@ -134,6 +140,7 @@ public final class LeadershipCheck {
     completeConfirmedRounds(step);
   }
 
+  /** Starts the timers that retry and expire the oldest round, and that detect its silent followers. */
   private void timeOldest(ReplicaStep step) {
     if (!rounds.isEmpty()) {
       silence.start(step.now());
@@ -144,9 +151,10 @@ public final class LeadershipCheck {
   }
 
   private long timeoutNanos() {
-    return settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    return MILLISECONDS.toNanos(settings.requestTimeoutMs());
   }
 
+  /** Sends the round's request to each replica that has not confirmed the epoch yet. */
   private void ask(Round round, ReplicaStep step) {
     var request = new ConfirmEpochRequest(isr.view().partition(), leader.epoch());
     round.questions().forEach((id, replica) -> step.add(new Send(id, replica, request)));
@@ -158,13 +166,16 @@ public final class LeadershipCheck {
    * request is repeated: the replica may have just started, and may have been the leader since.
    */
   public void answered(long id, ConfirmEpochResponse response, ReplicaStep step) {
-    Round round =
-        rounds.stream().filter(it -> it.questions().containsKey(id)).findFirst().orElse(null);
-    if (round == null) {
-      return;
-    }
-    if (response.confirms(round.questions().get(id), leader.epoch())) {
-      Integer replica = round.questions().remove(id);
+    for (Round round : rounds) {
+Integer replica = round.questions().get(id);
+if (replica != null) { handleResponseInRound(round, replica, response, step); return; }
+}
+}
+
+private void handleResponseInRound(Round round, Integer replica, ConfirmEpochResponse response, ReplicaStep step) {
+if (response.confirms(replica, leader.epoch())) {
+round.questions().values().remove(replica);
+// The earlier rounds began before this one, so the confirmation counts for them too.
       rounds.stream()
           .takeWhile(it -> it != round)
           .forEach(it -> it.questions().values().remove(replica));
@@ -175,7 +186,7 @@ public final class LeadershipCheck {
   }
 
   /**
-   * Asks again when a follower fetches for the first time in this epoch. It could not confirm an
+   * Repeats the requests for confirmation when a follower fetches for the first time in this epoch. It could not confirm an
    * epoch that it did not know yet, so the time until now does not count as silence.
    */
   public void fetched(int replica, ReplicaStep step) {
@@ -186,6 +197,7 @@ public final class LeadershipCheck {
     }
   }
 
+  /** Serves the requests of the rounds that all replicas have confirmed, and starts the next round if requests are waiting. */
   private void completeConfirmedRounds(ReplicaStep step) {
     while (!rounds.isEmpty() && rounds.peek().questions().isEmpty()) {
       pacer.ended(rounds.peek().startedAt(), 0, 0, step.now());
@@ -195,6 +207,7 @@ public final class LeadershipCheck {
     maybeStartRound(step);
   }
 
+  /** Removes the oldest round, and returns the requests that were waiting for it. */
   private List<Waiting> takeOldest() {
     covered -= rounds.peek().covered().size();
     return rounds.remove().covered();
@@ -214,6 +227,7 @@ public final class LeadershipCheck {
     completeConfirmedRounds(step);
   }
 
+  /** Fails the oldest round if it has expired, or repeats its unconfirmed requests if a retry is due. */
   public void timePassed(ReplicaStep step) {
     if (covered > 0 && step.now() >= expiresAt) {
       failOldest(ErrorCode.OFFSET_NOT_AVAILABLE, step);
@@ -228,9 +242,10 @@ public final class LeadershipCheck {
     completeConfirmedRounds(step);
   }
 
+  /** Proposes removing followers from the ISR if they keep clients waiting by not responding to the oldest round. */
   private void checkSilence(ReplicaStep step) {
     overdue =
-        silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
+        silence.isOver(MILLISECONDS.toNanos(settings.slowFollowerTimeMaxMs()), step.now());
     Collection<Integer> silent = rounds.peek().questions().values();
     if (overdue && !hasOnlyProbes() && !mayStillBeStarting(silent, step.now())) {
       slowFollowers.maybeRemoveSilent(silent, leader, step);
@@ -247,9 +262,10 @@ public final class LeadershipCheck {
 
   public long nextDeadline() {
     long next = overdue ? askAgainAt : Math.min(askAgainAt, silence.nextLook());
-    return covered == 0 ? Long.MAX_VALUE : Math.min(Math.min(next, nextRoundAt), expiresAt);
+    return covered == 0 ? NEVER : Math.min(Math.min(next, nextRoundAt), expiresAt);
   }
 
+  /** Rejects all requests that are waiting for a confirmation. */
   public void end(ErrorCode error, ReplicaStep step) {
     while (!rounds.isEmpty()) {
       failOldest(error, step);

@@ -1,5 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.archive.CoveringObjects;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
@@ -39,7 +43,7 @@ public final class LogStartOffsetTracker {
   private static final long CHECK_BYTES = 64L << 20;
 
   /** How long a deletion may wait for the in-sync replicas before its result counts as unknown. */
-  private static final long TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+  private static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
 
   private record Waiting(long token, long offset, long deadlineNanos) {}
 
@@ -47,8 +51,8 @@ public final class LogStartOffsetTracker {
   private final InSyncReplicas isr;
   private final LogWriter writer;
 
-  /** Null without an object store. */
-  private final UploadScheduler uploads;
+  /** The uploads for which deletions must wait; null without an object store. */
+  private final @Nullable UploadScheduler uploads;
 
   private final List<Waiting> waiting = new ArrayList<>();
 
@@ -72,7 +76,7 @@ public final class LogStartOffsetTracker {
   private long checkedAtBytes;
 
   public LogStartOffsetTracker(
-      LeaderCore leader, InSyncReplicas isr, LogWriter writer, UploadScheduler uploads) {
+      LeaderCore leader, InSyncReplicas isr, LogWriter writer, @Nullable UploadScheduler uploads) {
     this.uploads = uploads;
     this.leader = leader;
     this.isr = isr;
@@ -81,6 +85,7 @@ public final class LogStartOffsetTracker {
     this.checkedAtBytes = writer.log().bytes();
   }
 
+  /** Deletes the records that exceed the topic's retention limits, and the local copies of tiered records that exceed its local limits. */
   public void checkRetention(
       ReplicaTopicConfig topic, ReplicaInput.CheckRetention check, ReplicaStep step) {
     LogState log = writer.log();
@@ -93,9 +98,7 @@ public final class LogStartOffsetTracker {
     long start = check.diskNearlyFull() ? expired : uploadedOf(expired);
     if (start > requestedStart) {
       step.add(
-          new ReplicaEffect.Report(
-              false,
-              "retention deletes the offsets %s to %s".formatted(log.startOffset(), start - 1)));
+          ReplicaEffect.Report.info("retention deletes the offsets %s to %s".formatted(log.startOffset(), start - 1)));
     }
     advance(Math.max(start, withoutObjects()), step);
     if (uploads != null && check.diskNearlyFull()) {
@@ -110,12 +113,14 @@ public final class LogStartOffsetTracker {
     }
   }
 
+  /** Returns the oldest timestamp that the retention time still keeps. */
   private static long oldest(long retentionMs, ReplicaInput.CheckRetention check) {
     return retentionMs == ReplicaTopicConfig.UNLIMITED
         ? Long.MIN_VALUE
         : check.wallClockMs() - retentionMs;
   }
 
+  /** Returns the offset up to which uploaded objects exceed the given limits, or {@code from} if none does or the store has not been listed yet. */
   private long expiredObjects(long from, long retentionBytes, long oldest) {
     if (uploads == null || uploads.cover() == null) {
       return from;
@@ -131,11 +136,15 @@ public final class LogStartOffsetTracker {
   private void advanceLocalStart(
       TieredStorageConfig tiering, ReplicaInput.CheckRetention check, ReplicaStep step) {
     LogState log = writer.log();
-    long from = Math.max(log.localStartOffset(), Math.max(requestedStart, requestedLocalStart));
+    CoveringObjects objects = uploadedObjects();
+if (objects == null) {
+// Until the store has been listed, no record is known to be uploaded.
+return; }
+long from = Math.max(log.localStartOffset(), Math.max(requestedStart, requestedLocalStart));
     long local = expiredObjects(from, tiering.localBytes(), oldest(tiering.localMs(), check));
     if (local > from
         && log.startOffset()
-            >= Math.max(log.cleaning().highWatermark(), uploads.cover().cleanedHighWatermark())) {
+            >= Math.max(log.cleaning().highWatermark(), objects.cleanedHighWatermark())) {
       requestedLocalStart = local;
       write(step);
     }
@@ -158,10 +167,11 @@ public final class LogStartOffsetTracker {
    * unclean election, a tiered log's start offset may be lower than that, and must be advanced.
    */
   private long withoutObjects() {
-    return uploads == null || uploads.cover() == null
-        ? 0
-        : Math.min(uploads.cover().start(), writer.log().localStartOffset());
-  }
+    CoveringObjects objects = uploadedObjects();
+return objects == null ? 0 : Math.min(objects.start(), writer.log().localStartOffset()); }
+
+/** Returns the log's objects in the store, or null if there is no store or it has not been listed yet. */
+private @Nullable CoveringObjects uploadedObjects() { return uploads == null ? null : uploads.cover(); }
 
   /** Continues the deletions that were waiting for an upload. */
   public void uploaded(ReplicaTopicConfig topic, ReplicaStep step) {
@@ -171,6 +181,7 @@ public final class LogStartOffsetTracker {
     }
   }
 
+  /** Starts deleting the records below the requested offset. The response waits until all in-sync replicas have deleted them. */
   public void delete(long token, DeleteRecordsRequest request, ReplicaStep step) {
     long highWatermark = leader.highWatermark();
     long offset = request.deletesAllCommitted() ? highWatermark : request.offset();
@@ -195,13 +206,14 @@ public final class LogStartOffsetTracker {
     confirm(step);
   }
 
+  /** Raises the log start offset to the given offset, and warns if that deletes records which have not been uploaded. */
   private void advance(long start, ReplicaStep step) {
     if (start > requestedStart) {
       if (uploads != null
           && start > Math.max(uploads.archivedOffset(), writer.log().localStartOffset())) {
         String message =
             "the disk is nearly full, so the offsets below %s are deleted before their upload; backups that need them stay incomplete";
-        step.add(new ReplicaEffect.Report(true, message.formatted(start)));
+        step.add(ReplicaEffect.Report.warning(message.formatted(start)));
       }
       requestedStart = start;
       write(step);
@@ -242,7 +254,7 @@ public final class LogStartOffsetTracker {
   }
 
   /**
-   * Answers the DeleteRecords requests that all in-sync replicas have applied, or that have timed
+   * Responds to the DeleteRecords requests that all in-sync replicas have applied, or that have timed
    * out.
    */
   public void confirm(ReplicaStep step) {
@@ -266,9 +278,10 @@ public final class LogStartOffsetTracker {
   }
 
   public long nextDeadline() {
-    return waiting.isEmpty() ? Long.MAX_VALUE : waiting.get(0).deadlineNanos();
+    return waiting.isEmpty() ? NEVER : waiting.get(0).deadlineNanos();
   }
 
+  /** Fails all waiting DeleteRecords requests, because the leadership has ended. */
   public void end(ErrorCode error, ReplicaStep step) {
     waiting.forEach(each -> fail(each.token(), error, step));
     waiting.clear();

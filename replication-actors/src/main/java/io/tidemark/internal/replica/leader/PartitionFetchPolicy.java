@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.leader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -37,12 +38,12 @@ public final class PartitionFetchPolicy implements FetchPolicy {
   }
 
   @Override
-  public TokenBucket replicationQuota(int replica) {
+  public @Nullable TokenBucket replicationQuota(int replica) {
     return isr.contains(replica) ? null : throttle;
   }
 
   /**
-   * Only internal topics push records, because their writers limit how often they append. On other
+   * Returns true for the in-sync followers of internal topics, whose writers limit how often they append. On other
    * topics, each small append of a producer would cost an extra message.
    */
   @Override
@@ -50,24 +51,20 @@ public final class PartitionFetchPolicy implements FetchPolicy {
     return isr.view().topic().internal() && isr.contains(replica);
   }
 
-  /** Among several candidates, selects the one with the highest end offset. */
+  /** Returns an in-sync follower in the consumer's rack that has the offset, or −1 if the leader should serve the consumer. Among several candidates, it selects the follower with the highest end offset. */
   @Override
   public int preferredReadReplica(
       String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
     if (rack.isEmpty() || rack.equals(isr.view().rack())) {
       return -1;
     }
-    int closest = -1;
+    int closest = -1; long closestEndOffset = -1;
     for (int replica : isr.view().state().replicas()) {
       FollowerProgress progress = followers.get(replica);
-      boolean serves =
-          isr.contains(replica)
-              && progress != null
-              && progress.holds(fetchOffset)
-              && isr.isEligible(replica, progress)
-              && isr.view().peers().get(replica).rack().equals(rack);
-      if (serves && (closest < 0 || progress.endOffset() > followers.get(closest).endOffset())) {
-        closest = replica;
+      Peer peer = isr.view().peers().get(replica);
+if (progress == null || peer == null) { continue; }
+boolean serves = isr.contains(replica) && progress.holds(fetchOffset) && isr.isEligible(replica, progress) && peer.rack().equals(rack);
+if (serves && (closest < 0 || progress.endOffset() > closestEndOffset)) { closest = replica; closestEndOffset = progress.endOffset();
       }
     }
     return closest;

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.producer.LogTransactions;
@@ -41,13 +44,13 @@ public final class PartitionTransactions {
    * within this time. With a shorter timeout, every response of a coordinator with a slow disk
    * would come too late.
    */
-  private static final long ANSWER_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+  private static final long ANSWER_NANOS = SECONDS.toNanos(30);
 
   /**
    * A transaction that is open for this long is reported as hanging. It exceeds any transaction
    * timeout.
    */
-  private static final long HANGING_NANOS = 20 * 60_000 * ReplicaSettings.NANOS_PER_MS;
+  private static final long HANGING_NANOS = MINUTES.toNanos(20);
 
   /**
    * A pending request for the coordinator's confirmation, and the writes that wait for it, in
@@ -82,6 +85,7 @@ public final class PartitionTransactions {
     this.ids = ids;
   }
 
+  /** Checks a batch against its producer's transaction, and passes it on to be appended. The first batch of a transaction waits for the coordinator's confirmation. */
   public void produce(ValidatedProduce write, ReplicaStep step) {
     RecordBatch batch = write.batch();
     TransactionalProducer producer = write.request().transaction();
@@ -108,13 +112,19 @@ public final class PartitionTransactions {
     }
   }
 
+  /**
+   * Appends or rejects a transactional batch, or lets it wait for the coordinator's confirmation.
+   *
+   * @param verified whether the coordinator has just confirmed this batch's transaction
+   */
   private void admit(ValidatedProduce write, boolean verified, ReplicaStep step) {
-    TransactionalProducer producer = write.request().transaction();
-    long id = producer.producerId();
+    TransactionalProducer producer = producerOf(write.request()); long id = producer.producerId();
     if (byProducer.containsKey(id)) {
+// The batch must not overtake the producer's earlier batches, which are still waiting.
       await(write, step);
     } else if (logTransactions().openOf(id).producerEpoch() == producer.epoch()
         || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
+// No transaction begins here: it is already open, or the batch is a duplicate or invalid.
       produces.append(write, step);
     } else if (write.batch().baseSequence() != firstSequence(producer, write.batch())) {
       refuse(
@@ -154,6 +164,7 @@ public final class PartitionTransactions {
     return firstTried.merge(producer, batch.baseSequence(), Math::min);
   }
 
+  /** Queues the batch until the coordinator confirms its transaction, or rejects it if too many batches are waiting. */
   private void await(ValidatedProduce write, ReplicaStep step) {
     if (waiting >= MAX_WAITING || waitingBytes >= settings.pendingMaxBytes()) {
       refuse(
@@ -171,8 +182,9 @@ public final class PartitionTransactions {
         .add(write);
   }
 
+  /** Requests the coordinator's confirmation that this partition is part of the producer's transaction. */
   private Verification ask(ProduceRequest request, ReplicaStep step) {
-    TransactionalProducer producer = request.transaction();
+    TransactionalProducer producer = producerOf(request);
     long id = ids.next();
     step.add(
         new ReplicaEffect.Verify(
@@ -186,12 +198,13 @@ public final class PartitionTransactions {
         new ArrayList<>());
   }
 
+  /** Handles the coordinator's response, and appends or rejects the batches that waited for it. If a marker was appended in the meantime, the batches are checked again. */
   public void answered(long requestId, TransactionResponse response, ReplicaStep step) {
     for (Verification asked : take(it -> it.requestId() == requestId)) {
       boolean noMarkerSince =
           logTransactions().markerOf(asked.producer().producerId()).offset() == asked.lastMarker();
       for (ValidatedProduce write : asked.writes()) {
-        boolean covered = noMarkerSince && write.request().transaction().equals(asked.producer());
+        boolean covered = noMarkerSince && producerOf(write.request()).equals(asked.producer());
         if (covered && response instanceof TransactionResponse.Failed failed) {
           refuse(write, failed.errorOfWrite(ErrorCode.NOT_ENOUGH_REPLICAS), failed.message(), step);
         } else {
@@ -201,6 +214,7 @@ public final class PartitionTransactions {
     }
   }
 
+  /** Appends a commit or abort marker, unless it is a retry or has an outdated coordinator or producer epoch. A successful response waits until the marker is committed. */
   public void writeMarker(ReplicaInput.Asked ask, WriteMarkerRequest request, ReplicaStep step) {
     TransactionMarker marker = request.marker();
     firstTried.keySet().removeIf(it -> it.producerId() == marker.producerId());
@@ -229,6 +243,7 @@ public final class PartitionTransactions {
     }
   }
 
+  /** Rejects the batches whose confirmation has timed out, and reports hanging transactions. */
   public void timePassed(ReplicaStep step) {
     refuseAll(
         verification -> verification.deadline() <= step.now(),
@@ -240,6 +255,7 @@ public final class PartitionTransactions {
     }
   }
 
+  /** Warns every 20 minutes while the same transaction remains the oldest open one. */
   private void reportHanging(ReplicaStep step) {
     long oldest = logTransactions().firstOpenOffset();
     if (oldest == oldestOpen && step.now() < reportAt) {
@@ -247,9 +263,7 @@ public final class PartitionTransactions {
     }
     if (oldest == oldestOpen) {
       step.add(
-          new ReplicaEffect.Report(
-              true,
-              "the transaction at offset %s has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %s"
+          ReplicaEffect.Report.warning("the transaction at offset %s has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %s"
                   .formatted(oldest, oldest)));
     }
     oldestOpen = oldest;
@@ -257,9 +271,10 @@ public final class PartitionTransactions {
   }
 
   public long nextDeadline() {
-    return byProducer.isEmpty() ? Long.MAX_VALUE : byProducer.values().iterator().next().deadline();
+    return byProducer.isEmpty() ? NEVER : byProducer.values().iterator().next().deadline();
   }
 
+  /** Rejects all batches that wait for a coordinator, because the leadership has ended. */
   public void end(ErrorCode error, String reason, ReplicaStep step) {
     refuseAll(it -> true, error, reason, step);
   }
@@ -270,6 +285,7 @@ public final class PartitionTransactions {
         .forEach(asked -> asked.writes().forEach(write -> refuse(write, error, reason, step)));
   }
 
+  /** Removes and returns the pending verifications that match the filter. */
   private List<Verification> take(Predicate<Verification> which) {
     if (byProducer.isEmpty()) {
       return List.of();
@@ -283,6 +299,7 @@ public final class PartitionTransactions {
     return taken;
   }
 
+  /** Returns the log's open transactions and latest markers, including those of batches that are not durable yet. */
   private LogTransactions logTransactions() {
     return produces.producers().transactions();
   }
@@ -290,4 +307,10 @@ public final class PartitionTransactions {
   private void refuse(ValidatedProduce write, ErrorCode error, String reason, ReplicaStep step) {
     produces.fail(write.ask().token(), error, reason, step);
   }
+
+/** Returns the producer of a request that {@link #produce} has accepted as transactional. */
+private static TransactionalProducer producerOf(ProduceRequest request) {
+TransactionalProducer producer = request.transaction();
+if (producer == null) { throw new IllegalStateException("a transactional batch was accepted without its producer"); }
+return producer; }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.internal.invariant.Invariant.ACKS_ALL_WAITS_FOR_COMMIT;
 import static io.tidemark.internal.invariant.Invariant.ONLY_DURABLE_RECORDS_ARE_ACKNOWLEDGED;
 
@@ -40,6 +43,9 @@ import java.util.Iterator;
 public final class PendingProduces {
   private static final int MAX_WAITING = 10_000;
 
+/** How long a write may wait for the in-sync replicas before its result counts as unknown. */
+private static final long ACKS_TIMEOUT_NANOS = SECONDS.toNanos(30);
+
   private record Waiting(
       long token,
       Acks acks,
@@ -78,11 +84,10 @@ public final class PendingProduces {
     this.producers = writer.log().producers();
   }
 
-  /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
-  private static final long ACKS_TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+  
 
-  /** Runs the checks that need no state of the log. Returns null if it has rejected the request. */
-  public ValidatedProduce validate(
+/** Checks the format and size of the request's batch, and returns the valid batch with its request. If there is no valid batch, it rejects the request and returns null. */
+public @Nullable ValidatedProduce validate(
       ReplicaInput.Asked ask, ProduceRequest request, ReplicaStep step) {
     long token = ask.token();
     ReplicaTopicConfig topic = isr.view().topic();
@@ -109,22 +114,24 @@ public final class PendingProduces {
     return null;
   }
 
-  /** The log's end, including all accepted batches. */
+  /** Returns the log end offset, including all accepted batches. */
   public long endOffset() {
     return pendingBatches.endOffset();
   }
 
-  /** The producers of the log, including all accepted batches. */
+  /** Returns the state of the log's producers, including all accepted batches. */
   ProducerStates producers() {
     return producers;
   }
 
+  /** Appends a transaction's commit or abort marker, and responds when the marker is committed. */
   void appendMarker(long token, RecordBatch marker, ReplicaStep step) {
     if (requireMinInsync(token, step)) {
-      accept(token, Acks.ALL, marker, false, -1, step);
+      accept(token, Acks.ALL, marker, /* fromNetwork= */ false, /* logAppendTimeMs= */ -1, step);
     }
   }
 
+  /** Returns whether the ISR has its minimum size, and rejects the request if it does not. */
   private boolean requireMinInsync(long token, ReplicaStep step) {
     if (!isr.hasMinInsync()) {
       String message =
@@ -212,6 +219,7 @@ public final class PendingProduces {
     }
   }
 
+  /** Rejects a batch with invalid timestamps, and otherwise accepts it. If the topic uses the log append time, the batch is stamped with that time first. */
   private void applyTimestampRules(ValidatedProduce write, ReplicaStep step) {
     long token = write.ask().token();
     long wallClockMs = write.ask().wallClockMs();
@@ -228,6 +236,7 @@ public final class PendingProduces {
     }
   }
 
+  /** Assigns offsets to a batch and queues it for the disk, or rejects it if too much is already waiting. */
   private void accept(
       long token,
       Acks acks,
@@ -254,6 +263,7 @@ public final class PendingProduces {
     flush(step);
   }
 
+  /** Rejects a batch with a retriable error, because too many writes are waiting. */
   private void refuseForNow(long token, RecordBatch batch, ReplicaStep step) {
     unknownProducers.refused(batch, producers, step.now());
     String message =
@@ -262,6 +272,7 @@ public final class PendingProduces {
     fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }
 
+  /** Acknowledges a retry of records that were already accepted, as soon as they are as durable as {@code acks} requires. */
   void waitFor(long token, Acks acks, long baseOffset, long end, ReplicaStep step) {
 
     waitFor(new Waiting(token, acks, baseOffset, end, -1, step.now() + ACKS_TIMEOUT_NANOS), step);
@@ -296,6 +307,7 @@ public final class PendingProduces {
     writer.write(new BatchesAppended(pendingBatches.take(), leader.highWatermark()), step);
   }
 
+  /** Releases the memory of a durable append, or applies the expiry of producers that another durable event has caused. */
   public void persisted(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
       pendingBytes -= appended.batches().remaining();
@@ -308,15 +320,13 @@ public final class PendingProduces {
     }
   }
 
-  /** Answers writes after the log or the high watermark has advanced. */
+  /** Responds to the produce requests whose records have become durable (acks=1) or committed (acks=all). */
   public void advanced(ReplicaStep step) {
     answer(awaitingDisk, step);
     answer(awaitingCommit, step);
   }
 
-  /**
-   * Checks all waiting writes, because a retry may wait for a lower offset than the ones before it.
-   */
+  /** Responds to the queue's requests that have their required acknowledgements. It checks the whole queue, because a retry may wait for a lower offset than the requests before it. */
   private void answer(Deque<Waiting> queue, ReplicaStep step) {
     for (Iterator<Waiting> all = queue.iterator(); all.hasNext(); ) {
       Waiting waiting = all.next();
@@ -350,6 +360,7 @@ public final class PendingProduces {
             waiting.logAppendTimeMs()));
   }
 
+  /** Fails the requests whose records were not committed in time. */
   public void timePassed(ReplicaStep step) {
     while (!awaitingCommit.isEmpty() && awaitingCommit.peek().deadlineNanos() <= step.now()) {
       fail(
@@ -361,10 +372,10 @@ public final class PendingProduces {
   }
 
   public long nextDeadline() {
-    return awaitingCommit.isEmpty() ? Long.MAX_VALUE : awaitingCommit.peek().deadlineNanos();
+    return awaitingCommit.isEmpty() ? NEVER : awaitingCommit.peek().deadlineNanos();
   }
 
-  /** Ends the leadership. It is unknown whether the next leader's log has the waiting writes. */
+  /** Fails all waiting requests, because the leadership has ended. It is unknown whether the next leader's log has the waiting writes. */
   public void end(ErrorCode error, String message, ReplicaStep step) {
     awaitingDisk.forEach(waiting -> fail(waiting.token(), error, message, step));
     awaitingCommit.forEach(waiting -> fail(waiting.token(), error, message, step));

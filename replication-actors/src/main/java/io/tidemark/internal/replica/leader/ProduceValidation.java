@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.leader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.RecordBatch;
@@ -18,7 +19,8 @@ import java.nio.ByteBuffer;
  *     is an upper bound on the bytes that were decompressed
  */
 public record ProduceValidation(
-    RecordBatch batch, ErrorCode error, String reason, int decompressedBytes) {
+    @Nullable RecordBatch batch, ErrorCode error, String reason, int decompressedBytes) {
+  /** Validates the bytes of a produce request against the topic's rules. */
   public static ProduceValidation of(ByteBuffer batches, ReplicaTopicConfig topic) {
     int[] bytes = {RecordBatches.maxDecompressedBytes(batches.remaining(), topic.maxBatchBytes())};
     try {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
@@ -30,7 +33,8 @@ import java.util.Map;
  */
 public final class SlowFollowerDetector {
   private static final long NOTHING = -1;
-  private static final long MOST_FIRST_PAUSE_NANOS = 2_000_000_000;
+  private static final long MOST_FIRST_PAUSE_NANOS = SECONDS.toNanos(2);
+  /** The first probation, as a multiple of the minimum time after which a follower is late. */
   private static final int FIRST_PAUSE_LIMITS = 10;
   private static final int PAUSE_GROWTH = 4;
 
@@ -129,7 +133,7 @@ public final class SlowFollowerDetector {
   }
 
   /**
-   * The number of members that must remain in the ISR: a majority, and at least the minimum ISR
+   * Returns the number of members that must remain in the ISR: a majority, and at least the minimum ISR
    * size.
    */
   private int enough() {
@@ -145,10 +149,11 @@ public final class SlowFollowerDetector {
     return isLate(replica) || (isOnProbation(replica) && punctualMembers() >= enough());
   }
 
+  /** Returns how many members of the ISR are not late. */
   private int punctualMembers() {
     int count = 0;
     for (int member : isr.view().state().isr()) {
-      count += isLate(member) ? 0 : 1;
+      if (!isLate(member)) { count++; }
     }
     return count;
   }
@@ -184,7 +189,7 @@ public final class SlowFollowerDetector {
       isr.remove(
           isr.view().state().isr().stream().filter(this::isLate).toList(),
           "for at least %s ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
-              .formatted(minLimitNanos / ReplicaSettings.NANOS_PER_MS),
+              .formatted(NANOSECONDS.toMillis(minLimitNanos)),
           leader,
           step);
     }
@@ -204,34 +209,35 @@ public final class SlowFollowerDetector {
     }
   }
 
+  /** Returns whether this many members can be removed now: enough members must remain, and no other ISR change may be pending. */
   private boolean mayRemove(int members) {
     return members > 0 && isr.size() - members >= enough() && !isr.isPending();
   }
 
-  /** The highest offset that this leader and enough followers have; −1 for none. */
+  /** Returns the highest offset that the leader and enough followers for a majority and the minimum ISR size have, or −1 if there is none. */
   private long majorityEnd(LeaderCore leader, long endOffset) {
     long highest = -1;
     for (int replica : isr.view().state().replicas()) {
       long candidate = Math.min(endOffset, usableEnd(replica, leader));
       int holders = 1;
       for (int other : isr.view().state().replicas()) {
-        holders += usableEnd(other, leader) >= candidate ? 1 : 0;
+        if (usableEnd(other, leader) >= candidate) { holders++; }
       }
-      highest = holders >= enough() ? Math.max(highest, candidate) : highest;
+      if (holders >= enough()) { highest = Math.max(highest, candidate); }
     }
     return highest;
   }
 
-  /** The offset that all in-sync followers have reached; −1 without any. */
+  /** Returns the offset that all in-sync followers have reached, or −1 if there are none. */
   public long slowestEnd(LeaderCore leader) {
     long lowest = Long.MAX_VALUE;
     for (int member : isr.view().state().isr()) {
-      lowest = member == leader.self() ? lowest : Math.min(lowest, usableEnd(member, leader));
+      if (member != leader.self()) { lowest = Math.min(lowest, usableEnd(member, leader)); }
     }
     return lowest == Long.MAX_VALUE ? -1 : lowest;
   }
 
-  /** The end offset of a follower that is in the ISR or could join it; otherwise −1. */
+  /** Returns the end offset of a follower that is in the ISR or could join it; otherwise −1. */
   private long usableEnd(int replica, LeaderCore leader) {
     FollowerProgress progress = leader.followers().get(replica);
     return progress != null && isr.isEligible(replica, progress) ? progress.endOffset() : -1;
@@ -255,14 +261,14 @@ public final class SlowFollowerDetector {
     }
   }
 
-  /** How long a follower may hold up records. It grows with the time that the majority needs. */
+  /** Returns how long a follower may delay commits: the given multiple of the majority's usual latency, within the configured bounds. */
   private long limitNanos(int usualTimes) {
     long scaled = PauseAwareTimer.limit(usualTimes * usualNanos, lastNanos);
     return Math.max(minLimitNanos, Math.min(scaled, maxLimitNanos));
   }
 
   /**
-   * Compares a follower with the majority.
+   * Compares a follower's progress with the majority's, and updates whether it is late or on probation.
    *
    * @param holdsUp whether the high watermark waits for this follower now
    * @return whether the follower has become late, or has ceased to be late or on probation
@@ -307,7 +313,7 @@ public final class SlowFollowerDetector {
   
 
   /**
-   * The delay below which a write counts as quick. It is stricter on probation, so that a follower
+   * Returns the delay below which a write counts as quick. It is stricter on probation, so that a follower
    * near the limit does not keep leaving and rejoining the ISR.
    */
   private long quickNanos(boolean strict) {
@@ -316,6 +322,7 @@ public final class SlowFollowerDetector {
     return heldBackNanos + Math.min(PauseAwareTimer.limit(least, lastNanos), limit);
   }
 
+  /** Adds the time that the follower needed for this acknowledgement to its accumulated delay, or clears that delay if the follower was quick. */
   private void acknowledged(Follower follower, long endOffset, long now) {
     long waited = follower.owed == NOTHING ? 0 : follower.timer.waitedNanos(now);
     follower.hasBacklog = endOffset < follower.owed;
@@ -338,10 +345,11 @@ public final class SlowFollowerDetector {
     long left = heldBackNanos + limitNanos(SLOW_TIMES) - follower.delayNanos;
     // Unless the follower has a backlog, leave it time for one quick write, which would clear its
     // accumulated delays.
-    long chance = follower.hasBacklog ? ReplicaSettings.NANOS_PER_MS : quickNanos(true);
+    long chance = follower.hasBacklog ? MILLISECONDS.toNanos(1) : quickNanos(true);
     return Math.min(silence, Math.max(left, chance));
   }
 
+  /** Puts a follower on probation, for longer than last time if its previous probation ended recently. */
   private void beginProbation(Follower follower, long now) {
     if (!follower.onProbation) {
       boolean again =
@@ -380,7 +388,7 @@ public final class SlowFollowerDetector {
   }
 
   public long nextDeadline() {
-    long next = Long.MAX_VALUE;
+    long next = NEVER;
     for (Follower follower : followers.values()) {
       if (!follower.late && follower.owed != NOTHING) {
         next = Math.min(next, follower.timer.nextLook());

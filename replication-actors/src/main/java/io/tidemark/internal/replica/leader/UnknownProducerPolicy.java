@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
@@ -34,7 +36,7 @@ public final class UnknownProducerPolicy {
    * How long a rejection counts. A batch that is not retried by then is assumed to have been
    * abandoned or written by another leader.
    */
-  private static final long RETRY_NANOS = 10_000_000_000L;
+  private static final long RETRY_NANOS = SECONDS.toNanos(10);
 
   private record Rejection(int sequence, long at) {
     boolean isOld(long now) {
@@ -56,7 +58,7 @@ public final class UnknownProducerPolicy {
    *
    * @param log null until the log is recovered
    */
-  public void refused(ReplicaRequest<?> request, LogState log, long now) {
+  public void refused(ReplicaRequest<?> request, @Nullable LogState log, long now) {
     if (request instanceof ProduceRequest produce
         && log != null
         && !log.producers().earlier().equals(EarlierProducers.NONE)) {
@@ -80,6 +82,7 @@ public final class UnknownProducerPolicy {
     }
   }
 
+  /** Returns whether the batch may be appended. It returns false, and remembers the rejection, if the producer is unknown and an earlier batch of that producer seems to be missing. */
   boolean admits(RecordBatch batch, ProducerStates producers, long now) {
     if (!isFirst(batch, producers)) {
       return true;

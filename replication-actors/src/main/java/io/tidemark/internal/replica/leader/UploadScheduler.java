@@ -1,5 +1,9 @@
 package io.tidemark.internal.replica.leader;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.archive.ArchiveTask;
@@ -29,11 +33,10 @@ import java.util.List;
  * offset are uploaded. Appends and commits never wait for the store.
  */
 public final class UploadScheduler {
-  private static final long MS = ReplicaSettings.NANOS_PER_MS;
-  private static final long NEVER = Long.MAX_VALUE;
+  
 
   private static final long FIRST_BACKOFF_MS = 100;
-  private static final long MAX_BACKOFF_MS = 30_000;
+  private static final long MAX_BACKOFF_MS = SECONDS.toMillis(30);
 
   /**
    * The partition's objects are listed again after this many upload intervals, to notice deleted
@@ -51,10 +54,11 @@ public final class UploadScheduler {
   private final LeaderCore leader;
   private final LogWriter writer;
 
-  /** Null before the first listing. */
-  private ArchiveProgress progress;
+  /** What the store contains of this log; null before the first listing. */
+  private @Nullable ArchiveProgress progress;
 
-  private ArchiveTask running;
+  /** The upload or listing in progress; null if there is none. */
+  private @Nullable ArchiveTask running;
 
   /**
    * The records below this offset are uploaded as soon as the last stable offset reaches it. It
@@ -73,7 +77,7 @@ public final class UploadScheduler {
   private long retryAt;
   private final Backoff backoffMs;
   private boolean lastWasBase;
-  private String failure;
+  private @Nullable String failure;
 
   /**
    * The end of the last range of offsets that neither the disk nor the store has; 0 if there is
@@ -92,37 +96,37 @@ public final class UploadScheduler {
     leader.archived(0, 0);
   }
 
-  /** The offset up to which the store has all records from the local start offset onwards. */
+  /** Returns the offset up to which the store has all records from the local start offset onwards. */
   public long archivedOffset() {
     return Math.max(writer.log().localStartOffset(), progress == null ? 0 : progress.offset());
   }
 
-  /** The objects of the log; null before the first listing. */
-  CoveringObjects cover() {
+  /** Returns the objects that hold this log's uploaded records, or null before the first listing. */
+  @Nullable CoveringObjects cover() {
     return progress == null ? null : progress.cover();
   }
 
   /**
-   * Why the store lacks records; null if it works. A successful listing alone does not clear an
+   * Returns why the store lacks records, or null if it works. A successful listing alone does not clear an
    * upload failure, because a full store can still be listed.
    */
-  public String failure() {
-    return failure != null || !lacksTieredRecords()
-        ? failure
-        : "records below offset "
+  public @Nullable String failure() {
+    if (failure != null || !lacksTieredRecords()) { return failure; }
+return "records below offset "
             + lostBelow
             + " were only in the store, which lacks them. Set tidemark.backup.url as it was, or copy the objects there. To accept the loss, delete the records below that offset";
   }
 
+  /** Returns whether the log has records that are neither on the local disk nor in the store. */
   boolean lacksTieredRecords() {
     return writer.log().startOffset() < lostBelow;
   }
 
-  /** Returns whether a cleaning pass would make the upload of a base begin again. */
+  /** Returns whether the upload of a base is under way, which a compaction pass would force to begin again. */
   public boolean isUploadingBase() {
-    return failure == null
-        && (running instanceof ArchiveTask.Upload upload && upload.base() != null
-            || progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.log()));
+    if (failure != null) { return false; }
+if (running instanceof ArchiveTask.Upload upload && upload.base() != null) { return true; }
+return progress != null && !progress.baseParts().isEmpty() && baseIsDue(writer.log(), progress);
   }
 
   /** Uploads the records below this offset as soon as their transactions have ended. */
@@ -154,14 +158,11 @@ public final class UploadScheduler {
       due = Math.max(due, wanted);
     }
     if (uploadAt == NEVER && Math.max(due, archivedOffset()) < stable) {
-      uploadAt = step.now() + intervalMs(topic) * MS;
+      uploadAt = step.now() + MILLISECONDS.toNanos(intervalMs(topic));
     }
     if (running == null && step.now() >= retryAt) {
       retryAt = 0;
-      running =
-          progress == null || step.now() >= listAt
-              ? new ArchiveTask.Listing(log, progress)
-              : nextUpload(log, stable);
+      if (progress == null || step.now() >= listAt) { running = new ArchiveTask.Listing(log, progress); } else { running = nextUpload(log, progress, stable); }
       if (running != null) {
         step.add(new ReplicaEffect.UseArchive(running));
       } else {
@@ -171,11 +172,11 @@ public final class UploadScheduler {
   }
 
   /**
-   * The upload interval. It is shortened for a topic with a small maximum compaction lag, because
+   * Returns the upload interval. It is shortened for a topic with a small maximum compaction lag, because
    * compaction waits for uploads.
    */
   private long intervalMs(ReplicaTopicConfig topic) {
-    long lagMs = topic.compaction() == null ? NEVER : topic.compaction().maxLagMs();
+    long lagMs = topic.compaction() == null ? Long.MAX_VALUE : topic.compaction().maxLagMs();
     return Math.min(settings.uploadIntervalMs(), Math.max(FIRST_BACKOFF_MS, lagMs / 8));
   }
 
@@ -183,23 +184,24 @@ public final class UploadScheduler {
    * Returns the next upload, or null if none is due. New records alternate with the parts of a
    * base, so that neither starves the other.
    */
-  private ArchiveTask nextUpload(LogState log, long stable) {
+  private @Nullable ArchiveTask nextUpload(LogState log, ArchiveProgress uploaded, long stable) {
     long from = archivedOffset();
     boolean records =
         from < stable
             && !lacksBase(log)
             && (from < due || log.bytes() - uploadedBytes >= settings.objectBytes());
     lastWasBase =
-        !(records && lastWasBase) && baseIsDue(log) && log.cleaning().highWatermark() <= stable;
+        !(records && lastWasBase) && baseIsDue(log, uploaded) && log.cleaning().highWatermark() <= stable;
     if (lastWasBase) {
       ObjectName.Base base = baseOf(log);
-      return new ArchiveTask.Upload(log, progress, base.end(), base, settings.objectBytes());
+      return new ArchiveTask.Upload(log, uploaded, base.end(), base, settings.objectBytes());
     }
     return records
-        ? new ArchiveTask.Upload(log, progress, stable, null, settings.objectBytes())
+        ? new ArchiveTask.Upload(log, uploaded, stable, null, settings.objectBytes())
         : null;
   }
 
+  /** Returns the identity of the base that this leader would upload for the log's current compacted part. */
   private ObjectName.Base baseOf(LogState log) {
     return new ObjectName.Base(
         log.cleaning().highWatermark(), leader.epoch(), log.cleaning().history().sweptAt());
@@ -217,16 +219,16 @@ public final class UploadScheduler {
    * Returns whether a new base should be uploaded. Values that compaction has erased leave the
    * store only after a newer base, so a rewritten log gets a base within the base interval.
    */
-  private boolean baseIsDue(LogState log) {
+  private boolean baseIsDue(LogState log, ArchiveProgress uploaded) {
     long end = log.cleaning().highWatermark();
-    if (end <= Math.max(log.startOffset(), progress.cover().start()) || log.hasRemotePart()) {
+    if (end <= Math.max(log.startOffset(), uploaded.cover().start()) || log.hasRemotePart()) {
       return false;
     }
-    ObjectName.Base known = progress.cover().base();
-    long worthBytes = BYTES_PER_BASE_BYTE * Math.max(log.liveBytes(), settings.objectBytes());
-    return lacksBase(log)
-        || (known == null || wasRewrittenAfter(known, baseOf(log)))
-            && (progress.bytesAfterBase() >= worthBytes || msUntilBase() <= 0);
+    if (lacksBase(log)) { return true; }
+ObjectName.Base known = uploaded.cover().base();
+boolean isOutdated = known == null || wasRewrittenAfter(known, baseOf(log), uploaded.wallClockMs());
+long worthBytes = BYTES_PER_BASE_BYTE * Math.max(log.liveBytes(), settings.objectBytes());
+return isOutdated && (uploaded.bytesAfterBase() >= worthBytes || msUntilBase(uploaded) <= 0);
   }
 
   /**
@@ -235,24 +237,23 @@ public final class UploadScheduler {
    * erased more. If the two compaction times cannot be compared, because this log is a copy or the
    * other leader's clock was ahead, the log counts as rewritten.
    */
-  private boolean wasRewrittenAfter(ObjectName.Base known, ObjectName.Base own) {
+  private static boolean wasRewrittenAfter(ObjectName.Base known, ObjectName.Base own, long wallClockMs) {
     return ObjectName.Base.ORDER.compare(known, own) < 0
         && (known.end() < own.end()
             || known.pass() < own.pass()
             || own.pass() == 0
-            || known.pass() > progress.wallClockMs());
+            || known.pass() > wallClockMs);
   }
 
   /**
-   * The time left in the base interval, as of the last upload or listing. An object stamped by a
+   * Returns the time left in the base interval, as of the last upload or listing. An object stamped by a
    * clock that was far ahead does not postpone the base.
    */
-  private long msUntilBase() {
-    List<ObjectName> objects = progress.cover().objects();
-    return objects.isEmpty()
-        ? NEVER
-        : settings.baseIntervalMs()
-            - Math.abs(progress.wallClockMs() - objects.get(0).uploadedAt());
+  private long msUntilBase(ArchiveProgress uploaded) {
+List<ObjectName> objects = uploaded.cover().objects();
+if (objects.isEmpty()) { return NEVER; }
+long ageMs = Math.abs(uploaded.wallClockMs() - objects.get(0).uploadedAt());
+return settings.baseIntervalMs() - ageMs;
   }
 
   /**
@@ -261,6 +262,7 @@ public final class UploadScheduler {
    */
   public boolean ended(ReplicaInput.ArchiveUsed result, ReplicaStep step) {
     if (result.task() != running) {
+// The task was started in an earlier leader epoch.
       return false;
     }
     running = null;
@@ -268,7 +270,8 @@ public final class UploadScheduler {
       failed("%.500s".formatted(result.failure()), step);
       return false;
     }
-    if (result.task() instanceof ArchiveTask.Upload upload) {
+    if (result.progress() == null) { throw new IllegalArgumentException("a task has ended with neither a result nor a failure"); }
+if (result.task() instanceof ArchiveTask.Upload upload) {
       failure = null;
 
       if (upload.base() == null) {
@@ -278,32 +281,32 @@ public final class UploadScheduler {
                 : uploadedBytes + settings.objectBytes();
       }
     } else {
-      listAt = step.now() + INTERVALS_PER_LISTING * settings.uploadIntervalMs() * MS;
+      listAt = step.now() + MILLISECONDS.toNanos(INTERVALS_PER_LISTING * settings.uploadIntervalMs());
     }
     progress = result.progress();
     lostBelow = progress.cover().lastGapEnd(result.task().log().localStartOffset());
     if (lacksTieredRecords()) {
-      listAt = Math.min(listAt, step.now() + MAX_BACKOFF_MS * MS);
+      listAt = Math.min(listAt, step.now() + MILLISECONDS.toNanos(MAX_BACKOFF_MS));
     }
-    if (0 < msUntilBase() && msUntilBase() < NEVER) {
+    long untilBaseMs = msUntilBase(progress);
+if (0 < untilBaseMs && untilBaseMs < NEVER) {
       // Schedule a listing for when the base is due. An idle leader would not notice otherwise,
       // because it learns the wall-clock time only from the results of store operations.
-      listAt = Math.min(listAt, step.now() + msUntilBase() * MS);
+      listAt = Math.min(listAt, step.now() + MILLISECONDS.toNanos(untilBaseMs));
     }
     leader.archived(progress.offset(), progress.stableOffset(writer.log()));
     return true;
   }
 
+  /** Schedules a retry after a failed upload or listing, and warns about the first failure of a series. */
   private void failed(String reason, ReplicaStep step) {
     if (failure == null) {
       step.add(
-          new ReplicaEffect.Report(
-              true,
-              "cannot upload records; they stay on the disk until a retry succeeds: " + reason));
+          ReplicaEffect.Report.warning("cannot upload records; they stay on the disk until a retry succeeds: " + reason));
       backoffMs.reset();
     }
     failure = reason;
-    retryAt = step.now() + backoffMs.next() * MS;
+    retryAt = step.now() + MILLISECONDS.toNanos(backoffMs.next());
     // The upload may have succeeded despite the error, so list the store before retrying.
     listAt = 0;
   }

@@ -1,5 +1,5 @@
 /**
- * The duties of a partition's leader, which {@code PartitionLeaderCore} combines. None of these
+ * The duties of a partition's leader, which {@code PartitionLeaderRole} combines. None of these
  * classes performs I/O.
  *
  * <p>Start with {@code PendingProduces}, which appends and acknowledges writes, and {@code

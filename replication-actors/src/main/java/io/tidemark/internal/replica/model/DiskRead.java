@@ -36,6 +36,7 @@ public record DiskRead(List<Object> key, long limit, int maxWaitMs) {
     return new DiskRead(keyOf(read.log(), read.walk()), read.walk().offset() + 1, read.maxWaitMs());
   }
 
+  /** Builds a key from the read's parameters. The key changes whenever the log is compacted or truncated. */
   private static List<Object> keyOf(LogState log, Object what) {
     return List.of(log.cleaning().pass(), log.layout().truncations(), what);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica.model;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -40,7 +42,7 @@ public final class DiskReadQueue<R> {
       this.first = first;
     }
 
-    /** The request whose read is to be carried out. */
+    /** Returns the request that created this job. Its read is carried out for all the job's requests. */
     public R first() {
       return first;
     }
@@ -50,7 +52,7 @@ public final class DiskReadQueue<R> {
    * Whether a request was accepted, and the read that the caller must start now, or null if there
    * is none.
    */
-  public record Admission<R>(boolean accepted, Job<R> started) {}
+  public record Admission<R>(boolean accepted, @Nullable Job<R> started) {}
 
   /**
    * What to do after a read has ended.
@@ -59,7 +61,7 @@ public final class DiskReadQueue<R> {
    * @param dropped the requests that have waited too long, and get an error
    * @param started the read to carry out next; null if none is queued
    */
-  public record Completion<R>(List<R> served, List<R> dropped, Job<R> started) {}
+  public record Completion<R>(List<R> served, List<R> dropped, @Nullable Job<R> started) {}
 
   private final int maxRunning;
   private final Map<Object, List<Job<R>>> jobs = new HashMap<>();
@@ -72,7 +74,7 @@ public final class DiskReadQueue<R> {
   }
 
   /**
-   * If the result has a started job, the caller must carry it out and then call {@link #finish}.
+   * Adds a request, which joins an identical read if there is one, and is rejected if too many requests are waiting. If the result has a started job, the caller must carry it out and then call {@link #finish}.
    */
   public Admission<R> add(DiskRead read, R request, long now) {
     List<Job<R>> similar = jobs.getOrDefault(read.key(), List.of());
@@ -86,7 +88,7 @@ public final class DiskReadQueue<R> {
     }
     requests++;
     job.requests.add(request);
-    job.wantedUntil = Math.max(job.wantedUntil, now + read.maxWaitMs() * 1_000_000L);
+    job.wantedUntil = Math.max(job.wantedUntil, now + MILLISECONDS.toNanos(read.maxWaitMs()));
     if (known == null) {
       jobs.computeIfAbsent(read.key(), key -> new ArrayList<>(1)).add(job);
       if (++jobCount <= maxRunning) {
@@ -97,6 +99,7 @@ public final class DiskReadQueue<R> {
     return new Admission<>(true, null);
   }
 
+  /** Completes a running read, and selects the next queued read for which somebody still waits. */
   public Completion<R> finish(Job<R> job, long now) {
     List<R> dropped = new ArrayList<>();
     while (!queued.isEmpty() && queued.peek().wantedUntil < now) {
@@ -105,10 +108,11 @@ public final class DiskReadQueue<R> {
     return new Completion<>(remove(job), dropped, queued.poll());
   }
 
+  /** Forgets a read, and returns the requests that were waiting for it. */
   private List<R> remove(Job<R> job) {
     jobs.computeIfPresent(
         job.read.key(),
-        (key, similar) -> similar.remove(job) && similar.isEmpty() ? null : similar);
+        (key, similar) -> { similar.remove(job); return similar.isEmpty() ? null : similar; });
     jobCount--;
     requests -= job.requests.size();
     return job.requests;

@@ -29,7 +29,7 @@ public record PartitionView(
     peers = Map.copyOf(peers);
   }
 
-  /** For a cluster that was never restored. */
+  /** Creates a view for a cluster that was never restored. */
   public PartitionView(
       PartitionId partition,
       PartitionState state,
@@ -41,6 +41,8 @@ public record PartitionView(
   }
 
   /**
+   * The status of another broker that has a replica of the partition.
+   *
    * @param brokerEpoch the number that identifies that broker's current registration
    * @param eligible whether it can be in the ISR: its broker is neither fenced nor shutting down,
    *     and its replica is online
@@ -53,7 +55,7 @@ public record PartitionView(
     return new PartitionView(partition, newer, brokerEpoch, rack, topic, peers, restore);
   }
 
-  /** The topic's minimum ISR size, capped at the replication factor so that it can be reached. */
+  /** Returns the topic's minimum ISR size, capped at the replication factor so that it can be reached. */
   public int effectiveMinInsync() {
     return Math.min(topic.minInsyncReplicas(), state.replicationFactor());
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveTask;
@@ -40,7 +41,7 @@ public sealed interface ReplicaInput {
   /**
    * A request from any sender.
    *
-   * @param token returned with the answer
+   * @param token identifies the request in the effect that responds to it
    * @param internal whether it comes from a coordinator on this broker, which may write to internal
    *     topics
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
@@ -48,24 +49,42 @@ public sealed interface ReplicaInput {
   record Asked(long token, ReplicaRequest<?> request, boolean internal, long wallClockMs)
       implements ReplicaInput {}
 
-  /** Number of bytes of records that were sent to a throttled follower. */
-  record RecordsSent(int bytes) implements ReplicaInput {}
+  /** The response to a request that this replica has sent, such as a fetch. */
+record Answered(long requestId, ReplicaResponse response) implements ReplicaInput {}
+
+/**
+ * The controller's response to a proposed ISR.
+ *
+ * @param state the partition's new state; null on an error
+ */
+record IsrAnswered(long requestId, ErrorCode error, @Nullable PartitionState state) implements ReplicaInput {
+public static IsrAnswered of(long requestId, ControllerResponse response) {
+var state = response instanceof ControllerResponse.PartitionAltered it ? it.state() : null;
+return new IsrAnswered(requestId, response.error(), state); } }
+
+/** The time of {@code ReplicaCore.nextDeadline} has come. */
+record TimePassed() implements ReplicaInput {}
+
+/** Records of this size were sent to a throttled follower. */
+record RecordsSent(int bytes) implements ReplicaInput {}
+
+/** An input for background work on the log: retention, compaction, tiered storage and backups. */
+sealed interface Maintenance extends ReplicaInput {}
 
   /**
    * Time to check for records that can be deleted.
    *
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    */
-  record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements ReplicaInput {}
+  record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements Maintenance {}
 
   /**
-   * The result of {@code ReplicaEffect.UseArchive}.
+   * The result of {@code ReplicaEffect.RunArchiveTask}.
    *
    * @param progress null if the task failed
    * @param failure why it failed; otherwise null
    */
-  record ArchiveUsed(ArchiveTask task, ArchiveProgress progress, String failure)
-      implements ReplicaInput {}
+  record ArchiveUsed(ArchiveTask task, @Nullable ArchiveProgress progress, @Nullable String failure) implements Maintenance {}
 
   /**
    * The result of {@code ReplicaEffect.ReadTrailer}.
@@ -73,24 +92,23 @@ public sealed interface ReplicaInput {
    * @param event null if the read failed
    * @param failure why it failed; otherwise null
    */
-  record TrailerRead(long requestId, LogEvent.RemotePartInstalled event, String failure)
-      implements ReplicaInput {}
+  record TrailerRead(long requestId, LogEvent.@Nullable RemotePartInstalled event, @Nullable String failure) implements Maintenance {}
 
   /**
-   * The answer to {@code ReplicaEffect.CheckCompaction}.
+   * Time to check whether compaction is due, as requested by {@code ReplicaEffect.CheckCompaction}.
    *
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    * @param salt secret and random, for the hashes of keys
    */
-  record CheckCompaction(long wallClockMs, Disk disk, UUID salt) implements ReplicaInput {}
+  record CheckCompaction(long wallClockMs, Disk disk, UUID salt) implements Maintenance {}
 
   /**
    * The space on the replica's disk.
    *
    * @param freeBytes without the reserve for snapshots and deletions
-   * @param refusal why the node rejects records; null while it takes them
+   * @param refusal why the node rejects records; null while it accepts them
    */
-  record Disk(long freeBytes, String refusal) {
+  record Disk(long freeBytes, @Nullable String refusal) {
     public static final Disk EMPTY = new Disk(Long.MAX_VALUE, null);
 
     public boolean nearlyFull() {
@@ -99,12 +117,12 @@ public sealed interface ReplicaInput {
   }
 
   /**
-   * The result of {@code ReplicaEffect.Clean}.
+   * The result of {@code ReplicaEffect.RunCompactionStep}.
    *
    * @param progress null if the step failed
    * @param failure why it failed; otherwise null
    */
-  record Cleaned(CleanerProgress progress, String failure, Disk disk) implements ReplicaInput {}
+  record Cleaned(@Nullable CleanerProgress progress, @Nullable String failure, Disk disk) implements Maintenance {}
 
   /**
    * Keeps compaction below this offset, because a reader on this node still needs the later
@@ -114,7 +132,7 @@ public sealed interface ReplicaInput {
    * @param noLagBytes the total size so far of the records that replace older records without
    *     waiting for the minimum compaction lag
    */
-  record LimitCompaction(long offset, long noLagBytes) implements ReplicaInput {}
+  record LimitCompaction(long offset, long noLagBytes) implements Maintenance {}
 
   /**
    * The result of {@code ReplicaEffect.ReadBackup}.
@@ -123,10 +141,9 @@ public sealed interface ReplicaInput {
    * @param failure null unless it has failed
    * @param lost whether it has failed for good, until somebody repairs the store or a setting
    */
-  record BackupRead(long requestId, LogEvent event, String failure, boolean lost)
-      implements ReplicaInput {
+  record BackupRead(long requestId, @Nullable LogEvent event, @Nullable String failure, boolean lost) implements Maintenance {
 
-    /** Carries out the read. Blocks. */
+    /** Reads the log's next event from the backup, and returns the event or the failure. This blocks on the object store. */
     public static BackupRead of(ReplicaEffect.ReadBackup read, BackupLogReader source) {
       try {
         return new BackupRead(read.requestId(), source.next(read.log()), null, false);
@@ -138,22 +155,5 @@ public sealed interface ReplicaInput {
     }
   }
 
-  /** An answer with the ID of its request. */
-  record Answered(long requestId, ReplicaResponse response) implements ReplicaInput {}
-
-  /**
-   * The controller's answer to a proposed ISR.
-   *
-   * @param state the partition's new state; null on an error
-   */
-  record IsrAnswered(long requestId, ErrorCode error, PartitionState state)
-      implements ReplicaInput {
-    public static IsrAnswered of(long requestId, ControllerResponse response) {
-      var state = response instanceof ControllerResponse.PartitionAltered it ? it.state() : null;
-      return new IsrAnswered(requestId, response.error(), state);
-    }
-  }
-
-  /** The time of {@code ReplicaCore.nextDeadline} has come. */
-  record TimePassed() implements ReplicaInput {}
+  
 }

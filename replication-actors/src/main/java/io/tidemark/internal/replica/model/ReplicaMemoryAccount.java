@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.model;
 
+import static java.util.concurrent.TimeUnit.HOURS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -17,20 +20,21 @@ public final class ReplicaMemoryAccount {
   private static final int PRODUCER_BYTES = 360;
 
   private static final int MARKER_BYTES = 160;
-  private static final long HOUR_NANOS = 3_600_000_000_000L;
+  private static final long HOUR_NANOS = HOURS.toNanos(1);
 
   /** A partition accepts this many producers even when the memory budget is used up. */
   private static final int FEW_PRODUCERS = 20;
 
   private final MemoryAccount producers;
   private final MemoryAccount writes;
-  private long agesAt = Long.MAX_VALUE;
+  private long agesAt = NEVER;
 
   public ReplicaMemoryAccount(MemoryBudget budget, String topic) {
     this.producers = budget.open(MemoryCategory.PRODUCERS, topic);
     this.writes = budget.open(MemoryCategory.WRITES, topic);
   }
 
+  /** Updates the memory that is charged for producer state, and schedules the expiry of idle producers if there are more than a few. */
   public void count(ProducerStates states, long now) {
     long bytes =
         (long) PRODUCER_BYTES * states.asMap().size()
@@ -38,26 +42,29 @@ public final class ReplicaMemoryAccount {
     producers.set(bytes);
     agesAt =
         bytes < FEW_PRODUCERS * PRODUCER_BYTES
-            ? Long.MAX_VALUE
+            ? NEVER
             : Math.min(agesAt, now + HOUR_NANOS);
   }
 
   /**
-   * When the producer state must next be aged with {@link #age}, so that idle producers can expire.
+   * Returns when the producer state must next be aged with {@link #age}, so that idle producers can expire.
    */
   public long agesAt() {
     return agesAt;
   }
 
+  /** Returns the hourly log event that ages the producer state, so that idle producers can expire when memory is scarce, and schedules the next one. */
   public LogEvent age(long highWatermark, long now) {
     agesAt = now + HOUR_NANOS;
     return new LogEvent.ProducersAged(highWatermark, producers.isScarce());
   }
 
+  /** Sets the memory that is charged for batches that wait for the disk. */
   public void countUnwritten(long bytes) {
     writes.set(bytes);
   }
 
+  /** Returns whether the batches that wait for the disk are within their share of the memory budget. */
   public boolean takesWrites() {
     return !writes.isAboveShare();
   }
@@ -66,7 +73,7 @@ public final class ReplicaMemoryAccount {
    * Returns why a new producer's batch is rejected for lack of memory, or null. Evicting another
    * producer instead could let that producer's retries be appended twice.
    */
-  public String refusalOf(RecordBatch batch, ProducerStates states) {
+  public @Nullable String refusalOf(RecordBatch batch, ProducerStates states) {
     int known = states.asMap().size();
     boolean grows =
         known >= FEW_PRODUCERS

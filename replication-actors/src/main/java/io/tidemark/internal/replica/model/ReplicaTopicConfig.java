@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.metadata.TieredStorageConfig;
 import io.tidemark.internal.metadata.TimestampRules;
@@ -25,11 +26,11 @@ public record ReplicaTopicConfig(
     long retentionMs,
     TimestampRules timestamps,
     boolean internal,
-    CompactionSettings compaction,
-    TieredStorageConfig tiering) {
+    @Nullable CompactionSettings compaction,
+    @Nullable TieredStorageConfig tiering) {
   public static final long UNLIMITED = -1;
 
-  /** For a topic that keeps the producers' timestamps and is neither compacted nor tiered. */
+  /** Creates the settings of a topic that keeps the producers' timestamps and is neither compacted nor tiered. */
   public ReplicaTopicConfig(
       int minInsyncReplicas,
       int maxBatchBytes,
@@ -48,11 +49,12 @@ public record ReplicaTopicConfig(
         null);
   }
 
+  /** Returns whether old records leave the local disk, because of a size limit, an age limit or tiered storage. */
   public boolean hasRetention() {
     return retentionBytes != UNLIMITED || retentionMs != UNLIMITED || tiering != null;
   }
 
-  /** Rules without retention limits. */
+  /** Creates the settings of a topic without retention limits. */
   public static ReplicaTopicConfig keepingAll(int minInsyncReplicas, int maxBatchBytes) {
     return new ReplicaTopicConfig(
         minInsyncReplicas, maxBatchBytes, UNLIMITED, UNLIMITED, UNLIMITED, false);

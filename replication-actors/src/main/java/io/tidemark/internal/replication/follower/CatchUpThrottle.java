@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 
@@ -24,7 +25,7 @@ final class CatchUpThrottle {
   private boolean hasCaughtUp;
 
   /** The queue in which the replica waits or has a turn; null for none. */
-  private CatchUpScheduler turns;
+  private @Nullable CatchUpScheduler turns;
 
   CatchUpThrottle(ReplicationThrottle throttle) {
     this.throttle = throttle;
@@ -51,6 +52,7 @@ final class CatchUpThrottle {
     return Math.min(opensAt, now + CatchUpScheduler.LEASE_NANOS / 2);
   }
 
+  /** Requests a turn, and returns {@code now} if the replica has one, or otherwise the time at which to poll again. */
   private long turnAt(long missing, long now) {
     if (turns == null) {
       turns = missing <= NEAR_RECORDS ? throttle.nearTurns() : throttle.turns();
@@ -63,6 +65,7 @@ final class CatchUpThrottle {
     return !knowsLeader;
   }
 
+  /** Charges a successful fetch to the node's rate limit. From then on, the leader's offsets are known. */
   void received(long bytes, long now) {
     knowsLeader = true;
     throttle.fromLeaders().take(bytes, now);

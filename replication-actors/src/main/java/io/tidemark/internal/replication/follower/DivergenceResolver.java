@@ -18,13 +18,25 @@ import java.util.List;
  * and the new leader writes other records at those offsets. Usually the follower truncates its log
  * where the last common leader epoch ends (KIP-101). If the logs have nothing in common, it
  * restarts with an empty log at the leader's log start offset. This class reports the decision to
- * operators, and returns it as an event for the event-sourced log, which the caller persists.
+ * operators, and returns it as a {@link Resolution}, which the caller carries out.
  *
  * <p>Invariant: a partition's follower truncates records below its own high watermark only after an
  * unclean election. If the leader lacks such records for any other reason, the follower keeps its
  * log and stops fetching.
  */
 final class DivergenceResolver {
+/** What the follower must do about a log that does not match its leader's. */
+sealed interface Resolution {
+/** The follower writes this event, which truncates or empties its log, and then fetches again. */
+record Discard(LogEvent truncation) implements Resolution {}
+
+/** The follower keeps its log and stops fetching, because it may have the last copy of committed records. */
+record LeaderLacksCommittedRecords() implements Resolution {}
+
+/** The leader's offsets give no reason to change the log, so the follower retries its fetch. */
+record FetchAgain() implements Resolution {}
+}
+
   private final FollowerIdentity who;
   private final LogWriter writer;
   private final FollowerHighWatermark highWatermark;
@@ -43,11 +55,12 @@ final class DivergenceResolver {
     this.highWatermark = highWatermark;
   }
 
+  /** Forbids truncating committed records of this leader epoch or a later one. */
   void keepCommittedSince(int lastUncleanEpoch) {
     uncleanEpoch = lastUncleanEpoch;
   }
 
-  /** Returns whether a truncation was refused, because the leader lacks committed records. */
+  /** Returns whether a truncation was rejected, because the leader lacks committed records. */
   boolean isAheadOfLeader() {
     return aheadOfLeader;
   }
@@ -57,9 +70,8 @@ final class DivergenceResolver {
    *
    * @param epoch the highest epoch that both logs may have in common
    * @param endOffset the end of that epoch in the leader's log
-   * @return the event to write; null if the follower {@linkplain #isAheadOfLeader must stop}
    */
-  LogEvent diverged(int epoch, long endOffset, long leaderStart, ReplicaStep step) {
+Resolution diverged(int epoch, long endOffset, long leaderStart, ReplicaStep step) {
     LogState log = writer.log();
     boolean endsBefore = endOffset < log.startOffset();
     if (endsBefore || (endOffset <= leaderStart && log.startOffset() < leaderStart)) {
@@ -73,10 +85,8 @@ final class DivergenceResolver {
   /**
    * Compares the log with the leader's offsets, after the fetch offset was out of range.
    *
-   * @return the event to write; null if the follower {@linkplain #isAheadOfLeader must stop}, or if
-   *     the offsets give no reason to change the log
    */
-  LogEvent outOfRange(OffsetsForLeaderEpochResponse leader, ReplicaStep step) {
+Resolution outOfRange(OffsetsForLeaderEpochResponse leader, ReplicaStep step) {
     LogState log = writer.log();
     long leaderStart = leader.logStartOffset();
     if (leader.logEndOffset() < log.startOffset()
@@ -95,15 +105,15 @@ final class DivergenceResolver {
       // The leader never had this log's last epoch, so it has none of that epoch's records.
       List<LeaderEpochs.Entry> epochs = log.epochs().entries();
       long end = Math.max(log.startOffset(), epochs.get(epochs.size() - 1).startOffset());
-      return truncateTo(end, leaderStart, step);
-    }
-    return null;
+      return truncateTo(end, leaderStart, step); }
+return new Resolution.FetchAgain();
   }
 
-  private LogEvent truncateTo(long end, long leaderStart, ReplicaStep step) {
+  /** Decides to discard the records from this offset on, unless committed records must be kept. */
+  private Resolution truncateTo(long end, long leaderStart, ReplicaStep step) {
     highWatermark.forgetLeader();
     if (refusesToLose(end, step)) {
-      return null;
+      return new Resolution.LeaderLacksCommittedRecords();
     }
     LogState log = writer.log();
     reportTruncation(log, end, step);
@@ -111,27 +121,26 @@ final class DivergenceResolver {
       // An unclean election has removed committed transaction markers, or records in the object
       // store. The follower copies the whole log again, to learn which transactions are open.
       highWatermark.setLeader(leaderStart);
-      return new LogRestarted(leaderStart);
+      return new Resolution.Discard(new LogRestarted(leaderStart));
     }
-    return new LogTruncated(end);
+    return new Resolution.Discard(new LogTruncated(end));
   }
 
-  private LogEvent restartAt(long offset, ReplicaStep step) {
+  /** Decides to continue with an empty log at this offset, unless committed records must be kept. */
+  private Resolution restartAt(long offset, ReplicaStep step) {
     if (refusesToLose(offset, step)) {
-      return null;
+      return new Resolution.LeaderLacksCommittedRecords();
     }
     highWatermark.setLeader(offset);
     LogState log = writer.log();
     step.add(
-        new Report(
-            true,
-            "restarting the log at offset %s to follow broker %s, which has none of the records in this log [%s, %s)"
+        Report.warning("restarting the log at offset %s to follow broker %s, which has none of the records in this log [%s, %s)"
                 .formatted(offset, who.leader(), log.startOffset(), log.endOffset())));
-    return new LogRestarted(offset);
+    return new Resolution.Discard(new LogRestarted(offset));
   }
 
   /**
-   * Returns whether discarding the records from this offset must be refused, and warns if so. Only
+   * Returns whether discarding the records from this offset is forbidden, and warns if so. Only
    * an unclean election may lose committed records. Without one, the leader may run on an old copy
    * of its directory, and this log may hold the last copy of those records.
    */
@@ -144,27 +153,18 @@ final class DivergenceResolver {
       String message =
           "broker %s leads epoch %s, but lacks the committed records from offset %s to %s; its disk may have lost writes, or be an old copy. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/how-to/troubleshooting.md";
       step.add(
-          new Report(
-              true,
-              message.formatted(who.leader(), who.leaderEpoch(), from, highWatermark.local())));
+          Report.warning(message.formatted(who.leader(), who.leaderEpoch(), from, highWatermark.local())));
     }
     return aheadOfLeader;
   }
 
+  /** Logs the truncation, as a warning if it loses committed records. */
   private void reportTruncation(LogState log, long end, ReplicaStep step) {
     if (end == log.endOffset()) {
       return;
     }
     long lost = Math.max(0, highWatermark.local() - end);
-    step.add(
-        new Report(
-            lost > 0,
-            "truncating the log from offset %s to %s to follow broker %s in epoch %s%s"
-                .formatted(
-                    log.endOffset(),
-                    end,
-                    who.leader(),
-                    who.leaderEpoch(),
-                    lost > 0 ? ": " + lost + " records below the high watermark are lost" : "")));
+    String message = "truncating the log from offset %s to %s to follow broker %s in epoch %s".formatted(log.endOffset(), end, who.leader(), who.leaderEpoch());
+if (lost > 0) { step.add(Report.warning(message + ": " + lost + " records below the high watermark are lost")); } else { step.add(Report.info(message)); }
   }
 }

@@ -1,6 +1,9 @@
 package io.tidemark.internal.replication.follower;
 
-import static io.tidemark.internal.retry.RetryState.NEVER;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
@@ -51,7 +54,7 @@ final class FetchScheduler {
     FENCED
   }
 
-  private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+  private static final long LONGEST_PAUSE_NANOS = SECONDS.toNanos(1);
 
   private final FollowerIdentity who;
   private final ReplicaSettings settings;
@@ -65,18 +68,19 @@ final class FetchScheduler {
   /** Whether the last fetch has told the leader that consumers are waiting here. */
   private boolean hasReportedConsumers;
 
+  /** How long the leader may hold the next fetch. It grows while the partition is idle. */
   private int waitMs;
   private boolean takesPushes;
   private boolean leaderForgotProducers;
 
-  /** Null while this replica is in sync, because it is not throttled then. */
-  private CatchUpThrottle catchUp;
+  /** The throttle for catching up; null while this replica is in sync, because it is not throttled then. */
+  private @Nullable CatchUpThrottle catchUp;
 
   /**
    * Spaces out the node's retries. Null in the controller quorum, whose fetches serve as heartbeats
    * and are therefore neither delayed nor parked.
    */
-  private FetchRetryPacer retries;
+  private @Nullable FetchRetryPacer retries;
 
   /** Whether the next deadline triggers a retry that must first reserve a time with the pacer. */
   private boolean retriesNext;
@@ -84,13 +88,14 @@ final class FetchScheduler {
   /** Whether the next fetch is waiting for the rate limit or for permission to catch up. */
   private boolean throttled;
 
+  /** When the current series of failures began; {@link Long#MAX_VALUE} after a success. */
   private long failingSince = Long.MAX_VALUE;
 
   /** Whether the outstanding request is for the records after the append in flight. */
   private boolean fetchingAhead;
 
-  /** Null before the first fetch. */
-  private FetchRequest lastFetch;
+  /** The fetch that was sent last; null before the first fetch. */
+  private @Nullable FetchRequest lastFetch;
 
   FetchScheduler(
       FollowerIdentity who,
@@ -111,19 +116,22 @@ final class FetchScheduler {
     return phase;
   }
 
-  FetchRequest lastFetch() {
+  /** Returns the fetch that was sent last. Call this only while awaiting or handling a fetch response. */
+FetchRequest lastFetch() { if (lastFetch == null) { throw new IllegalStateException("no fetch has been sent yet"); }
     return lastFetch;
   }
 
-  /** The records that the leader has sent as additional responses to these fetches. */
+  /** Returns the buffer for records that the leader has sent as additional responses to these fetches. */
   PushedRecordBuffer pushed() {
     return pushed;
   }
 
+  /** Returns whether this is the ID of the outstanding request. */
   boolean awaits(long answeredId) {
     return request.awaits(answeredId);
   }
 
+  /** Sets whether this follower accepts records that the leader sends without waiting for a fetch. */
   void setTakesPushes(boolean takes) {
     takesPushes = takes;
   }
@@ -141,25 +149,28 @@ final class FetchScheduler {
     }
   }
 
+  /** Starts throttling fetches when this replica leaves the ISR, and stops when it rejoins. */
   void setInSync(boolean inSync, ReplicationThrottle throttle, long now) {
     retries = throttle.retries();
     if (!inSync && catchUp == null) {
       catchUp = new CatchUpThrottle(throttle);
       // Repeat a parked fetch at once, because the leader adds a follower back to the ISR only if
       // it has fetched recently.
-      request.retryAt(isParked() ? Math.min(request.dueAt(), now) : request.dueAt());
+      if (isParked()) { request.retryAt(Math.min(request.dueAt(), now)); }
     } else if (inSync && catchUp != null) {
       releaseTurn();
       catchUp = null;
-      request.retryAt(phase == Phase.BACKING_OFF ? now : request.dueAt());
+      if (phase == Phase.BACKING_OFF) { request.retryAt(now); }
     }
   }
 
+  /** Sends the first fetch. */
   void start(ReplicaStep step) {
     consumersWaitUntil = step.now();
     fetch(step);
   }
 
+  /** Starts a new fetch from the log end offset, which supersedes any outstanding request. */
   void fetch(ReplicaStep step) {
     request.end(NEVER);
     attemptFetch(step);
@@ -174,7 +185,7 @@ final class FetchScheduler {
    * @param awaitsUpload whether the follower needs to hear of an upload, and so must not park
    */
   void fetchAfterEmptyResponse(boolean progressed, boolean awaitsUpload, ReplicaStep step) {
-    if (lastFetch.maxWaitMs() == 0) {
+    if (lastFetch().maxWaitMs() == 0) {
       pushed.forgetMissing();
     }
     // An empty response to a lagging replica means that the leader is throttling it, and not that
@@ -193,9 +204,10 @@ final class FetchScheduler {
   }
 
   private boolean isParked() {
-    return phase == Phase.FETCHING && lastFetch.isParked();
+    return phase == Phase.FETCHING && lastFetch().isParked();
   }
 
+  /** Replaces a parked fetch with a new one, because the leader reports that it is waiting for this follower. */
   void wakeUp(ReplicaStep step) {
     if (isParked()) {
       resetWait();
@@ -211,7 +223,7 @@ final class FetchScheduler {
   /**
    * Fetches the next records while the disk writes the last ones, so that network and disk work in
    * parallel. Only a lagging replica does this. An in-sync replica must acknowledge with its next
-   * fetch that all its records are durable. Lagging replicas get an immediate answer, because the
+   * fetch that all its records are durable. Lagging replicas get an immediate response, because the
    * leader has the records already.
    */
   void fetchAhead(ReplicaStep step) {
@@ -222,6 +234,7 @@ final class FetchScheduler {
     }
   }
 
+  /** Requests the leader's log offsets, and the offset at which this log's last epoch ends in the leader's log. */
   void askForEpochOffsets(ReplicaStep step) {
     pushed.reset();
     phase = Phase.FETCHING_EPOCH_OFFSETS;
@@ -229,13 +242,13 @@ final class FetchScheduler {
     ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch), 0, step);
   }
 
-  /** Stops asking for the earlier producers, because the leader does not know them either. */
+  /** Continues fetching without the IDs of the producers that wrote before this log's start, because the leader does not know them either. */
   void fetchWithoutProducers(ReplicaStep step) {
     leaderForgotProducers = true;
     fetch(step);
   }
 
-  /** Returns the ID for a read from the object store, which always ends and needs no deadline. */
+  /** Suspends fetching while the log's state is read from the object store, and returns the request ID for that read. The read always completes, so it needs no deadline. */
   long awaitTrailer() {
     releaseTurn();
     pushed.reset();
@@ -244,6 +257,7 @@ final class FetchScheduler {
     return request.send(NEVER);
   }
 
+  /** Marks the outstanding request as complete, so that it is not retried. */
   void answered() {
     request.end(NEVER);
   }
@@ -256,12 +270,14 @@ final class FetchScheduler {
     }
   }
 
+  /** Suspends fetching until the follower's log write is durable. */
   void awaitWrite() {
     phase = Phase.WRITING;
     fetchingAhead = false;
     request.end(NEVER);
   }
 
+  /** Sends the next fetch after a log write, unless that fetch was already sent during the write. */
   void resumeAfterWrite(ReplicaStep step) {
     if (fetchingAhead) {
       phase = Phase.FETCHING;
@@ -270,6 +286,7 @@ final class FetchScheduler {
     }
   }
 
+  /** Stops fetching for the rest of this leader epoch. */
   void fenced() {
     releaseTurn();
     phase = Phase.FENCED;
@@ -285,7 +302,7 @@ final class FetchScheduler {
     phase = Phase.BACKING_OFF;
     failingSince = Math.min(failingSince, now);
     long grown = retries == null ? 0 : Math.min((now - failingSince) / 2, LONGEST_PAUSE_NANOS);
-    request.end(now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS));
+    request.end(now + Math.max(grown, MILLISECONDS.toNanos(settings.retryBackoffMs())));
     retriesNext = true;
   }
 
@@ -300,6 +317,7 @@ final class FetchScheduler {
     return phase == Phase.WRITING ? NEVER : request.dueAt();
   }
 
+  /** Sends the next request if a backoff has ended or the outstanding request has timed out. */
   void timePassed(ReplicaStep step) {
     if (step.now() < nextDeadline()) {
       return;
@@ -324,13 +342,16 @@ final class FetchScheduler {
     }
   }
 
+  /** Sends a fetch, unless the throttle postpones it or the follower must first request the producer IDs of deleted records. */
   private void attemptFetch(ReplicaStep step) {
     fetchingAhead = false;
     // Ask which producers wrote before this log's start. If this replica becomes the leader, it
     // must be able to tell a new producer from one whose batches were deleted.
     boolean lacksProducers =
         catchUp != null && !leaderForgotProducers && !writer.log().producers().earlier().areKnown();
-    if (request.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers) {
+    // A retry keeps its request ID, so it must be the same kind of request as the first attempt.
+boolean requestsProducers = request.isOpen() ? phase == Phase.FETCHING_PRODUCERS : lacksProducers;
+if (requestsProducers) {
       phase = Phase.FETCHING_PRODUCERS;
       ask(new FetchProducerIdsRequest(who.partition(), who.leaderEpoch()), 0, step);
       return;
@@ -352,6 +373,7 @@ final class FetchScheduler {
     send(writer.log(), isUrgent ? 0 : waitMs, /* parked= */ false, step);
   }
 
+  /** Returns {@code now} if the throttle allows a fetch, or otherwise the time at which to try again. */
   private long mayFetchAt(LogState withInFlight, long now) {
     return catchUp == null ? now : catchUp.opensAt(highWatermark.missingFrom(withInFlight), now);
   }
@@ -360,6 +382,7 @@ final class FetchScheduler {
     return catchUp != null && catchUp.fetchesOffsetsOnly();
   }
 
+  /** Sends a fetch for the records that follow the given state of the log. The fetch acknowledges only the records that are durable. */
   private void send(LogState withInFlight, int maxWaitMs, boolean parked, ReplicaStep step) {
     throttled = false;
     boolean hasWaitingConsumers = consumersWaitUntil - step.now() > 0;
@@ -394,9 +417,10 @@ final class FetchScheduler {
     }
   }
 
+  /** Sends a request to the leader, starts its timeout, and returns its request ID. */
   private long ask(ReplicaRequest<?> question, int maxWaitMs, ReplicaStep step) {
     retriesNext = true;
-    long timeout = (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
+    long timeout = MILLISECONDS.toNanos(maxWaitMs + settings.requestTimeoutMs());
     long id = request.send(step.now() + timeout);
     step.add(new Send(id, who.leader(), question));
     return id;

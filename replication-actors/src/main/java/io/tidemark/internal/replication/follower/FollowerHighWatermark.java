@@ -17,10 +17,12 @@ final class FollowerHighWatermark {
     leader = initial;
   }
 
+  /** Returns the follower's own high watermark. */
   long local() {
     return local;
   }
 
+  /** Returns the high watermark that the leader has announced. */
   long leader() {
     return leader;
   }
@@ -54,6 +56,7 @@ final class FollowerHighWatermark {
     return leader - log.endOffset();
   }
 
+  /** Limits the offset to the range that is on the local disk. */
   private static long clamp(long offset, LogState log) {
     return Math.max(log.localStartOffset(), Math.min(offset, log.endOffset()));
   }

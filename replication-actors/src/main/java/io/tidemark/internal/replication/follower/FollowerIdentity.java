@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.UUID;
 
@@ -16,6 +17,6 @@ public record FollowerIdentity(
     PartitionId partition,
     int self,
     long brokerEpoch,
-    UUID directoryId,
+    @Nullable UUID directoryId,
     int leader,
     int leaderEpoch) {}

@@ -25,6 +25,7 @@ final class FollowerInvariants {
     committed = initialHighWatermark;
   }
 
+  /** Remembers the high watermark that the leader has announced in this response. */
   void observe(FetchResponse response) {
     // The high watermark of a diverging response refers to other records than the follower has.
     if (response.error() == ErrorCode.NONE && response.diverging() == null) {
@@ -32,6 +33,7 @@ final class FollowerInvariants {
     }
   }
 
+  /** Checks the follower's high watermark, and the fetches and appends that it has just decided on. */
   void checkStep(long highWatermark, LogState log, List<ReplicaEffect> effects) {
     // A leader deletes only committed records, and the follower may have restarted after them.
     committed = Math.max(committed, log.localStartOffset());
@@ -62,6 +64,7 @@ final class FollowerInvariants {
     }
   }
 
+  /** Checks that a high watermark does not exceed what the leader has announced. */
   private void checkCommitted(long highWatermark) {
     FOLLOWER_COMMITS_ONLY_AFTER_ITS_LEADER.check(
         highWatermark <= committed,

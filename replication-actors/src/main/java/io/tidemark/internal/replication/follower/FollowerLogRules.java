@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -56,21 +57,24 @@ public final class FollowerLogRules {
     return uncompared ? new LogEvent.LogRestarted(start) : new LogEvent.LogStartAdvanced(start);
   }
 
+  /** Limits the offset to the range from the log start offset to the log end offset. */
   private static long clamp(LogState log, long offset) {
     return Math.max(log.startOffset(), Math.min(offset, log.endOffset()));
   }
 
   /**
+   * The result of validating the batches of a fetch response.
+   *
    * @param good the batches that may be appended
    * @param problem why the next batch is invalid; null when all are valid
    */
-  public record ValidatedBatches(ParsedBatches good, String problem) {}
+  public record ValidatedBatches(ParsedBatches good, @Nullable String problem) {}
 
   /**
    * Describes an offset in a successful response that no leader's log can have, or returns null.
    * Following such an offset would delete records that the follower must keep.
    */
-  static String problemOfOffsets(FetchResponse response) {
+  static @Nullable String problemOfOffsets(FetchResponse response) {
     if (response.error() != ErrorCode.NONE) {
       return null;
     }
@@ -122,9 +126,10 @@ public final class FollowerLogRules {
    *
    * @throws CorruptRecordException when the batch itself is damaged
    */
-  private static String problemOf(
+  private static @Nullable String problemOf(
       RecordBatch batch, LogState log, long expected, boolean empty, int ownEpoch) {
-    boolean holdsStart =
+    // The log start offset may lie inside a batch, which the leader sends as a whole.
+boolean holdsStart =
         empty && batch.baseOffset() <= log.startOffset() && log.startOffset() <= batch.lastOffset();
     if (batch.baseOffset() != expected && !holdsStart) {
       return "batch at offset " + batch.baseOffset() + " where " + expected + " is expected";
@@ -132,7 +137,8 @@ public final class FollowerLogRules {
     if (batch.leaderEpoch() > ownEpoch) {
       return "batch with epoch " + batch.leaderEpoch() + " from a leader with epoch " + ownEpoch;
     }
-    if (batch.recordCount() != batch.lastOffsetDelta() + 1
+    // Only compaction leaves gaps between the offsets within a batch.
+if (batch.recordCount() != batch.lastOffsetDelta() + 1
         && batch.nextOffset() > log.cleaning().highWatermark()) {
       return "batch at offset " + batch.baseOffset() + " has a gap";
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogState;
@@ -28,11 +29,13 @@ final class LeaderCleanupTracker {
     this.who = who;
   }
 
+  /** Remembers the leader's log start offset, and how far it has uploaded its log to the object store. */
   void update(FetchResponse response) {
     leaderStart = response.logStartOffset();
     archived = response.archived();
   }
 
+  /** Returns how far the leader has uploaded its log, according to its last response. */
   FetchResponse.Archived archived() {
     return archived;
   }
@@ -49,23 +52,22 @@ final class LeaderCleanupTracker {
   }
 
   /**
-   * Below its cleaned high watermark, the leader may have removed tombstones and transaction
+   * Decides whether the follower must drop its log because the leader has compacted beyond that log's end. In the compacted range, the leader may have removed tombstones and transaction
    * markers that this log lacks. A log that ends there would keep deleted keys forever, so the
    * follower drops it and copies the whole result of one compaction pass.
    *
    * @return the event that drops the log; null if the log can be continued
    */
-  LogEvent followCompaction(LogState log, FetchResponse.Cleaned cleaned, ReplicaStep step) {
+  @Nullable LogEvent followCompaction(LogState log, FetchResponse.Cleaned cleaned, ReplicaStep step) {
     if (log.endOffset() >= cleaned.highWatermark()
-        || log.isHalfCopied() && copiedPass == cleaned.pass() && hasRangeOf(cleaned, log)) {
+        || (log.isHalfCopied() && copiedPass == cleaned.pass() && hasRangeOf(cleaned, log))) {
       return null;
     }
     copiedPass = cleaned.pass();
-    step.add(
-        new Report(
-            !log.isEmpty(),
+    String message =
             "copying the whole log from broker %s, which has compacted it up to offset %s; this log ended at %s"
-                .formatted(who.leader(), cleaned.highWatermark(), log.endOffset())));
+                .formatted(who.leader(), cleaned.highWatermark(), log.endOffset());
+step.add(log.isEmpty() ? Report.info(message) : Report.warning(message));
     return new LogRestarted(leaderStart, cleaned.highWatermark(), cleaned.tombstonesRemovedBelow());
   }
 
@@ -84,7 +86,7 @@ final class LeaderCleanupTracker {
    *
    * @return the event that deletes the records; null if there are none
    */
-  LogEvent followLogStart(LogState log, long highWatermark) {
+  @Nullable LogEvent followLogStart(LogState log, long highWatermark) {
     long start = Math.min(leaderStart, log.endOffset());
     return start > log.startOffset()
         ? FollowerLogRules.startAt(log, start, highWatermark, who.leaderEpoch())
@@ -92,7 +94,7 @@ final class LeaderCleanupTracker {
   }
 
   /** Returns the event that deletes what the leader keeps only in the object store, or null. */
-  LogEvent followLocalStart(LogState log) {
+  @Nullable LogEvent followLocalStart(LogState log) {
     return archived.localStartOffset() > log.localStartOffset()
         ? new LogEvent.LocalStartAdvanced(archived.localStartOffset())
         : null;

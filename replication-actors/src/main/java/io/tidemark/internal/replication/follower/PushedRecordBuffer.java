@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -27,10 +28,12 @@ final class PushedRecordBuffer {
   private final List<RecordBatch> batches = new ArrayList<>();
   private long bytes;
 
-  /** The latest response that added batches to the buffer. */
-  private FetchResponse lastResponse;
+  /** The latest response that added batches to the buffer; null while the buffer is empty. */
+  private @Nullable FetchResponse lastResponse;
 
+  /** The request ID of the oldest fetch whose responses may be treated as pushes. */
   private long firstFetchId = NO_FETCH;
+  /** An offset up to which the leader is known to have sent records. */
   private long seenEnd;
   private long highWatermark;
 
@@ -39,6 +42,7 @@ final class PushedRecordBuffer {
     this.maxBytes = maxBytes;
   }
 
+  /** Accepts pushed records from now on as responses to the fetch with this ID, and to later fetches. */
   void fetchSent(long id) {
     firstFetchId = Math.min(firstFetchId, id);
   }
@@ -59,7 +63,7 @@ final class PushedRecordBuffer {
    *
    * @return the response's batches; null if it may not be treated as a push
    */
-  List<RecordBatch> received(long id, FetchResponse response, LogState log) {
+  @Nullable List<RecordBatch> received(long id, FetchResponse response, LogState log) {
     if (id < firstFetchId
         || response.error() != ErrorCode.NONE
         || response.diverging() != null
@@ -79,6 +83,7 @@ final class PushedRecordBuffer {
     }
   }
 
+  /** Buffers the batches of a response. If the buffer is full, they are dropped, and the follower fetches them again later. */
   void keep(FetchResponse response, List<RecordBatch> received) {
     if (!received.isEmpty() && (bytes == 0 || bytes + response.sizeInBytes() <= maxBytes)) {
       lastResponse = response;
@@ -91,8 +96,7 @@ final class PushedRecordBuffer {
    * Empties the buffer, and returns the batches that continue the log as a single response, or null
    * if no batch continues the log.
    */
-  FetchResponse take(long endOffset) {
-    if (batches.isEmpty()) {
+  @Nullable FetchResponse take(long endOffset) { if (lastResponse == null) {
       return null;
     }
     List<RecordBatch> next = new ArrayList<>(batches.size());
@@ -121,14 +125,14 @@ final class PushedRecordBuffer {
   }
 
   /**
-   * Forgets that pushed records are missing. The leader has answered a fetch without those records,
+   * Forgets that pushed records are missing. The leader has responded to a fetch without those records,
    * so fetching again without a wait would be a busy loop.
    */
   void forgetMissing() {
     seenEnd = 0;
   }
 
-  /** The highest high watermark in the accepted responses, which may arrive in any order. */
+  /** Returns the highest high watermark in the accepted responses, which may arrive in any order. */
   long highWatermark() {
     return highWatermark;
   }

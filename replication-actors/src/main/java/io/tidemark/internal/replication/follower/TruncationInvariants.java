@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import io.tidemark.internal.replication.follower.DivergenceResolver.Resolution;
 import static io.tidemark.internal.invariant.Invariant.TRUNCATION_KEEPS_MATCHING_RECORDS;
 import static io.tidemark.internal.invariant.Invariant.TRUNCATION_REMOVES_DIVERGED_RECORDS;
 
@@ -18,20 +19,14 @@ import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 final class TruncationInvariants {
   private TruncationInvariants() {}
 
-  /**
-   * Checks the reaction to a diverging fetch response.
-   *
-   * @param decision the event to write; null if the follower stops to protect committed records
-   */
-  static void checkDivergence(
-      LogState log, long highWatermark, FetchResponse response, LogEvent decision) {
-    FetchResponse.Diverging leader = response.diverging();
-    if (decision instanceof LogEvent.LogTruncated truncated) {
+  /** Checks how the follower resolves a divergence that a fetch response has reported. */
+static void checkDivergence(LogState log, long highWatermark, FetchResponse.Diverging leader, long leaderStartOffset, Resolution decision) {
+if (decision instanceof Resolution.Discard discard && discard.truncation() instanceof LogEvent.LogTruncated truncated) {
       checkTruncation(log, leader.epoch(), leader.endOffset(), truncated.endOffset());
       return;
     }
     long matchingEnd = Math.min(endOfEpoch(log, leader.epoch()), leader.endOffset());
-    if (decision == null) {
+    if (!(decision instanceof Resolution.Discard restart)) {
       // Otherwise the follower would blame a healthy leader for its own miscalculation.
       TRUNCATION_KEEPS_MATCHING_RECORDS.check(
           matchingEnd < highWatermark,
@@ -41,19 +36,18 @@ final class TruncationInvariants {
       return;
     }
     boolean sharesNoRecord =
-        matchingEnd <= Math.max(log.localStartOffset(), response.logStartOffset());
+        matchingEnd <= Math.max(log.localStartOffset(), leaderStartOffset);
     boolean mustRebuildTransactions = matchingEnd < log.transactions().undoableFrom();
     TRUNCATION_KEEPS_MATCHING_RECORDS.check(
         sharesNoRecord || mustRebuildTransactions,
         "the logs match up to offset %s, but the follower writes %s",
-        matchingEnd,
-        decision);
+        matchingEnd, restart.truncation());
   }
 
   /** Checks the reaction to the leader's offsets, after a fetch was out of range. */
   static void checkOutOfRange(
-      LogState log, OffsetsForLeaderEpochResponse leader, LogEvent decision) {
-    if (!(decision instanceof LogEvent.LogTruncated truncated)) {
+      LogState log, OffsetsForLeaderEpochResponse leader, Resolution decision) {
+if (!(decision instanceof Resolution.Discard discard && discard.truncation() instanceof LogEvent.LogTruncated truncated)) {
       return;
     }
     if (leader.endOffset() >= 0) {
@@ -64,6 +58,7 @@ final class TruncationInvariants {
     }
   }
 
+  /** Checks that a truncation keeps all records that may match the leader's, and removes those that are known to differ. */
   private static void checkTruncation(LogState log, int epoch, long leaderEnd, long newEnd) {
     if (epoch < 0 || log.epochs().isEmpty()) {
       // Without epochs, the logs cannot be compared.

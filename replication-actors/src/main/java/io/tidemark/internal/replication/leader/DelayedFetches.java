@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication.leader;
 
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -16,10 +18,12 @@ import java.util.function.Predicate;
  * consumers is limited.
  */
 public final class DelayedFetches {
-  /** Maximum number of waiting readers; further ones get an immediate answer. */
+  /** The maximum number of waiting consumers. Further consumers get an immediate response. */
   static final int MAX_READERS = 1_000;
 
   /**
+   * A fetch that waits for records.
+   *
    * @param fetcher the request's sender
    * @param <F> the kind of sender
    * @param bytesAtStart total bytes that the log had received when the fetch began to wait
@@ -56,15 +60,13 @@ public final class DelayedFetches {
     return true;
   }
 
-  /**
-   * Removes and returns the older fetch of a replica that sends a new one; null when there is none.
-   */
-  DelayedFetch<Fetcher.Follower> takeOlder(int replicaId) {
+  /** Removes and returns the follower's waiting fetch, or returns null if it has none. */
+  @Nullable DelayedFetch<Fetcher.Follower> takeOlder(int replicaId) {
     return replicas.remove(replicaId);
   }
 
   /** Returns the follower's waiting fetch, or null if it has none. */
-  DelayedFetch<Fetcher.Follower> fetchOf(int replicaId) {
+  @Nullable DelayedFetch<Fetcher.Follower> fetchOf(int replicaId) {
     return replicas.get(replicaId);
   }
 
@@ -110,8 +112,9 @@ public final class DelayedFetches {
     return replicas.values();
   }
 
+  /** Returns when the first of the waiting fetches expires. */
   public long nextDeadline() {
-    long next = Long.MAX_VALUE;
+    long next = NEVER;
     for (DelayedFetch<?> delayed : replicas.values()) {
       next = Math.min(next, delayed.deadlineNanos());
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -18,8 +19,8 @@ public interface FetchPolicy {
    */
   ErrorCode admit(PartitionId partition, Fetcher.Follower follower);
 
-  /** The limit for data that is sent to this follower (KIP-73); null for none. */
-  default TokenBucket replicationQuota(int replica) {
+  /** Returns the rate limit for records that are sent to this follower (KIP-73), or null if it is not throttled. */
+  default @Nullable TokenBucket replicationQuota(int replica) {
     return null;
   }
 
@@ -50,12 +51,12 @@ public interface FetchPolicy {
     return false;
   }
 
-  /** A replica that is closer to the reader and can serve it; −1 for none (KIP-392). */
+  /** Returns a replica that is closer to the consumer and can serve its fetch, or −1 if there is none (KIP-392). */
   default int preferredReadReplica(
       String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
     return -1;
   }
 
-  /** Minimum interval between answers to this follower that contain only a newer high watermark. */
+  /** Returns the minimum interval between responses to this follower that contain only a newer high watermark. */
   long highWatermarkIntervalNanos(Fetcher.Follower follower);
 }

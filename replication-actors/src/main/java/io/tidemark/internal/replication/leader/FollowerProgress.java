@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication.leader;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.replication.ReplicaSettings;
@@ -20,7 +22,7 @@ public final class FollowerProgress {
 
   private long endOffset = UNKNOWN;
   private long brokerEpoch = -1;
-  private UUID directoryId;
+  private @Nullable UUID directoryId;
   private long startOffset;
   private long caughtUpNanos;
   private boolean everCaughtUp;
@@ -33,10 +35,10 @@ public final class FollowerProgress {
 
   final PushWindow pushes = new PushWindow();
 
-  /** What the last answer told this follower about the object store. */
-  FetchResponse.Archived archived = FetchResponse.Archived.NONE;
+  /** How far the log was uploaded to the object store according to the last response to this follower. */
+  private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
 
-  /** At the start of an epoch, members of the ISR count as caught up, and others do not. */
+  /** Starts tracking a follower that has not fetched yet. At the start of an epoch, members of the ISR count as caught up, and others do not. */
   public static FollowerProgress at(long nowNanos, boolean inSync) {
     FollowerProgress progress = new FollowerProgress();
     progress.everCaughtUp = inSync;
@@ -70,7 +72,7 @@ public final class FollowerProgress {
     wakeUps = 0;
   }
 
-  /** Records that the leader has answered a fetch, and so expects the follower to fetch again. */
+  /** Records that the leader has responded to a fetch, and so expects the follower to fetch again. */
   void answered(long nowNanos) {
     lastContactNanos = nowNanos;
   }
@@ -83,11 +85,13 @@ public final class FollowerProgress {
     return lastContactNanos + (firstPauseNanos << Math.min(wakeUps, MAX_DOUBLINGS));
   }
 
+  /** Records that the leader has sent a wake-up request, which prompts the follower to fetch again. */
   public void woken(long nowNanos) {
     lastContactNanos = nowNanos;
     wakeUps++;
   }
 
+  /** Discards the follower's acknowledgement, because the follower may be about to empty its log. */
   void forgetEndOffset() {
     endOffset = UNKNOWN;
   }
@@ -104,21 +108,20 @@ public final class FollowerProgress {
     return endOffset;
   }
 
-  /** The broker epoch in the follower's last fetch, which changes when its broker restarts. */
+  /** Returns the broker epoch in the follower's last fetch, which changes when its broker restarts. */
   public long brokerEpoch() {
     return brokerEpoch;
   }
 
-  /** In a quorum, the directory to which {@link #endOffset()} refers; null otherwise (KIP-853). */
-  public UUID directoryId() {
+  /** Returns the ID of the data directory to which {@link #endOffset()} refers (KIP-853). Only members of the controller quorum send it, so it is null for a partition. */
+  public @Nullable UUID directoryId() {
     return directoryId;
   }
 
-  void fetchedFrom(UUID directory) {
+  void fetchedFrom(@Nullable UUID directory) {
     directoryId = directory;
   }
 
-  /** Records the follower's log start offset. */
   void startsAt(long offset) {
     startOffset = offset;
   }
@@ -147,6 +150,7 @@ public final class FollowerProgress {
     return Math.max(0, endOffset) >= leaderEnd ? Long.MAX_VALUE : caughtUpNanos;
   }
 
+  /** Returns whether the follower has all of the leader's records, or had all of them within the maximum lag time. */
   public boolean isCaughtUp(long leaderEnd, long nowNanos, long lagTimeNanos) {
     return endOffset == leaderEnd || (everCaughtUp && nowNanos - caughtUpNanos <= lagTimeNanos);
   }
@@ -156,21 +160,21 @@ public final class FollowerProgress {
     return hasFetched() && nowNanos - lastFetchNanos <= nanos;
   }
 
-  /** This follower as a member of the quorum, for operators. */
+  /** Describes this follower as a member of the quorum, for operators. */
   public QuorumDescription.Replica describe(int brokerId, long nowNanos) {
     return new QuorumDescription.Replica(
         brokerId,
         directoryId,
         endOffset,
-        (nowNanos - lastFetchNanos) / ReplicaSettings.NANOS_PER_MS,
-        everCaughtUp ? (nowNanos - caughtUpNanos) / ReplicaSettings.NANOS_PER_MS : -1);
+        NANOSECONDS.toMillis(nowNanos - lastFetchNanos),
+        everCaughtUp ? NANOSECONDS.toMillis(nowNanos - caughtUpNanos) : -1);
   }
 
   public long lastFetchNanos() {
     return lastFetchNanos;
   }
 
-  /** When the next answer with only a newer high watermark may be sent. */
+  /** Returns when the next response with only a newer high watermark may be sent. */
   long nextHighWatermarkUpdate(long intervalNanos, long nowNanos) {
     return everUpdated ? lastUpdateNanos + intervalNanos : nowNanos;
   }
@@ -179,4 +183,10 @@ public final class FollowerProgress {
     everUpdated = true;
     lastUpdateNanos = nowNanos;
   }
+
+/** Records how far the log was uploaded to the object store according to a response to this follower. */
+void recordArchivedSent(FetchResponse.Archived sent) { archived = sent; }
+
+/** Returns whether the last response to this follower carried this upload progress. */
+boolean knowsArchived(FetchResponse.Archived current) { return archived.equals(current); }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.format.EarlierProducers;
@@ -38,7 +39,7 @@ import java.util.Map;
  *
  * <p>Followers that keep up receive an append while the leader is still writing it, so that all
  * disks work in parallel. If that write fails, the leader must give up the epoch, because it could
- * otherwise write different records at the same offsets.
+ * otherwise write different records at the same offsets. For Tidemark's internal topics, the leader also <em>pushes</em> each append, that is, sends it without waiting for the next fetch.
  *
  * <p>Invariants: the high watermark never decreases, and never exceeds what is durable on the
  * leader. No request succeeds before the start of the epoch is durably recorded in the log.
@@ -49,15 +50,20 @@ public final class LeaderCore {
   private final LogWriter writer;
   private final CommitRule commitRule;
   private final FetchPolicy policy;
+  /** The log end offset when this epoch began. All records below it were appended in earlier epochs. */
   private final long epochStart;
+  /** What each follower has acknowledged in this epoch, by broker ID. */
   private final Map<Integer, FollowerProgress> followers = new HashMap<>();
   private final DelayedFetches delayed = new DelayedFetches();
   private long highWatermark;
   private boolean started;
+  /** How far the log has been uploaded to the object store. */
   private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
   private boolean highWatermarkPaused;
 
   /**
+   * Creates the leader of an epoch that begins at the log's current end.
+   *
    * @param highWatermark the high watermark that this replica knew before it became the leader
    */
   public LeaderCore(
@@ -84,51 +90,12 @@ public final class LeaderCore {
     writer.write(new LeaderEpochStarted(epoch, epochStart), step);
   }
 
-  public int self() {
-    return self;
-  }
-
-  public int epoch() {
-    return epoch;
-  }
-
-  public long epochStart() {
-    return epochStart;
-  }
-
-  public long highWatermark() {
-    return highWatermark;
-  }
-
-  public long startOffset() {
-    return writer.log().startOffset();
-  }
-
-  /** Returns whether the start of this epoch is durably recorded in the log. */
-  public boolean isStarted() {
-    return started;
-  }
-
+  /** Begins serving requests, because the write of {@link #start} is durable. */
   public void epochStarted() {
     started = true;
   }
 
-  /**
-   * Sets how far the log has been uploaded to the object store ({@link FetchResponse.Archived}).
-   * Followers learn this from their next fetch responses.
-   */
-  public void archived(long offset, long stableOffset) {
-    archived = new FetchResponse.Archived(offset, stableOffset, 0, -1);
-  }
-
-  public FetchResponse.Archived archived() {
-    archived = LogResponses.withLocalStart(archived, writer.log());
-    return archived;
-  }
-
-  public Map<Integer, FollowerProgress> followers() {
-    return followers;
-  }
+  // A follower's fetch, which acknowledges records and advances the high watermark
 
   /**
    * Handles a follower's fetch, which also acknowledges the records on the follower's disk. The
@@ -151,12 +118,13 @@ public final class LeaderCore {
       return false;
     }
     if (endsBefore(request)) {
-      step.answer(token, divergence(request));
-      return false;
+// The follower must truncate first, because its offsets refer to other records than this log's.
+step.answer(token, divergence(request)); return false;
     }
     acknowledge(token, request, follower, step);
     int waitMs = request.maxWaitMs();
-    if (followers.get(replica).pushes.covers(request)) {
+    if (progressOf(replica).pushes.covers(request)) {
+// These records were already pushed. If no newer fetch arrives soon, they are sent again.
       waitMs = Math.min(waitMs, PushWindow.RESEND_MS);
     }
     DelayedFetch<Follower> fetch = delayedFetch(token, request, follower, waitMs, step.now());
@@ -168,6 +136,184 @@ public final class LeaderCore {
     pushAppend(step);
     return true;
   }
+
+  /** Records how much the follower has stored, which may advance the high watermark. */
+  private void acknowledge(long token, FetchRequest request, Follower follower, ReplicaStep step) {
+    int replica = follower.replicaId();
+    FollowerProgress progress =
+        followers.computeIfAbsent(replica, id -> FollowerProgress.at(step.now(), /* inSync= */ false));
+    long durable = writer.log().endOffset();
+    progress.fetched(follower.ackOffset(), follower.brokerEpoch(), durable, step.now());
+    progress.fetchedFrom(follower.directoryId());
+    progress.startsAt(follower.logStartOffset());
+    LeaderInvariants.checkAcknowledgement(request, follower, progress, writer.withInFlight());
+    advance(step);
+    // A log that ends in this epoch is a prefix of the leader's, so pushes need no further check.
+boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(replica);
+    progress.pushes.fetched(request, follower, takesPushes, progress::caughtUpAt);
+    if (takesPushes) {
+      step.add(new ReplicaEffect.KeepFetch(replica, token));
+    }
+  }
+
+  /**
+   * Updates the high watermark and responds to waiting fetches after the log's end, the ISR or an
+   * acknowledgement changed.
+   */
+  public void advance(ReplicaStep step) {
+    long durable = writer.log().endOffset();
+    // A majority of followers may already have records on disk that this leader is still
+    // writing.
+    long committed = Math.min(durable, commitRule.committed(durable, followers, step.now()));
+    if (committed > highWatermark && !highWatermarkPaused) {
+      highWatermark = committed;
+    }
+    answerDelayed(step);
+  }
+
+  /** Responds to a follower's fetch with the high watermark, and with records if any may be sent. */
+  private void answerFollower(DelayedFetch<Follower> fetch, ReplicaStep step) {
+    FollowerProgress progress = progressOf(fetch);
+    progress.answered(step.now());
+    progress.recordArchivedSent(archived());
+    progress.pushes.highWatermarkSent(highWatermark);
+    FetchResponse head = emptyResponse().with(archived);
+    if (writer.log().hasRemotePart()
+        && fetch.request().fetchOffset() < writer.log().localStartOffset()) {
+      // These records are in the object store. The follower refers to them there instead of
+      // copying them.
+      step.answer(fetch.token(), head);
+    } else if (maySendRecords(fetch, step.now())) {
+      sendRecords(fetch, head, step);
+    } else {
+      progress.highWatermarkSent(step.now());
+      step.answer(fetch.token(), head);
+    }
+  }
+
+  /** Sends a follower the records from its fetch offset on, whether or not they are committed. */
+  private void sendRecords(DelayedFetch<Follower> fetch, FetchResponse head, ReplicaStep step) {
+    FollowerProgress progress = progressOf(fetch);
+    if (lacksHighWatermark(fetch) && !fetch.fetcher().hasWaitingConsumers()) {
+      // Responses with records carry the high watermark too, so postpone the next empty update. A
+      // follower that serves consumers is exempt, because they are waiting for that update.
+      progress.highWatermarkSent(step.now());
+    }
+    long from = fetch.request().fetchOffset();
+    int maxBytes = fetch.request().maxBytes();
+    long durable = writer.log().endOffset();
+    if (from >= durable) {
+// The leader is still writing these records, so they come from memory.
+      progress.pushes.answered(from, limitFor(fetch.fetcher()));
+      step.answer(fetch.token(), head.withRecords(writer.inFlight(from, maxBytes)));
+      return;
+    }
+    progress.pushes.answered(from, durable);
+    step.add(
+        new ReplicaEffect.ReadAndAnswer(
+            fetch.token(),
+            head,
+            from,
+            durable,
+            maxBytes,
+            writer.log(),
+            isThrottled(fetch.fetcher()),
+            /* readsCommitted= */ false,
+            /* zeroCopy= */ false,
+            /* untilRecord= */ false));
+  }
+
+  // Checking a fetch's epochs and offset
+
+  /** Checks a follower's leader epoch and broker epoch, and that it may fetch here. Returns the error to respond with, or NONE. */
+  private ErrorCode admit(FetchRequest request, Follower follower) {
+    ErrorCode error = checkEpoch(request.leaderEpoch());
+    if (error != ErrorCode.NONE) {
+      return error;
+    }
+    return isOfOlderIncarnation(follower)
+        ? ErrorCode.NOT_LEADER_OR_FOLLOWER
+        : policy.admit(request.partition(), follower);
+  }
+
+  /** Checks a request's leader epoch, and returns the error to respond with, or NONE. A client that does not know the epoch sends −1. */
+  public ErrorCode checkEpoch(int requestEpoch) {
+    if (requestEpoch >= 0 && requestEpoch < epoch) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    if (requestEpoch > epoch || !started) {
+      return ErrorCode.UNKNOWN_LEADER_EPOCH;
+    }
+    return ErrorCode.NONE;
+  }
+
+  /**
+   * Returns whether the fetch has an outdated broker epoch. The follower's broker may have
+   * restarted since, and lost the records that this fetch acknowledges (KIP-903).
+   */
+  private boolean isOfOlderIncarnation(Follower follower) {
+    FollowerProgress known = followers.get(follower.replicaId());
+    return known != null && follower.brokerEpoch() < known.brokerEpoch();
+  }
+
+  /**
+   * Returns whether the sender's position cannot be found in this log. An offset beyond the log's
+   * end counts as a divergence instead if this log can tell where the sender's last epoch ends.
+   */
+  private boolean isOutOfRange(FetchRequest request) {
+    LogState log = writer.withInFlight();
+    if (request.fetchOffset() < log.startOffset()) {
+      return true;
+    }
+    if (request.lastFetchedEpoch() < 0) {
+      return request.fetchOffset() > log.endOffset();
+    }
+    return !log.endOffsetFor(request.lastFetchedEpoch()).isDefined();
+  }
+
+  /**
+   * Returns whether a follower that sent no last epoch must start again at the log start offset.
+   * Its position cannot be verified without an epoch: after an unclean election, the leader may
+   * have written records below the fetch offset that the follower never received.
+   */
+  private boolean lacksHistory(FetchRequest request, int replica) {
+    return request.lastFetchedEpoch() < 0
+        && request.fetchOffset() > writer.withInFlight().startOffset()
+        && !policy.isComplete(replica);
+  }
+
+  /**
+   * Responds with OFFSET_OUT_OF_RANGE. The follower may then empty its log, so its earlier
+   * acknowledgement must no longer qualify it to join the ISR.
+   */
+  private void outOfRange(long token, int replica, ReplicaStep step) {
+    FollowerProgress follower = followers.get(replica);
+    if (follower != null && !policy.isComplete(replica)) {
+      follower.forgetEndOffset();
+    }
+    fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+  }
+
+  /**
+   * Returns whether the sender has seen records that this log does not have. A later leader may
+   * have them, even from an epoch before this one.
+   */
+  public boolean endsBefore(FetchRequest request) {
+    LogState log = writer.withInFlight();
+    if (request.lastFetchedEpoch() < 0) {
+      return log.endOffset() < request.fetchOffset();
+    }
+    OffsetsForLeaderEpoch end = log.endOffsetFor(request.lastFetchedEpoch());
+    return end.epoch() < request.lastFetchedEpoch() || end.endOffset() < request.fetchOffset();
+  }
+
+  /** Returns the response that tells the sender where its last epoch, or the closest earlier epoch, ends in this log. */
+  private FetchResponse divergence(FetchRequest request) {
+    OffsetsForLeaderEpoch end = writer.withInFlight().endOffsetFor(request.lastFetchedEpoch());
+    return emptyResponse().divergingAt(end.epoch(), end.endOffset());
+  }
+
+  // A consumer's fetch, which stops at the high watermark
 
   /** Handles a consumer's fetch, which reads only committed records. */
   public void consumerFetch(long token, FetchRequest request, Consumer consumer, ReplicaStep step) {
@@ -197,352 +343,7 @@ public final class LeaderCore {
     pushAppend(step);
   }
 
-  private ErrorCode admit(FetchRequest request, Follower follower) {
-    ErrorCode error = checkEpoch(request.leaderEpoch());
-    if (error != ErrorCode.NONE) {
-      return error;
-    }
-    return isOfOlderIncarnation(follower)
-        ? ErrorCode.NOT_LEADER_OR_FOLLOWER
-        : policy.admit(request.partition(), follower);
-  }
-
-  /** Records how much the follower has stored, which may advance the high watermark. */
-  private void acknowledge(long token, FetchRequest request, Follower follower, ReplicaStep step) {
-    int replica = follower.replicaId();
-    FollowerProgress progress =
-        followers.computeIfAbsent(replica, id -> FollowerProgress.at(step.now(), false));
-    long durable = writer.log().endOffset();
-    progress.fetched(follower.ackOffset(), follower.brokerEpoch(), durable, step.now());
-    progress.fetchedFrom(follower.directoryId());
-    progress.startsAt(follower.logStartOffset());
-    LeaderInvariants.checkAcknowledgement(request, follower, progress, writer.withInFlight());
-    advance(step);
-    boolean takesPushes = request.lastFetchedEpoch() == epoch && policy.pushesTo(replica);
-    progress.pushes.fetched(request, follower, takesPushes, progress::caughtUpAt);
-    if (takesPushes) {
-      step.add(new ReplicaEffect.KeepFetch(replica, token));
-    }
-  }
-
-  private <F extends Fetcher> DelayedFetch<F> delayedFetch(
-      long token, FetchRequest request, F fetcher, int waitMs, long now) {
-    long deadline = now + waitMs * ReplicaSettings.NANOS_PER_MS;
-    return new DelayedFetch<>(token, request, fetcher, deadline, writer.withInFlight().bytes());
-  }
-
-  /**
-   * Returns whether the sender's position cannot be found in this log. An offset beyond the log's
-   * end counts as a divergence instead if this log can tell where the sender's last epoch ends.
-   */
-  private boolean isOutOfRange(FetchRequest request) {
-    LogState log = writer.withInFlight();
-    if (request.fetchOffset() < log.startOffset()) {
-      return true;
-    }
-    if (request.lastFetchedEpoch() < 0) {
-      return request.fetchOffset() > log.endOffset();
-    }
-    return !log.endOffsetFor(request.lastFetchedEpoch()).isDefined();
-  }
-
-  private FetchResponse divergence(FetchRequest request) {
-    OffsetsForLeaderEpoch end = writer.withInFlight().endOffsetFor(request.lastFetchedEpoch());
-    return emptyResponse().divergingAt(end.epoch(), end.endOffset());
-  }
-
-  /**
-   * Returns whether the sender has seen records that this log does not have. A later leader may
-   * have them, even from an epoch before this one.
-   */
-  public boolean endsBefore(FetchRequest request) {
-    LogState log = writer.withInFlight();
-    if (request.lastFetchedEpoch() < 0) {
-      return log.endOffset() < request.fetchOffset();
-    }
-    OffsetsForLeaderEpoch end = log.endOffsetFor(request.lastFetchedEpoch());
-    return end.epoch() < request.lastFetchedEpoch() || end.endOffset() < request.fetchOffset();
-  }
-
-  /**
-   * Returns whether a follower that sent no last epoch must start again at the log start offset.
-   * Its position cannot be verified without an epoch: after an unclean election, the leader may
-   * have written records below the fetch offset that the follower never received.
-   */
-  private boolean lacksHistory(FetchRequest request, int replica) {
-    return request.lastFetchedEpoch() < 0
-        && request.fetchOffset() > writer.withInFlight().startOffset()
-        && !policy.isComplete(replica);
-  }
-
-  /**
-   * Responds with OFFSET_OUT_OF_RANGE. The follower may then empty its log, so its earlier
-   * acknowledgement must no longer qualify it to join the ISR.
-   */
-  private void outOfRange(long token, int replica, ReplicaStep step) {
-    FollowerProgress follower = followers.get(replica);
-    if (follower != null && !policy.isComplete(replica)) {
-      follower.forgetEndOffset();
-    }
-    fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
-  }
-
-  /**
-   * Returns whether the fetch has an outdated broker epoch. The follower's broker may have
-   * restarted since, and lost the records that this fetch acknowledges (KIP-903).
-   */
-  private boolean isOfOlderIncarnation(Follower follower) {
-    FollowerProgress known = followers.get(follower.replicaId());
-    return known != null && follower.brokerEpoch() < known.brokerEpoch();
-  }
-
-  /**
-   * Answers the follower's older fetch, so that no request stays unanswered. If the follower still
-   * waits for that one, it asks again.
-   */
-  private void answerSupersededFetch(int follower, ReplicaStep step) {
-    DelayedFetch<Follower> older = delayed.takeOlder(follower);
-    if (older != null) {
-      step.answer(older.token(), emptyResponse().with(archived()));
-    }
-  }
-
-  /**
-   * Updates the high watermark and answers waiting fetches after the log's end, the ISR or an
-   * acknowledgement changed.
-   */
-  public void advance(ReplicaStep step) {
-    long durable = writer.log().endOffset();
-    // A majority of followers may already have records on disk that this leader is still
-    // writing.
-    long committed = Math.min(durable, commitRule.committed(durable, followers, step.now()));
-    if (committed > highWatermark && !highWatermarkPaused) {
-      highWatermark = committed;
-    }
-    answerDelayed(step);
-  }
-
-  /** Pauses or resumes the high watermark. {@link #advance} does not raise it during a pause. */
-  public void holdHighWatermark(boolean holds) {
-    highWatermarkPaused = holds;
-  }
-
-  /** Returns whether a fetch of that follower waits here. */
-  public boolean holdsFetchOf(int follower) {
-    return delayed.fetchOf(follower) != null;
-  }
-
-  /** Answers waiting followers immediately with a newer log start offset. */
-  public void sendLogStart(ReplicaStep step) {
-    long start = writer.log().startOffset();
-    for (DelayedFetch<Follower> fetch :
-        delayed.takeFollowers(it -> it.fetcher().logStartOffset() < start)) {
-      answerFollower(fetch, step);
-    }
-  }
-
-  /**
-   * Answers the waiting fetches that have expired, or for which there are new records or offsets.
-   */
-  public void answerDelayed(ReplicaStep step) {
-    long now = step.now();
-    for (DelayedFetch<Follower> fetch :
-        delayed.takeFollowers(it -> isReadyForFollower(it, now) || it.isExpired(now))) {
-      answerFollower(fetch, step);
-    }
-    if (delayed.hasConsumers()) {
-      for (DelayedFetch<Consumer> fetch :
-          delayed.takeConsumers(it -> isReadyForConsumer(it) || it.isExpired(now))) {
-        answerConsumer(fetch, step);
-      }
-    }
-    pushAppend(step);
-  }
-
-  /** Sends the append in flight to the followers that were sent all records before it. */
-  private void pushAppend(ReplicaStep step) {
-    int bytes = writer.inFlightBytes();
-    if (bytes == 0) {
-      return;
-    }
-    long from = writer.log().endOffset();
-    followers.forEach(
-        (id, follower) -> {
-          if (follower.pushes.takes(from, bytes) && policy.pushesTo(id) && !waitsForBytes(id)) {
-            follower.pushes.pushed(writer.withInFlight().endOffset(), bytes, step.now());
-            push(id, emptyResponse().withRecords(writer.inFlight(from, bytes)), step);
-          }
-        });
-  }
-
-  private boolean waitsForBytes(int follower) {
-    DelayedFetch<Follower> waiting = delayed.fetchOf(follower);
-    return waiting != null && !isPushed(waiting);
-  }
-
-  /**
-   * Sends the high watermark at once to the followers that accept pushes, because a query may be
-   * waiting for it there.
-   */
-  public void pushHighWatermark(ReplicaStep step) {
-    followers.forEach(
-        (id, follower) -> {
-          if (follower.pushes.isOpen()
-              && follower.pushes.highWatermark() < highWatermark
-              && policy.pushesTo(id)) {
-            push(id, emptyResponse(), step);
-          }
-        });
-  }
-
-  /**
-   * Pushes a response to a follower. If one of its fetches is waiting, this answers that fetch,
-   * which saves a message.
-   */
-  private void push(int id, FetchResponse response, ReplicaStep step) {
-    FollowerProgress follower = followers.get(id);
-    follower.pushes.highWatermarkSent(highWatermark);
-    follower.highWatermarkSent(step.now());
-    follower.archived = archived();
-    DelayedFetch<Follower> waiting = delayed.takeOlder(id);
-    if (waiting == null) {
-      step.add(new ReplicaEffect.Push(id, response.with(archived)));
-    } else {
-      follower.answered(step.now());
-      step.answer(waiting.token(), response.with(archived));
-    }
-  }
-
-  private FollowerProgress progressOf(DelayedFetch<Follower> fetch) {
-    return followers.get(fetch.fetcher().replicaId());
-  }
-
-  private boolean isPushed(DelayedFetch<Follower> fetch) {
-    return progressOf(fetch).pushes.covers(fetch.request());
-  }
-
-  private boolean isReadyForFollower(DelayedFetch<Follower> fetch, long now) {
-    if (isPushed(fetch)) {
-      return false;
-    }
-    if (!archived().equals(FetchResponse.Archived.NONE)
-        && !progressOf(fetch).archived.equals(archived)) {
-      return true;
-    }
-    if (maySendRecords(fetch, now)) {
-      return fetch.hasMinBytes(writer.withInFlight());
-    }
-    if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()) {
-      return true;
-    }
-    return lacksHighWatermark(fetch) && highWatermarkUpdateAt(fetch, now) - now <= 0;
-  }
-
-  private boolean isReadyForConsumer(DelayedFetch<Consumer> fetch) {
-    return fetch.request().fetchOffset() < readableUpTo(fetch.fetcher().isolation())
-        && fetch.hasMinBytes(writer.withInFlight());
-  }
-
-  /**
-   * Returns whether a waiting follower must learn a newer high watermark, even if it gets no
-   * records.
-   */
-  private boolean lacksHighWatermark(DelayedFetch<Follower> fetch) {
-    return fetch.fetcher().highWatermark() < Math.min(highWatermark, fetch.request().fetchOffset());
-  }
-
-  private long highWatermarkUpdateAt(DelayedFetch<Follower> fetch, long now) {
-    return progressOf(fetch)
-        .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(fetch.fetcher()), now);
-  }
-
-  private long readableUpTo(IsolationLevel isolation) {
-    return isolation == IsolationLevel.READ_COMMITTED
-        ? writer.log().lastStableOffset(highWatermark)
-        : highWatermark;
-  }
-
-  /**
-   * Returns the end of the records that a follower may get. Only followers that are not throttled
-   * get the append in flight.
-   */
-  private long limitFor(Follower follower) {
-    return (isThrottled(follower) ? writer.log() : writer.withInFlight()).endOffset();
-  }
-
-  private boolean isThrottled(Follower follower) {
-    return policy.replicationQuota(follower.replicaId()) != null;
-  }
-
-  /**
-   * Returns whether records can be sent now. Records that are held back by the throttle do not end
-   * a fetch's wait.
-   */
-  private boolean maySendRecords(DelayedFetch<Follower> fetch, long now) {
-    Follower follower = fetch.fetcher();
-    return !follower.offsetsOnly()
-        && fetch.request().fetchOffset() < limitFor(follower)
-        && maySendAt(follower.replicaId(), now) <= now;
-  }
-
-  private long maySendAt(int replica, long now) {
-    TokenBucket throttle = policy.replicationQuota(replica);
-    if (throttle == null) {
-      return now;
-    }
-    long end = writer.log().endOffset();
-    return policy.waitsFor(replica, followers.get(replica), end, now) ? now : throttle.opensAt(now);
-  }
-
-  private void answerFollower(DelayedFetch<Follower> fetch, ReplicaStep step) {
-    FollowerProgress progress = progressOf(fetch);
-    progress.answered(step.now());
-    progress.archived = archived();
-    progress.pushes.highWatermarkSent(highWatermark);
-    FetchResponse head = emptyResponse().with(archived);
-    if (writer.log().hasRemotePart()
-        && fetch.request().fetchOffset() < writer.log().localStartOffset()) {
-      // These records are in the object store. The follower refers to them there instead of
-      // copying them.
-      step.answer(fetch.token(), head);
-    } else if (maySendRecords(fetch, step.now())) {
-      sendRecords(fetch, head, step);
-    } else {
-      progress.highWatermarkSent(step.now());
-      step.answer(fetch.token(), head);
-    }
-  }
-
-  private void sendRecords(DelayedFetch<Follower> fetch, FetchResponse head, ReplicaStep step) {
-    FollowerProgress progress = progressOf(fetch);
-    if (lacksHighWatermark(fetch) && !fetch.fetcher().hasWaitingConsumers()) {
-      // Responses with records carry the high watermark too, so postpone the next empty update. A
-      // follower that serves consumers is exempt, because they are waiting for that update.
-      progress.highWatermarkSent(step.now());
-    }
-    long from = fetch.request().fetchOffset();
-    int maxBytes = fetch.request().maxBytes();
-    long durable = writer.log().endOffset();
-    if (from >= durable) {
-      progress.pushes.answered(from, limitFor(fetch.fetcher()));
-      step.answer(fetch.token(), head.withRecords(writer.inFlight(from, maxBytes)));
-      return;
-    }
-    progress.pushes.answered(from, durable);
-    step.add(
-        new ReplicaEffect.ReadAndAnswer(
-            fetch.token(),
-            head,
-            from,
-            durable,
-            maxBytes,
-            writer.log(),
-            isThrottled(fetch.fetcher()),
-            /* readsCommitted= */ false,
-            /* zeroCopy= */ false,
-            /* untilRecord= */ false));
-  }
-
+  /** Responds to a consumer's fetch with the committed records from its fetch offset on, if there are any. */
   private void answerConsumer(DelayedFetch<Consumer> fetch, ReplicaStep step) {
     Consumer consumer = fetch.fetcher();
     long from = fetch.request().fetchOffset();
@@ -569,8 +370,118 @@ public final class LeaderCore {
     }
   }
 
+  /** Returns the offset below which consumers may read: the high watermark or, with read_committed, the last stable offset. */
+  private long readableUpTo(IsolationLevel isolation) {
+    return isolation == IsolationLevel.READ_COMMITTED
+        ? writer.log().lastStableOffset(highWatermark)
+        : highWatermark;
+  }
+
+  // Fetches that wait for records
+
+  /** Combines a fetch with its deadline and the log's current size, so that it can wait for records. */
+  private <F extends Fetcher> DelayedFetch<F> delayedFetch(
+      long token, FetchRequest request, F fetcher, int waitMs, long now) {
+    long deadline = now + MILLISECONDS.toNanos(waitMs);
+    return new DelayedFetch<>(token, request, fetcher, deadline, writer.withInFlight().bytes());
+  }
+
   /**
-   * Ends the leadership, and answers all waiting requests so that their senders find the new
+   * Responds to the waiting fetches that have expired, or for which there are new records or offsets.
+   */
+  public void answerDelayed(ReplicaStep step) {
+    long now = step.now();
+    for (DelayedFetch<Follower> fetch :
+        delayed.takeFollowers(it -> isReadyForFollower(it, now) || it.isExpired(now))) {
+      answerFollower(fetch, step);
+    }
+    if (delayed.hasConsumers()) {
+      for (DelayedFetch<Consumer> fetch :
+          delayed.takeConsumers(it -> isReadyForConsumer(it) || it.isExpired(now))) {
+        answerConsumer(fetch, step);
+      }
+    }
+    pushAppend(step);
+  }
+
+  /** Returns whether there is something to tell the follower now: enough records, a newer high watermark, or the progress of uploads or deletions. */
+  private boolean isReadyForFollower(DelayedFetch<Follower> fetch, long now) {
+    if (isPushed(fetch)) {
+      return false;
+    }
+    if (!archived().equals(FetchResponse.Archived.NONE)
+        && !progressOf(fetch).knowsArchived(archived)) {
+      return true;
+    }
+    if (maySendRecords(fetch, now)) {
+      return fetch.hasMinBytes(writer.withInFlight());
+    }
+    // An idle follower's parked fetch can wait for minutes, which would delay its deletions.
+if (fetch.fetcher().parked() && fetch.fetcher().logStartOffset() < startOffset()) {
+      return true;
+    }
+    return lacksHighWatermark(fetch) && highWatermarkUpdateAt(fetch, now) - now <= 0;
+  }
+
+  /** Returns whether the consumer may read the record at its fetch offset, and the fetch's minimum size is reached. */
+  private boolean isReadyForConsumer(DelayedFetch<Consumer> fetch) {
+    return fetch.request().fetchOffset() < readableUpTo(fetch.fetcher().isolation())
+        && fetch.hasMinBytes(writer.withInFlight());
+  }
+
+  /**
+   * Returns whether a waiting follower must learn a newer high watermark, even if it gets no
+   * records.
+   */
+  private boolean lacksHighWatermark(DelayedFetch<Follower> fetch) {
+    return fetch.fetcher().highWatermark() < Math.min(highWatermark, fetch.request().fetchOffset());
+  }
+
+  /** Returns when the follower may next get a response that contains only a newer high watermark. */
+  private long highWatermarkUpdateAt(DelayedFetch<Follower> fetch, long now) {
+    return progressOf(fetch)
+        .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(fetch.fetcher()), now);
+  }
+
+  /** Sends an empty response to the follower's previous fetch if it is still waiting, so that every request gets a response. */
+  private void answerSupersededFetch(int follower, ReplicaStep step) {
+    DelayedFetch<Follower> older = delayed.takeOlder(follower);
+    if (older != null) {
+      step.answer(older.token(), emptyResponse().with(archived()));
+    }
+  }
+
+  /** Responds at once to the waiting followers that do not have the current log start offset, so that they delete their old records too. */
+  public void sendLogStart(ReplicaStep step) {
+    long start = writer.log().startOffset();
+    for (DelayedFetch<Follower> fetch :
+        delayed.takeFollowers(it -> it.fetcher().logStartOffset() < start)) {
+      answerFollower(fetch, step);
+    }
+  }
+
+  /** Returns whether a fetch of that follower waits here. */
+  public boolean holdsFetchOf(int follower) {
+    return delayed.fetchOf(follower) != null;
+  }
+
+  /** Returns when a waiting fetch next needs a response: because it expires, an update of the high watermark is due, or the replication quota allows records again. */
+  public long nextDeadline(long now) {
+    long next = delayed.nextDeadline();
+    for (DelayedFetch<Follower> fetch : delayed.ofReplicas()) {
+      if (lacksHighWatermark(fetch) && !isPushed(fetch)) {
+        next = Math.min(next, highWatermarkUpdateAt(fetch, now));
+      }
+      long maySendAt = maySendAt(fetch.fetcher().replicaId(), now);
+      if (maySendAt > now && fetch.request().fetchOffset() < limitFor(fetch.fetcher())) {
+        next = Math.min(next, maySendAt);
+      }
+    }
+    return next;
+  }
+
+  /**
+   * Ends the leadership, and fails all waiting fetches so that their senders find the new
    * leader.
    */
   public void end(ErrorCode error, ReplicaStep step) {
@@ -579,43 +490,124 @@ public final class LeaderCore {
     delayed.takeConsumers(fetch -> true).forEach(fetch -> step.answer(fetch.token(), over));
   }
 
+  // Throttling followers that are out of sync
+
+  /**
+   * Returns whether records can be sent now. Records that are held back by the throttle do not end
+   * a fetch's wait.
+   */
+  private boolean maySendRecords(DelayedFetch<Follower> fetch, long now) {
+    Follower follower = fetch.fetcher();
+    return !follower.offsetsOnly()
+        && fetch.request().fetchOffset() < limitFor(follower)
+        && maySendAt(follower.replicaId(), now) <= now;
+  }
+
+  /**
+   * Returns the end of the records that a follower may get. Only followers that are not throttled
+   * get the append in flight.
+   */
+  private long limitFor(Follower follower) {
+    return (isThrottled(follower) ? writer.log() : writer.withInFlight()).endOffset();
+  }
+
+  private boolean isThrottled(Follower follower) {
+    return policy.replicationQuota(follower.replicaId()) != null;
+  }
+
+  /** Returns when the replication quota next allows sending records to this follower. */
+  private long maySendAt(int replica, long now) {
+    TokenBucket throttle = policy.replicationQuota(replica);
+    if (throttle == null) {
+      return now;
+    }
+    long end = writer.log().endOffset();
+    // Commits already wait for a follower that is about to join the ISR, so do not throttle it.
+return policy.waitsFor(replica, progressOf(replica), end, now) ? now : throttle.opensAt(now);
+  }
+
+  // Pushing records without waiting for a fetch
+
+  /** Sends the append in flight, without waiting for a fetch, to the followers that accept pushes and were sent all records before it. */
+  private void pushAppend(ReplicaStep step) {
+    int bytes = writer.inFlightBytes();
+    if (bytes == 0) {
+      return;
+    }
+    long from = writer.log().endOffset();
+    followers.forEach(
+        (id, follower) -> {
+          if (follower.pushes.takes(from, bytes) && policy.pushesTo(id) && !waitsForBytes(id)) {
+            follower.pushes.pushed(writer.withInFlight().endOffset(), bytes, step.now());
+            push(id, follower, emptyResponse().withRecords(writer.inFlight(from, bytes)), step);
+          }
+        });
+  }
+
+  /**
+   * Sends the high watermark at once to the followers that accept pushes, because a query may be
+   * waiting for it there.
+   */
+  public void pushHighWatermark(ReplicaStep step) {
+    followers.forEach(
+        (id, follower) -> {
+          if (follower.pushes.isOpen()
+              && follower.pushes.highWatermark() < highWatermark
+              && policy.pushesTo(id)) {
+            push(id, follower, emptyResponse(), step);
+          }
+        });
+  }
+
+  /**
+   * Pushes a response to a follower. If one of its fetches is waiting, the response goes to that fetch,
+   * which saves a message.
+   */
+  private void push(int id, FollowerProgress follower, FetchResponse response, ReplicaStep step) {
+    follower.pushes.highWatermarkSent(highWatermark);
+    follower.highWatermarkSent(step.now());
+    follower.recordArchivedSent(archived());
+    DelayedFetch<Follower> waiting = delayed.takeOlder(id);
+    if (waiting == null) {
+      step.add(new ReplicaEffect.Push(id, response.with(archived)));
+    } else {
+      follower.answered(step.now());
+      step.answer(waiting.token(), response.with(archived));
+    }
+  }
+
+  /** Returns whether the records that this fetch requests were already pushed to the follower. */
+  private boolean isPushed(DelayedFetch<Follower> fetch) {
+    return progressOf(fetch).pushes.covers(fetch.request());
+  }
+
+  /** Returns whether the follower has a fetch waiting for records that were not pushed. A push would bypass that fetch's minimum size. */
+  private boolean waitsForBytes(int follower) {
+    DelayedFetch<Follower> waiting = delayed.fetchOf(follower);
+    return waiting != null && !isPushed(waiting);
+  }
+
+  // Looking up offsets and producers
+
+  /** Responds with the offset at which the requested epoch ends in this log, from which the sender can tell where its own log diverges (KIP-101). */
   public void offsetsForLeaderEpoch(
       long token, OffsetsForLeaderEpochRequest request, ReplicaStep step) {
     LogState log = writer.withInFlight();
     ErrorCode error = checkEpoch(request.leaderEpoch());
-    OffsetsForLeaderEpoch end = log.endOffsetFor(request.epoch());
-    OffsetsForLeaderEpochResponse response =
-        error != ErrorCode.NONE
-            ? OffsetsForLeaderEpochResponse.failed(error)
-            : new OffsetsForLeaderEpochResponse(
-                error, end.epoch(), end.endOffset(), log.startOffset(), log.endOffset());
+    if (error != ErrorCode.NONE) { step.answer(token, OffsetsForLeaderEpochResponse.failed(error)); return; }
+OffsetsForLeaderEpoch end = log.endOffsetFor(request.epoch());
+var response = new OffsetsForLeaderEpochResponse(ErrorCode.NONE, end.epoch(), end.endOffset(), log.startOffset(), log.endOffset());
     step.answer(token, response);
   }
 
-  public void fetchProducerIds(long token, FetchProducerIdsRequest request, ReplicaStep step) {
-    ErrorCode error = checkEpoch(request.leaderEpoch());
-    if (error != ErrorCode.NONE) {
-      step.answer(token, FetchProducerIdsResponse.failed(error));
-      return;
-    }
-    EarlierProducers producers = writer.withInFlight().producers().committed(highWatermark);
-    step.answer(token, new FetchProducerIdsResponse(ErrorCode.NONE, producers));
-  }
-
-  /**
-   * Returns whether the high watermark has reached the start of this epoch. Until then, an earlier
-   * leader may have committed records above it, so the latest offset is unknown (KIP-207).
-   */
-  public boolean knowsLatest() {
-    return highWatermark >= epochStart;
-  }
-
+  /** Responds with the log's earliest or latest offset, or starts a search for the first record at or after a timestamp. */
   public void listOffsets(long token, ListOffsetsRequest request, ReplicaStep step) {
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error == ErrorCode.NONE && request.position() == Position.LATEST && !knowsLatest()) {
       error = ErrorCode.OFFSET_NOT_AVAILABLE;
     }
-    if (error == ErrorCode.NONE && request.position() == Position.AT_TIME) {
+    if (error != ErrorCode.NONE) { step.answer(token, ListOffsetsResponse.failed(error, currentLeader())); return; }
+if (request.position() == Position.AT_TIME) {
       // If no record below the high watermark matches, one above it may already be committed.
       ListOffsetsResponse notFound =
           knowsLatest()
@@ -636,43 +628,93 @@ public final class LeaderCore {
           case EARLIEST_LOCAL -> writer.log().localStartOffset();
           case LATEST, AT_TIME -> readableUpTo(request.isolation());
         };
-    step.answer(
-        token,
-        error == ErrorCode.NONE
-            ? new ListOffsetsResponse(
-                error, offset, -1, writer.log().epochs().epochAt(offset), currentLeader())
-            : ListOffsetsResponse.failed(error, currentLeader()));
+    int epochAtOffset = writer.log().epochs().epochAt(offset);
+step.answer(token, new ListOffsetsResponse(ErrorCode.NONE, offset, -1, epochAtOffset, currentLeader()));
+  }
+
+  /**
+   * Returns whether the high watermark has reached the start of this epoch. Until then, an earlier
+   * leader may have committed records above it, so the latest offset is unknown (KIP-207).
+   */
+  public boolean knowsLatest() {
+    return highWatermark >= epochStart;
+  }
+
+  /** Responds with the IDs of the producers that have written committed records. A follower needs them if those records were deleted before it could copy them. */
+  public void fetchProducerIds(long token, FetchProducerIdsRequest request, ReplicaStep step) {
+    ErrorCode error = checkEpoch(request.leaderEpoch());
+    if (error != ErrorCode.NONE) {
+      step.answer(token, FetchProducerIdsResponse.failed(error));
+      return;
+    }
+    EarlierProducers producers = writer.withInFlight().producers().committed(highWatermark);
+    step.answer(token, new FetchProducerIdsResponse(ErrorCode.NONE, producers));
+  }
+
+  // Backups and tiered storage
+
+  /** Pauses or resumes the high watermark. A backup pauses it briefly, to record the offsets of all partitions at one moment. */
+  public void holdHighWatermark(boolean holds) {
+    highWatermarkPaused = holds;
+  }
+
+  /**
+   * Sets how far the log has been uploaded to the object store ({@link FetchResponse.Archived}).
+   * Followers learn this from their next fetch responses.
+   */
+  public void archived(long offset, long stableOffset) {
+    archived = new FetchResponse.Archived(offset, stableOffset, 0, -1);
+  }
+
+  /** Returns how far the log has been uploaded, and where it starts on the local disk. */
+  public FetchResponse.Archived archived() {
+    archived = LogResponses.withLocalStart(archived, writer.log());
+    return archived;
+  }
+
+  // The leader's state, and responses that are built from it
+
+  public int self() {
+    return self;
+  }
+
+  public int epoch() {
+    return epoch;
   }
 
   public CurrentLeader currentLeader() {
     return new CurrentLeader(self, epoch);
   }
 
-  /** Checks a request's leader epoch. A client that does not know the epoch sends −1. */
-  public ErrorCode checkEpoch(int requestEpoch) {
-    if (requestEpoch >= 0 && requestEpoch < epoch) {
-      return ErrorCode.FENCED_LEADER_EPOCH;
-    }
-    if (requestEpoch > epoch || !started) {
-      return ErrorCode.UNKNOWN_LEADER_EPOCH;
-    }
-    return ErrorCode.NONE;
+  public long epochStart() {
+    return epochStart;
   }
 
-  /** When the next action is due without any input. */
-  public long nextDeadline(long now) {
-    long next = delayed.nextDeadline();
-    for (DelayedFetch<Follower> fetch : delayed.ofReplicas()) {
-      if (lacksHighWatermark(fetch) && !isPushed(fetch)) {
-        next = Math.min(next, highWatermarkUpdateAt(fetch, now));
-      }
-      long maySendAt = maySendAt(fetch.fetcher().replicaId(), now);
-      if (maySendAt > now && fetch.request().fetchOffset() < limitFor(fetch.fetcher())) {
-        next = Math.min(next, maySendAt);
-      }
-    }
-    return next;
+  /** Returns whether the start of this epoch is durably recorded in the log. */
+  public boolean isStarted() {
+    return started;
   }
+
+  public long highWatermark() {
+    return highWatermark;
+  }
+
+  public long startOffset() {
+    return writer.log().startOffset();
+  }
+
+  public Map<Integer, FollowerProgress> followers() {
+    return followers;
+  }
+
+  private FollowerProgress progressOf(DelayedFetch<Follower> fetch) {
+    return progressOf(fetch.fetcher().replicaId()); }
+
+  /** Returns the progress of a follower that has sent a valid fetch in this epoch. */
+private FollowerProgress progressOf(int replica) {
+FollowerProgress progress = followers.get(replica);
+if (progress == null) { throw new IllegalStateException("broker " + replica + " has fetched, but is not tracked"); }
+return progress; }
 
   private FetchResponse emptyResponse() {
     return LogResponses.emptyFetch(writer.log(), highWatermark, currentLeader());

@@ -31,6 +31,8 @@ public final class PendingBatches {
   private long endOffset;
 
   /**
+   * Creates an empty queue for the leader of this epoch.
+   *
    * @param endOffset the offset of the first batch that will be added
    */
   public PendingBatches(int leaderEpoch, long endOffset) {
@@ -39,12 +41,14 @@ public final class PendingBatches {
     this.endOffset = endOffset;
   }
 
-  /** The offset of the next batch that will be added. */
+  /** Returns the offset of the next batch that will be added. */
   public long endOffset() {
     return endOffset;
   }
 
   /**
+   * Queues a batch whose buffer the sender may still use.
+   *
    * @param batch a validated batch, which nobody modifies
    */
   public void add(RecordBatch batch) {
@@ -52,6 +56,8 @@ public final class PendingBatches {
   }
 
   /**
+   * Queues a batch, and reserves its offsets.
+   *
    * @param received whether the batch came from the network, so that no other code uses its buffer
    */
   public void add(RecordBatch batch, boolean received) {
@@ -63,7 +69,7 @@ public final class PendingBatches {
     return waiting.isEmpty();
   }
 
-  /** Returns the batches for the next event. At least one must be waiting. */
+  /** Removes the batches for the next log write, and returns them stamped with their offsets and the leader epoch. At least one batch must be waiting. */
   public ParsedBatches take() {
     List<RecordBatch> parts = new ArrayList<>();
     boolean inPlace = waiting.element().inPlace();

@@ -56,7 +56,7 @@ final class PushWindow {
   }
 
   /**
-   * Records that a fetch was answered with records below the limit. If those records were sent
+   * Records that the leader has responded to a fetch with records below the limit. If those records were sent
    * before, the follower has dropped the later pushes too, so they no longer count as in transit.
    */
   void answered(long fetchOffset, long limit) {
@@ -68,6 +68,7 @@ final class PushWindow {
     }
   }
 
+  /** Returns whether the follower accepts pushes, according to its last fetch. */
   boolean isOpen() {
     return maxBytes > 0;
   }
@@ -77,10 +78,12 @@ final class PushWindow {
     return isOpen() && from <= request.fetchOffset() && request.fetchOffset() < end;
   }
 
+  /** Returns whether an append at this offset continues what the follower was sent, and fits within the limit of unacknowledged bytes. */
   boolean takes(long offset, int moreBytes) {
     return offset == end && moreBytes > 0 && bytes + moreBytes <= maxBytes;
   }
 
+  /** Records that the records up to this offset have been pushed, and await their acknowledgement. */
   void pushed(long endOffset, int moreBytes, long now) {
     end = endOffset;
     if (unacknowledged.isEmpty() || unacknowledged.peekLast().endOffset() < endOffset) {
@@ -89,7 +92,7 @@ final class PushWindow {
     }
   }
 
-  /** The high watermark that was last sent to the follower, in a response or a push. */
+  /** Returns the high watermark that was last sent to the follower, in a response or a push. */
   long highWatermark() {
     return highWatermark;
   }

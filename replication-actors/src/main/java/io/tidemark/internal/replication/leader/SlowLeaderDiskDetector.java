@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import io.tidemark.internal.time.Deadlines;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.PauseAwareTimer;
@@ -26,6 +27,8 @@ public final class SlowLeaderDiskDetector {
   private long earlierNanos;
 
   /**
+   * Creates a detector that times the writes of this log.
+   *
    * @param leastNanos the disk lags if it needs at least this much longer than the followers
    */
   public SlowLeaderDiskDetector(LogWriter writer, long leastNanos) {
@@ -82,7 +85,8 @@ public final class SlowLeaderDiskDetector {
     lags = false;
   }
 
+  /** Returns when {@link #lags} must be called again. */
   public long nextDeadline() {
-    return lags || followersNanos == NEVER ? Long.MAX_VALUE : timer.nextLook();
+    return lags || followersNanos == NEVER ? Deadlines.NEVER : timer.nextLook();
   }
 }

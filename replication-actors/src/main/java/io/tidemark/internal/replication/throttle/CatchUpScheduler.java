@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -18,21 +20,21 @@ import java.util.Map;
  * clock. Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class CatchUpScheduler {
-  static final long TURN_NANOS = 5_000_000_000L;
+  static final long TURN_NANOS = SECONDS.toNanos(5);
 
   /**
    * How long a replica keeps its turn or its place without polling. It exceeds a fetch's timeout.
    */
-  public static final long LEASE_NANOS = 10_000_000_000L;
+  public static final long LEASE_NANOS = SECONDS.toNanos(10);
 
-  private static final long PAUSE_NANOS = 20_000_000;
-  private static final long LONG_PAUSE_NANOS = 1_000_000_000;
+  private static final long PAUSE_NANOS = MILLISECONDS.toNanos(20);
+  private static final long LONG_PAUSE_NANOS = SECONDS.toNanos(1);
 
   /**
    * The polling delay per queue position. It takes effect beyond position 1,000, and keeps a long
    * queue from polling too often.
    */
-  private static final long PAUSE_FOR_A_PLACE_NANOS = 1_000_000;
+  private static final long PAUSE_FOR_A_PLACE_NANOS = MILLISECONDS.toNanos(1);
 
   /** The start of a turn, and the last time that its holder renewed it. */
   private record Turn(long since, long seen) {}
@@ -43,6 +45,8 @@ public class CatchUpScheduler {
   private final ReplicaWaitQueue waiting = new ReplicaWaitQueue();
 
   /**
+   * Creates a scheduler in which no replica has a turn yet.
+   *
    * @param atOnce maximum number of simultaneous turns, from 1 to 64
    */
   public CatchUpScheduler(int atOnce) {
@@ -75,6 +79,7 @@ public class CatchUpScheduler {
     return now + Math.max(pause, Math.min(LEASE_NANOS / 2, PAUSE_FOR_A_PLACE_NANOS * place));
   }
 
+  /** Returns how many replicas have a turn now. */
   protected int turns() {
     return holders.size();
   }

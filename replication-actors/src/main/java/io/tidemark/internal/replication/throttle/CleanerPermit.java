@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.log.compaction.CleanerSizes;
 
 /**
@@ -10,8 +12,8 @@ import io.tidemark.internal.log.compaction.CleanerSizes;
  * replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class CleanerPermit {
-  private static final long PAUSE_NANOS = 20_000_000;
-  private static final long PAUSE_MAX_NANOS = 10_000_000_000L;
+  private static final long PAUSE_NANOS = MILLISECONDS.toNanos(20);
+  private static final long PAUSE_MAX_NANOS = SECONDS.toNanos(10);
 
   private final CleanerSizes sizes;
 
@@ -22,7 +24,7 @@ public class CleanerPermit {
     this.sizes = sizes;
   }
 
-  /** The memory that the holder of the permit may use. */
+  /** Returns the sizes of the buffers that the holder of the permit may use. */
   public CleanerSizes sizes() {
     return sizes;
   }
@@ -37,6 +39,7 @@ public class CleanerPermit {
     return Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * queue.ask(who, 0));
   }
 
+  /** Releases the permit, or removes the replica from the queue if it was still waiting. */
   public void leave(Object who) {
     queue.leave(who);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -12,13 +14,13 @@ import java.util.Map;
  * Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class FetchRetryPacer {
-  static final long SPACING_NANOS = 1_000_000;
+  static final long SPACING_NANOS = MILLISECONDS.toNanos(1);
 
   /**
    * The longest delay of a retry, which suffices for 10,000 followers. A longer backlog is assumed
    * to consist of abandoned retries, and is discarded.
    */
-  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+  private static final long MAX_PAUSE_NANOS = SECONDS.toNanos(10);
 
   private final Map<Integer, Long> nextFree = new HashMap<>();
 

@@ -1,5 +1,7 @@
 package io.tidemark.internal.replication.throttle;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 /**
  * Limits the bytes per second of throttled replication traffic, such as that of followers which are
  * catching up. It allows a burst of one second's worth. Bytes are counted after they are sent, so
@@ -9,7 +11,7 @@ package io.tidemark.internal.replication.throttle;
  * clock. Not thread-safe: for actors, {@code replica.actor.ThreadSafeThrottle} adds the lock.
  */
 public class TokenBucket {
-  private static final double NANOS_PER_SECOND = 1e9;
+  
 
   private long bytesPerSecond;
   private double tokens;
@@ -17,6 +19,8 @@ public class TokenBucket {
   private boolean filled;
 
   /**
+   * Creates a bucket that starts with one second's worth of bytes.
+   *
    * @param bytesPerSecond 0 for no limit
    */
   public TokenBucket(long bytesPerSecond) {
@@ -40,19 +44,19 @@ public class TokenBucket {
     }
   }
 
-  /** When the next bytes may be sent: now or later. */
+  /** Returns the earliest time at which further bytes may be sent, which is {@code now} if the balance is positive. */
   public long opensAt(long now) {
     if (bytesPerSecond == 0) {
       return now;
     }
     fill(now);
-    return tokens > 0 ? now : now + 1 + (long) (-tokens / bytesPerSecond * NANOS_PER_SECOND);
+    return tokens > 0 ? now : now + 1 + (long) (-tokens / bytesPerSecond * SECONDS.toNanos(1));
   }
 
   /** Adds the tokens earned since the last refill, or none if the clock has gone back. */
   private void fill(long now) {
-    double gained =
-        filled ? (now - filledAt) * (bytesPerSecond / NANOS_PER_SECOND) : bytesPerSecond;
+    double bytesPerNano = (double) bytesPerSecond / SECONDS.toNanos(1);
+double gained = filled ? (now - filledAt) * bytesPerNano : bytesPerSecond;
     if (gained > 0) {
       tokens = Math.min((double) bytesPerSecond, tokens + gained);
       filledAt = now;

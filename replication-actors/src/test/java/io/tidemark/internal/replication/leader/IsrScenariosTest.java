@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -300,7 +301,7 @@ class IsrScenariosTest {
 
   @Test
   void s36_a_follower_that_reaches_the_previous_log_end_was_caught_up_at_its_previous_fetch() {
-    long ms = ReplicaSettings.NANOS_PER_MS;
+    long ms = MILLISECONDS.toNanos(1);
     FollowerProgress follower = FollowerProgress.at(0, false);
 
     follower.fetched(5, 1, 10, 5_000 * ms);
