@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The answer of a replicated journal's partition leader to a recovering entity that asks where its
+ * The response of a replicated journal's partition leader to a recovering entity that asks where its
  * stored data ends. For each of the entity's events, snapshots and durable state, it contains a
  * <em>head</em>: the highest sequence number and the log offset of the last record. The recovery
  * then reads the records from those offsets, and need not write anything to the log.
  *
- * <p>Invariant: the leader gives this answer only while none of the entity's writes is uncommitted,
+ * <p>Invariant: the leader sends this response only while none of the entity's writes is uncommitted,
  * so the heads include every write that the leader has accepted (J8).
  *
  * @param position the log offset below which all records are reflected in the heads
@@ -25,14 +25,15 @@ import java.util.Optional;
  */
 public record EntityHeads(
     StreamHead events, StreamHead snapshots, StreamHead state, long position, long timeMs) {
-  /** The query consists of this prefix and the persistence ID. No stream's key begins with it. */
+  /** The prefix of a query for an entity's heads, which the persistence ID follows. No stream's key begins with it. */
   public static final String QUERY_PREFIX = "heads/";
 
+  /** Encodes the query that requests an entity's heads from the leader. */
   public static ByteBuffer query(String persistenceId) {
     return ByteBuffer.wrap((QUERY_PREFIX + persistenceId).getBytes(UTF_8));
   }
 
-  /** Returns what a {@link JournalCommand.Recover} of this stream would have replied. */
+  /** Returns the head of the entity's events, snapshots or durable state, in the form in which a {@link JournalCommand.Recover} command would have returned it. */
   public JournalCommand.Result recoveryOf(StreamId.Kind kind) {
     StreamHead head =
         switch (kind) {
@@ -40,10 +41,10 @@ public record EntityHeads(
           case SNAPSHOTS -> snapshots;
           case STATE -> state;
         };
-    return new JournalCommand.Result(true, head, position, timeMs);
+    return new JournalCommand.Result(/* accepted= */ true, head, position, timeMs);
   }
 
-  /** The reply of a replica that cannot rule out an uncommitted write. */
+  /** Encodes the rejection that a replica sends instead of the heads, for example if the entity may have an uncommitted write. */
   public static ByteBuffer unavailable() {
     return new FieldWriter().number(ErrorCode.OFFSET_NOT_AVAILABLE.code()).toBuffer();
   }
@@ -55,13 +56,11 @@ public record EntityHeads(
     return out.number(position).number(timeMs).toBuffer();
   }
 
-  /** Returns empty for any refusal, after which the caller recovers with a command. */
+  /** Decodes the leader's response. The result is empty if the query was rejected, in which case the caller sends a {@link JournalCommand.Recover} instead. */
   public static Optional<EntityHeads> decode(ByteBuffer reply) {
     FieldReader in = new FieldReader(reply);
-    return in.number() == ErrorCode.NONE.code()
-        ? Optional.of(
-            new EntityHeads(readHead(in), readHead(in), readHead(in), in.number(), in.number()))
-        : Optional.empty();
+    if (in.number() != ErrorCode.NONE.code()) { return Optional.empty(); }
+return Optional.of(new EntityHeads(readHead(in), readHead(in), readHead(in), in.number(), in.number()));
   }
 
   private static StreamHead readHead(FieldReader in) {

@@ -20,6 +20,7 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
     TAG
   }
 
+  /** Returns the key that selects the events, snapshots or durable states of all entities. */
   public static IndexKey all(StreamId.Kind kind) {
     return new IndexKey(kind, Attribute.ALL, "");
   }
@@ -36,14 +37,10 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
     return new IndexKey(kind, Attribute.TAG, tag);
   }
 
-  /**
-   * Returns a hash that is the same in every JVM. A key for one entity maps to the hash of its
-   * entity type, because indexing each entity would take too much memory.
-   */
+  /** Returns the hash under which this key is indexed, which is the same in every JVM. A key for one entity has the hash of its entity type, because indexing each entity would take too much memory. */
   public int indexKey() {
-    return by == Attribute.ENTITY
-        ? type(kind, kind.of(name).entityType()).indexKey()
-        : 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
+    if (by == Attribute.ENTITY) { return type(kind, kind.of(name).entityType()).indexKey(); }
+return 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
   }
 
   public static void write(FieldWriter out, IndexKey key) {

@@ -44,12 +44,12 @@ public sealed interface JournalCommand {
       List<Entry> entries)
       implements JournalCommand {
     public Append(String key, long number, long offset, long since, List<Entry> entries) {
-      this(key, number, offset, since, false, entries);
+      this(key, number, offset, since, /* allowedWhileClosed= */ false, entries);
     }
 
     /** Creates an append that neither an earlier purge nor a running journal migration prevents. */
     public static Append unfenced(String key, long number, long offset, List<Entry> entries) {
-      return new Append(key, number, offset, Long.MAX_VALUE, true, entries);
+      return new Append(key, number, offset, /* since= */ Long.MAX_VALUE, /* allowedWhileClosed= */ true, entries);
     }
   }
 
@@ -62,8 +62,10 @@ public sealed interface JournalCommand {
    *     backwards, or {@link #ANY} for the stream's current last record
    */
   record Entry(long number, long keepFrom, long previous, ByteBuffer value) {
+    /** The value of {@code keepFrom} that preserves all earlier records of the stream. */
     public static final long KEEP_ALL = 0;
-    public static final long KEEP_NONE = Long.MAX_VALUE;
+    /** The value of {@code keepFrom} that lets compaction remove all earlier records of the stream. */
+public static final long KEEP_NONE = Long.MAX_VALUE;
 
     public Entry(long number, long keepFrom, ByteBuffer value) {
       this(number, keepFrom, ANY, value);
@@ -97,7 +99,7 @@ public sealed interface JournalCommand {
   /**
    * A command that must not run once its caller may have given up (J3).
    *
-   * @param deadlineMs on the clock that the leader uses for record timestamps
+   * @param deadlineMs the time from which the leader rejects the command, on the clock that the leader uses for record timestamps
    */
   record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
@@ -141,15 +143,16 @@ public sealed interface JournalCommand {
       this(accepted, head, ABSENT, 0);
     }
 
+    /** Creates the reply to {@link SetCompactionLimit}, with the limit that is now in effect. */
     public static Result ofCompactionLimit(long limit) {
-      return new Result(true, StreamHead.NONE, ABSENT, 0, limit);
+      return new Result(/* accepted= */ true, StreamHead.NONE, ABSENT, /* timeMs= */ 0, limit);
     }
 
     public ByteBuffer encode() {
       FieldWriter out = new FieldWriter().number(ErrorCode.NONE.code());
       int flags = accepted ? ACCEPTED : 0;
-      flags |= position >= 0 ? HAS_POSITION : 0;
-      flags |= compactionLimit >= 0 ? HAS_LIMIT : 0;
+      if (position >= 0) { flags |= HAS_POSITION; }
+if (compactionLimit >= 0) { flags |= HAS_LIMIT; }
       out.number(flags).number(head.number()).number(head.offset());
       if (position >= 0) {
         out.number(position).number(timeMs);
@@ -160,13 +163,15 @@ public sealed interface JournalCommand {
       return ByteBuffer.wrap(out.toArray());
     }
 
-    /** The reply to a command that did not run. */
+    /** Encodes the error reply to a command or query that did not run. */
     public static ByteBuffer failure(ErrorCode error, String reason) {
       return ByteBuffer.wrap(new FieldWriter().number(error.code()).text(reason).toArray());
     }
 
     /**
-     * @throws JournalException for a {@link #failure}
+     * Decodes the leader's reply.
+     *
+     * @throws JournalException if the reply is an error that {@link #failure} has encoded
      */
     public static Result decode(ByteBuffer bytes) {
       FieldReader in = new FieldReader(bytes);
@@ -221,12 +226,16 @@ public sealed interface JournalCommand {
   }
 
   /**
+   * Decodes a command that a node has sent to the leader.
+   *
    * @throws IllegalArgumentException if the bytes are not a valid command
    */
   static JournalCommand decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     int kind = (int) in.number();
-    return kind == 5 ? new WithDeadline(in.number(), read((int) in.number(), in)) : read(kind, in);
+    // Only the outermost command may have a deadline, so malformed bytes cannot nest without limit.
+if (kind == 5) { return new WithDeadline(in.number(), read((int) in.number(), in)); }
+return read(kind, in);
   }
 
   private static JournalCommand read(int kind, FieldReader in) {

@@ -18,26 +18,22 @@ import java.util.function.Supplier;
  * still have taken effect.
  */
 public interface JournalPartitions {
+  /** Returns the journal's topic name and number of partitions. */
   JournalTopic journal();
 
   /** Runs a command on the partition's leader at most once, even if it has to be resent. */
   CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command);
 
-  /**
-   * Reads the highest sequence number and the last offset of a stream. The read is linearizable.
-   */
+  /** Reads the highest sequence number and the last offset of the records with a key, such as one entity's events. The read is linearizable. */
   CompletionStage<StreamHead> head(int partition, String key);
 
-  /**
-   * Reads all heads of an entity from the leader, for a recovery. The result is empty if an earlier
-   * write may still commit, and a {@link JournalCommand.Recover} must then wait for that write.
-   */
+  /** Reads from the leader where a recovering entity's events, snapshots and durable state end. The result is empty if an earlier write may still commit, and a {@link JournalCommand.Recover} must then wait for that write. */
   CompletionStage<Optional<EntityHeads>> settledHeads(int partition, String persistenceId);
 
   /**
-   * Reads the next page of a scan.
+   * Reads the next page of a partition's records that match a filter, for a query such as {@code eventsByTag}.
    *
-   * @param kind READ, READ_LOCAL, or WATCH, which waits some seconds for a record at the position
+   * @param kind READ for a linearizable read, READ_LOCAL for one that may be stale, or WATCH to wait some seconds for a record at the request's position
    */
   CompletionStage<ScanPage> scan(OperationKind kind, int partition, ScanRequest scan);
 
@@ -47,7 +43,7 @@ public interface JournalPartitions {
    */
   CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk);
 
-  /** Runs the load of a large value when the node has memory for it. Loads must not nest. */
+  /** Loads a large value, such as a snapshot, once the node can reserve this many bytes for it. The load must not call this method again, because it could then wait for its own reservation. */
   default <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
     return load.get();
   }

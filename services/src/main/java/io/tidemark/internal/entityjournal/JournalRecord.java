@@ -25,6 +25,7 @@ public sealed interface JournalRecord {
    *     events
    */
   record Events(int node, List<StoredEvent> events) implements JournalRecord {
+    /** Returns whether a journal migration copied these events from another journal. */
     public boolean migrated() {
       return node < 0;
     }

@@ -15,7 +15,7 @@ import io.tidemark.internal.format.FieldWriter;
  * @param epoch the leader epoch of the record before {@code offset}, or −1 if unknown
  */
 public record LogPosition(int journal, long offset, int epoch) {
-  public static final LogPosition START = new LogPosition(0, 0, -1);
+  public static final LogPosition START = new LogPosition(/* journal= */ 0, /* offset= */ 0, /* epoch= */ -1);
 
   FieldWriter write(FieldWriter out) {
     return out.number(journal).number(offset).number(epoch);

@@ -33,10 +33,12 @@ public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boole
     return new ScanFilter(terms, min, max, needsValues);
   }
 
+  /** Returns a copy of this filter that lets the replica omit the records' payloads. */
   public ScanFilter withoutValues() {
     return new ScanFilter(terms, minSlice, maxSlice, false);
   }
 
+  /** Returns whether the entity's slice is within this filter's range of slices. */
   public boolean hasSliceOf(StreamId id) {
     return minSlice <= id.slice() && id.slice() <= maxSlice;
   }

@@ -36,7 +36,16 @@ public record ScanPage(
     long cleanedTo,
     List<ScannedRecord> entries) {
 
-  public ByteBuffer encode() {
+  /**
+ * Creates the response to a query that has read records that this log does not contain.
+ *
+ * @param commonEnd the position up to which the query's history and this log agree
+ */
+public static ScanPage diverging(LogPosition commonEnd, LogPosition end) {
+return new ScanPage(/* diverges= */ true, /* isCut= */ false, commonEnd, end, /* lastEntry= */ -1, /* lastPurge= */ -1, /* cleanedTo= */ 0, List.of());
+}
+
+public ByteBuffer encode() {
     FieldWriter out =
         new FieldWriter()
             .number(ErrorCode.NONE.code())
@@ -46,6 +55,11 @@ public record ScanPage(
     return out.list(entries, ScannedRecord::write).toBuffer();
   }
 
+  /**
+   * Decodes a replica's response.
+   *
+   * @throws JournalException if the response is an error
+   */
   public static ScanPage decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     ErrorCode error = ErrorCode.of((short) in.number());

@@ -20,15 +20,12 @@ public record ScanRequest(
     this(filter, from, until, maxBytes, /* findsLastPurge= */ false);
   }
 
-  /** Scans an empty range, to check that the position exists in the replica's log. */
+  /** Creates a request that returns no records, and only checks that the position exists in the replica's log. */
   public static ScanRequest check(LogPosition position) {
-    return new ScanRequest(ScanFilter.of(), position, position.offset(), 0);
+    return new ScanRequest(ScanFilter.of(), position, position.offset(), /* maxBytes= */ 0);
   }
 
-  /**
-   * Asks for the offset at which the entity was last purged (erased). The response has no entry if
-   * the replica knows of no purge.
-   */
+  /** Creates a request for the offset at which the entity was last purged (erased). The response has no entry if the replica knows of no purge. */
   public static ScanRequest lastPurgeOf(StreamId id) {
     return new ScanRequest(
         ScanFilter.of(IndexKey.entity(id)),
@@ -38,9 +35,7 @@ public record ScanRequest(
         /* findsLastPurge= */ true);
   }
 
-  /**
-   * Distinguishes a scan from a query for a stream's head, whose key never begins with a zero byte.
-   */
+  /** Returns whether an encoded query is a scan request. Only a scan request begins with a zero byte, because the journal's other queries are texts, such as the key of an entity's records. */
   public static boolean isScan(ByteBuffer query) {
     return query.hasRemaining() && query.get(query.position()) == 0;
   }
@@ -52,11 +47,14 @@ public record ScanRequest(
   }
 
   /**
+   * Decodes a query for which {@link #isScan} is true.
+   *
    * @throws IllegalArgumentException if the bytes are not a valid scan request
    */
   public static ScanRequest decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
-    in.number();
+// Skip the zero that marks the query as a scan.
+in.number();
     ScanFilter filter =
         new ScanFilter(
             in.list(IndexKey::read), (int) in.number(), (int) in.number(), in.number() == 1);

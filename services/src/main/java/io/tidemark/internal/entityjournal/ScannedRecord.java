@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -50,25 +52,30 @@ public record ScannedRecord(
         new JournalRecord.State(0, revision, timestamp, noted, Optional.empty()).encode());
   }
 
-  /** Returns null if the record belongs to no entity. */
-  public static ScannedRecord of(Record record, int epoch) {
+  /** Converts a record of the journal's log, or returns null if the record belongs to no entity. A tombstone becomes a purge. */
+  public static @Nullable ScannedRecord of(Record record, int epoch) {
     StreamId id = StreamId.parse(record.key());
     if (id == null) {
       return null;
     }
     StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
     if (link != null) {
-      return new ScannedRecord(id, record.offset(), epoch, link, Status.VALID, record.value());
+      return new ScannedRecord(id, record.offset(), epoch, link, Status.VALID, record.requireValue());
     }
     ByteBuffer note = NO_VALUE;
     for (Header header : record.headers()) {
-      note = header.key().equals(PURGE_NOTE) ? header.value() : note;
+      if (header.key().equals(PURGE_NOTE)) { note = requireNonNull(header.value(), "the leader writes every purge header with a value"); }
     }
     return purge(id, record.offset(), epoch, note);
   }
 
+  /**
+   * Creates the entry that reports an entity's purge at an offset.
+   *
+   * @param note the encoded deletion if a durable state was purged, and otherwise {@link #NO_VALUE}
+   */
   public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer note) {
-    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, note);
+    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(/* previous= */ -1, 0), Status.PURGE, note);
   }
 
   public ScannedRecord with(Status newStatus, ByteBuffer newValue) {
@@ -78,8 +85,7 @@ public record ScannedRecord(
   /** Returns whether a journal migration copied this record's events from another journal. */
   public boolean isMigrated() {
     JournalRecord fields = value.hasRemaining() ? JournalRecord.fieldsOf(value) : null;
-    return fields instanceof JournalRecord.Events write && write.migrated()
-        || fields instanceof JournalRecord.LargeValueCommit large && large.migrated();
+    return (fields instanceof JournalRecord.Events write && write.migrated()) || (fields instanceof JournalRecord.LargeValueCommit large && large.migrated());
   }
 
   public boolean isPurge() {
@@ -87,7 +93,7 @@ public record ScannedRecord(
   }
 
   /** Decodes the value, or returns null if it is empty. */
-  public JournalRecord content() {
+  public @Nullable JournalRecord content() {
     return value.hasRemaining() ? JournalRecord.decode(value) : null;
   }
 
@@ -135,8 +141,9 @@ public record ScannedRecord(
   }
 
   static ScannedRecord read(FieldReader in) {
-    return new ScannedRecord(
-        StreamId.parse(in.bytes()),
+    StreamId id = StreamId.parse(in.bytes());
+if (id == null) { throw new IllegalArgumentException("a scanned record must have the key of an entity"); }
+return new ScannedRecord(id,
         in.number(),
         (int) in.number(),
         new StreamLinkHeader(in.number(), in.number()),

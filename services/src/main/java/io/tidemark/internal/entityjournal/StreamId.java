@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
@@ -33,8 +34,8 @@ public record StreamId(Kind kind, String persistenceId) {
     }
   }
 
-  /** Returns null for the keys of other records, such as those of sessions. */
-  public static StreamId parse(ByteBuffer key) {
+  /** Parses a record's key. Returns null if the record belongs to no entity, such as the record of a client session. */
+  public static @Nullable StreamId parse(@Nullable ByteBuffer key) {
     String text = key == null ? "" : UTF_8.decode(key.duplicate()).toString();
     for (Kind kind : Kind.values()) {
       if (text.startsWith(kind.prefix)) {
@@ -44,6 +45,7 @@ public record StreamId(Kind kind, String persistenceId) {
     return null;
   }
 
+  /** Returns the key that all records of this stream have. */
   public String key() {
     return kind.prefix + persistenceId;
   }

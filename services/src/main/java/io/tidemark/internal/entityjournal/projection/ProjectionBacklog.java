@@ -62,6 +62,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
         .thenApply(names -> names.stream().flatMap(Optional::stream).distinct().sorted().toList());
   }
 
+  /** Returns whether the projection's query could select the entity, judging by the entity's slice and type. */
   private boolean mayRead(StoredProjection projection, String persistenceId) {
     StreamId entity = StreamId.Kind.EVENTS.of(persistenceId);
     return queryOf(projection)
@@ -71,21 +72,22 @@ public record ProjectionBacklog(JournalPartitions journal) {
         .isPresent();
   }
 
+  /** Returns whether the projection has yet to process an event or the durable state of this entity. */
   private CompletionStage<Boolean> isBehindWith(StoredProjection projection, String persistenceId) {
     int slice = StreamId.Kind.EVENTS.of(persistenceId).slice();
     Query query = queryOf(projection).orElseThrow().inSlices(slice, slice);
     return isBehind(projection, query, persistenceId::equals);
   }
 
-  /** Returns whether a record tracks a query of this journal. */
+  /** Returns whether the stored progress of a projection refers to a query of this journal. */
   public boolean isSourceOf(StoredProjection projection) {
     return queryOf(projection).isPresent();
   }
 
   /**
-   * Returns whether one of the selected entities has an unprocessed event.
+   * Returns whether the projection has yet to process an event of an entity whose persistence ID matches the predicate.
    *
-   * @param projection a record for which {@link #isSourceOf} is true
+   * @param projection the stored progress, for which {@link #isSourceOf} must be true
    */
   public CompletionStage<Boolean> isBehind(
       StoredProjection projection, Predicate<String> persistenceIds) {
@@ -105,7 +107,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
         .thenApply(partitions -> partitions.contains(true));
   }
 
-  /** Returns the lag of one record, which is none if the record tracks no query of this journal. */
+  /** Estimates how many events follow a projection's stored position. The result is {@link Lag#NONE} if that position does not refer to a query of this journal. */
   public CompletionStage<Lag> lagOf(StoredProjection projection) {
     List<Integer> partitions = queryOf(projection).map(Query::partitions).orElse(List.of());
     return Stages.all(partitions, partition -> lagIn(projection, partition))
@@ -119,6 +121,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
         .thenApply(page -> lagOf(page, position));
   }
 
+  /** Counts the events in the first unprocessed page of a partition. If further pages follow, it extrapolates the count to the end of the log. */
   private static Lag lagOf(ScanPage page, Optional<Position> position) {
     if (page.diverges()) {
       // The projection cannot continue, and has to start again from the beginning.
@@ -142,7 +145,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
     return new Lag(events, oldest);
   }
 
-  /** Scans to the first page that has a wanted event, or to the end of the partition. */
+  /** Scans a partition, and returns the first page with an event that matches the predicate, or the last page if there is no such event. */
   private CompletionStage<ScanPage> firstPage(
       int partition, ScanFilter filter, LogPosition from, Predicate<ScannedRecord> isWanted) {
     return journal
@@ -159,15 +162,18 @@ public record ProjectionBacklog(JournalPartitions journal) {
             });
   }
 
+  /** Returns the query whose progress is stored, or empty if there is none or it reads another journal. */
   private Optional<Query> queryOf(StoredProjection projection) {
     return projection.trackedQuery().filter(query -> query.journal().equals(journal.journal()));
   }
 
+  /** Returns the position of the first record in a partition that the projection has not fully processed. */
   private static LogPosition startOf(StoredProjection projection, int partition) {
     Optional<Position> position = projection.record().positionIn(partition);
     LogPosition next = position.map(Position::next).orElse(LogPosition.START);
     if (position.isPresent() && position.get().emitted() > 0) {
-      return new LogPosition(next.journal(), next.offset() - 1, -1);
+      // The projection stopped within an atomic write, so that write's record is read again.
+return new LogPosition(next.journal(), next.offset() - 1, /* epoch= */ -1);
     }
     return next;
   }
@@ -176,6 +182,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
     return page.entries().stream().anyMatch(entry -> isWanted.test(entry) && eventsIn(entry) > 0);
   }
 
+  /** Counts the events in a record. A durable state counts as one event, and so does a write that was too large for one record. */
   private static int eventsIn(ScannedRecord entry) {
     JournalRecord content = entry.content();
     if (content instanceof JournalRecord.Events write) {
@@ -186,6 +193,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
     return isEvent ? 1 : 0;
   }
 
+  /** Returns when a record's first event or state was written, or {@link Long#MAX_VALUE} if that is unknown. */
   private static long timestampOf(ScannedRecord entry) {
     JournalRecord content = entry.content();
     if (content instanceof JournalRecord.Events write && !write.events().isEmpty()) {

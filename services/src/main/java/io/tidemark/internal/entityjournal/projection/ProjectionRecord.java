@@ -24,7 +24,7 @@ public record ProjectionRecord(
     List<SerializedOffset> offset) {
 
   public static final ProjectionRecord NEW =
-      new ProjectionRecord(ProjectionSource.UNKNOWN, Phase.NEW, false, List.of(), List.of());
+      new ProjectionRecord(ProjectionSource.UNKNOWN, Phase.NEW, /* isPaused= */ false, List.of(), List.of());
 
   private static final int VERSION = 1;
 
@@ -47,12 +47,16 @@ public record ProjectionRecord(
   }
 
   /**
+   * How far a projection has processed one partition of its source.
+   *
    * @param next where to continue in the partition
    * @param emitted 0, or how many events of the atomic write before {@code next} were processed
    */
   public record Position(int partition, LogPosition next, int emitted) {}
 
   /**
+   * An offset in the text form that Akka Projections use for storage.
+   *
    * @param key the key of an entry of a {@code MergeableOffset}, or empty for any other offset
    */
   public record SerializedOffset(String key, String manifest, String value) {}

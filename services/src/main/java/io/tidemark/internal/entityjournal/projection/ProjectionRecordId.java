@@ -14,7 +14,7 @@ public sealed interface ProjectionRecordId {
    * reads by slices, the offset.
    */
   record Instance(String name, String key) implements ProjectionRecordId {
-    /** Names the instance in errors, and in the cluster's status while it fails. */
+    /** Returns the text that identifies this instance in errors and, while it keeps failing, in the cluster's status. */
     public String describe() {
       return descriptionPrefix(name) + key + "')";
     }
@@ -29,14 +29,14 @@ public sealed interface ProjectionRecordId {
    * The offset of a projection by slices in one journal partition. It does not depend on an
    * instance's key, so the number of instances can change.
    *
-   * @param query covers exactly that partition
+   * @param query the projection's query, restricted to the slices of that partition
    */
   record Slices(String name, ProjectionSource.Query query) implements ProjectionRecordId {}
 
   /** Where the instances of a projection begin after a journal migration. */
   record Migrated(String name) implements ProjectionRecordId {}
 
-  /** Returns a text that is different for each record, for its durable state's persistence ID. */
+  /** Returns a text that is unique to this record. It becomes part of the persistence ID of the durable state that stores the record. */
   default String path() {
     // Names and keys may contain any character, so the length keeps different IDs apart.
     String start = name().length() + ":" + name();

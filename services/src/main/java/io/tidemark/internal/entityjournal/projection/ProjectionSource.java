@@ -29,11 +29,12 @@ public sealed interface ProjectionSource {
    * A query for the events or durable states in a replicated journal.
    *
    * @param selection the query's tag or entity type
-   * @param maxSlice inclusive
+   * @param maxSlice the last slice that the query includes
    */
   record Query(JournalTopic journal, IndexKey selection, int minSlice, int maxSlice)
       implements ProjectionSource {
 
+    /** Returns whether the query selects an entity type, as {@code eventsBySlices} does, rather than a tag. */
     public boolean isBySlices() {
       return selection.by() == IndexKey.Attribute.TYPE;
     }

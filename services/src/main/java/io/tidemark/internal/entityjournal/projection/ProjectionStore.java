@@ -45,7 +45,7 @@ public final class ProjectionStore {
   private static final String DIRECTORY = PREFIX + "directory";
   private static final int MAX_RECORDS = 10_000;
 
-  /** Each failed attempt means that another writer has succeeded. */
+  /** How often a conflicting write is attempted. The limit can be high, because each conflict means that another writer has succeeded. */
   private static final int MAX_ATTEMPTS = 100;
 
   /** The ID of Akka's serializer for byte arrays. */
@@ -67,7 +67,7 @@ public final class ProjectionStore {
     return ids().thenCompose(ids -> Stages.all(ids, this::read));
   }
 
-  /** Reads a record, which is in the phase NEW if it does not exist. */
+  /** Reads a projection's stored progress. If nothing is stored, the result has the phase {@code NEW}. */
   public CompletionStage<StoredProjection> read(ProjectionRecordId id) {
     return states
         .get(persistenceIdOf(id))
@@ -86,10 +86,7 @@ public final class ProjectionStore {
     return ProjectionRecord.NEW;
   }
 
-  /**
-   * Replaces a record, unless it has been written since. In that case, the stage fails with an
-   * exception for which {@link #isConflict} is true.
-   */
+  /** Replaces a record, unless another writer has changed it since {@code old} was read. In that case, the stage fails with an exception for which {@link #isConflict} is true. */
   public CompletionStage<StoredProjection> replace(StoredProjection old, ProjectionRecord record) {
     long revision = old.revision() + 1;
     return put(persistenceIdOf(old.id()), revision, record.encode())
@@ -97,10 +94,9 @@ public final class ProjectionStore {
   }
 
   /**
-   * Changes the newest revision of a record. It writes even if the content stays the same, and so
-   * deposes the instance that has written the record before.
+   * Applies a change to the newest revision of a record. It writes even if the content stays the same, so that further writes of the projection instance that last wrote the record fail.
    *
-   * @param change may be called several times
+   * @param change computes the new content, and is called again after each conflict
    */
   public CompletionStage<StoredProjection> takeOver(
       ProjectionRecordId id, UnaryOperator<ProjectionRecord> change) {
@@ -125,7 +121,7 @@ public final class ProjectionStore {
   }
 
   private CompletionStage<Void> delete(ProjectionRecordId id) {
-    return retryConflicts(MAX_ATTEMPTS, () -> states.delete(persistenceIdOf(id), 0, 0));
+    return retryConflicts(MAX_ATTEMPTS, () -> states.delete(persistenceIdOf(id), /* revision= */ 0, /* timestamp= */ 0));
   }
 
   /** Returns whether a write has failed because another writer has replaced the revision. */
@@ -138,6 +134,7 @@ public final class ProjectionStore {
     return states.get(DIRECTORY).thenApply(ProjectionStore::idsIn);
   }
 
+  /** Reads the directory, applies a change to its set of IDs and writes it back, starting over after a conflict. */
   private CompletionStage<Void> changeDirectory(Consumer<Set<ProjectionRecordId>> change) {
     return directoryChanges.run(
         DIRECTORY,
@@ -147,6 +144,7 @@ public final class ProjectionStore {
                 () -> states.get(DIRECTORY).thenCompose(old -> writeDirectory(old, change))));
   }
 
+  /** Applies a change to the given revision of the directory, and writes the result if it differs. */
   private CompletionStage<Void> writeDirectory(
       Optional<State> old, Consumer<Set<ProjectionRecordId>> change) {
     Set<ProjectionRecordId> before = new LinkedHashSet<>(idsIn(old));
@@ -172,6 +170,7 @@ public final class ProjectionStore {
         persistenceId, revision, 0, PREFIX, new SerializedPayload(BYTES_SERIALIZER, "", bytes));
   }
 
+  /** Runs a write, and repeats it while it conflicts with another writer and attempts remain. */
   private static <T> CompletionStage<T> retryConflicts(
       int attempts, Supplier<CompletionStage<T>> write) {
     return write

@@ -14,10 +14,7 @@ public final class Stages {
 
   private Stages() {}
 
-  /**
-   * Returns the results in the order of the list. Up to 16 operations run at a time, and after a
-   * failure the stage waits for those that are running, and starts no others.
-   */
+  /** Runs the operation for each element, and returns the results in the order of the list. Up to 16 operations run at a time. After a failure, the stage waits for the running operations, and starts no others. */
   public static <T, R> CompletionStage<List<R>> all(
       List<T> elements, Function<T, CompletionStage<R>> operation) {
     List<R> results = new ArrayList<>();

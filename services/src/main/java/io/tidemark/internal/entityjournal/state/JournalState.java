@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.state;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNullElse;
 import static io.tidemark.internal.invariant.Invariant.SEQUENCE_NUMBER_NEVER_DECREASES;
 import static io.tidemark.internal.invariant.Invariant.STATE_HAS_ONLY_COMMITTED_RECORDS;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -47,7 +49,7 @@ import java.util.function.Consumer;
  *
  * <p>On the leader, it runs the requests of entities, such as appends and deletions, and rejects an
  * append that does not continue from the expected sequence number. Two instances of an entity
- * therefore cannot interleave their events. Every replica answers queries.
+ * therefore cannot interleave their events. Every replica serves queries.
  *
  * <p>Invariant: the index contains only committed records, so a failover never has to roll it back.
  * The leader tracks its uncommitted writes separately, and consults them before the index.
@@ -76,19 +78,24 @@ public final class JournalState implements ReplicatedState {
   private record Pending(String key, long offset, StreamHead head) {}
 
   private final ReplicatedStateContext host;
+  /** The leader's newest uncommitted record for each key. */
   private final Map<String, Pending> inFlight = new HashMap<>();
+  /** The committed offsets at which readers such as outboxes stop compaction, by the key of their record. */
   private final Map<String, Long> compactionLimits = new TreeMap<>();
   private final RecentPurges purges = new RecentPurges();
   private final ObsoleteRevisionEstimator oldRevisions = new ObsoleteRevisionEstimator();
   private final StreamIndex index;
   private final ScanExecutor scans;
   private final MemoryAccount indexMemory;
-  private ReplicatedStateLog log;
+  /** The log to which commands append, or null while this replica is not the leader. */
+  private @Nullable ReplicatedStateLog log;
 
   private long refusedWrites;
 
   /**
-   * @param salt secret, so that nobody can choose IDs that collide in the index
+   * Creates an empty state.
+   *
+   * @param salt a secret for hashing keys, so that nobody can choose persistence IDs that collide in the index
    */
   public JournalState(ReplicatedStateContext host, UUID salt) {
     this.host = host;
@@ -122,17 +129,19 @@ public final class JournalState implements ReplicatedState {
   }
 
   @Override
-  public void apply(Record record, Object attachment) {
+  public void apply(Record record, @Nullable Object attachment) {
+ByteBuffer key = record.requireKey();
     StreamLinkHeader link = record.value() == null ? null : StreamLinkHeader.in(record.headers());
-    if (startsWith(record.key(), HOLDS)) {
+    if (startsWith(key, HOLDS)) {
       compactionLimits.compute(
-          UTF_8.decode(record.key().duplicate()).toString(),
-          (key, old) -> link == null ? null : link.number());
+          UTF_8.decode(key.duplicate()).toString(),
+          (limitKey, oldLimit) -> link == null ? null : link.number());
     } else if (link == null) {
-      index.remove(record.key());
-      purges.applied(UTF_8.decode(record.key().duplicate()).toString(), record.offset());
+      // A tombstone means that the entity was purged.
+index.remove(key);
+      purges.applied(UTF_8.decode(key.duplicate()).toString(), record.offset());
     } else {
-      long previous = index.put(record.key(), new StreamHead(link.number(), record.offset()));
+      long previous = index.put(key, new StreamHead(link.number(), record.offset()));
       // Only the leader sees every purge. On a follower, compaction may have removed the tombstone.
       SEQUENCE_NUMBER_NEVER_DECREASES.check(
           log == null || link.number() >= previous,
@@ -140,8 +149,8 @@ public final class JournalState implements ReplicatedState {
           previous,
           link.number(),
           record.offset());
-      if (link.previous() >= 0 && startsWith(record.key(), STATES)) {
-        oldRevisions.add(record.offset(), record.value().remaining() + JournalCommand.RECORD_BYTES);
+      if (link.previous() >= 0 && startsWith(key, STATES)) {
+        oldRevisions.add(record.offset(), record.requireValue().remaining() + JournalCommand.RECORD_BYTES);
       }
     }
     scans.apply(record);
@@ -193,7 +202,7 @@ public final class JournalState implements ReplicatedState {
     try {
       command = JournalCommand.decode(bytes);
     } catch (IllegalArgumentException e) {
-      return Result.failure(ErrorCode.INVALID_REQUEST, e.getMessage());
+      return Result.failure(ErrorCode.INVALID_REQUEST, requireNonNullElse(e.getMessage(), e.toString()));
     }
     return run(command);
   }
@@ -203,40 +212,49 @@ public final class JournalState implements ReplicatedState {
     return Result.failure(error, reason);
   }
 
+  /** Runs a decoded command on the leader, and returns the encoded reply. */
   private ByteBuffer run(JournalCommand command) {
     if (command instanceof Append append) {
       return append(append);
     } else if (command instanceof Purge purge) {
       return purge(purge);
     } else if (command instanceof JournalCommand.Recover recover) {
-      return isClosed()
-          ? closed()
-          : withPosition(true, headOf(recover.key(), keyOf(recover.key())));
+      if (isClosed()) { return closed(); }
+return withPosition(/* accepted= */ true, headOf(recover.key(), keyOf(recover.key())));
     } else if (command instanceof JournalCommand.WithDeadline timed) {
-      return log.timestamp() < timed.deadlineMs()
-          ? run(timed.command())
-          : withPosition(false, StreamHead.NONE);
+      if (requireLog().timestamp() >= timed.deadlineMs()) {
+// The sender may have timed out, and the entity may have recovered without this write.
+return withPosition(/* accepted= */ false, StreamHead.NONE); }
+return run(timed.command());
     } else if (command instanceof SetCompactionLimit limitCommand) {
       return setCompactionLimit(limitCommand.reader(), limitCommand.offset());
     } else if (command instanceof JournalCommand.RemoveCompactionLimit removal) {
       return removeCompactionLimit(removal.reader());
     } else if (command instanceof JournalCommand.SetClosed change) {
-      return change.closed()
-          ? setCompactionLimit(MigrationJournalPartitions.HOLD, Long.MAX_VALUE)
-          : removeCompactionLimit(MigrationJournalPartitions.HOLD);
+      if (change.closed()) { return setCompactionLimit(MigrationJournalPartitions.HOLD, Long.MAX_VALUE); }
+return removeCompactionLimit(MigrationJournalPartitions.HOLD);
     }
     throw new IllegalArgumentException("unknown command " + command);
   }
 
-  private ByteBuffer withPosition(boolean accepted, StreamHead head) {
-    return new Result(accepted, head, log.nextOffset(), log.timestamp()).encode();
+  /** Returns the leader's log, and throws if this replica is not the leader. */
+private ReplicatedStateLog requireLog() {
+if (log == null) { throw new IllegalStateException("journal commands run only on the leader"); }
+return log;
+}
+
+/** Encodes a reply that also has the log end offset and the leader's time, from which the sender computes the deadlines of later commands. */
+private ByteBuffer withPosition(boolean accepted, StreamHead head) {
+    return new Result(accepted, head, requireLog().nextOffset(), requireLog().timestamp()).encode();
   }
 
+  /** Returns whether a journal migration has closed this partition to entities. Closing takes effect at once, and reopening only when it is committed. */
   private boolean isClosed() {
     return compactionLimits.containsKey(HOLDS + MigrationJournalPartitions.HOLD)
         || inFlight.containsKey(HOLDS + MigrationJournalPartitions.HOLD);
   }
 
+  /** Encodes the error that entities get while a journal migration has closed this partition. */
   private static ByteBuffer closed() {
     return Result.failure(
         ErrorCode.JOURNAL_FENCED,
@@ -245,6 +263,7 @@ public final class JournalState implements ReplicatedState {
             + " application, and run the migration into it until it prints Done");
   }
 
+  /** Appends an entity's records if its highest sequence number and last offset are those that the writer expects, and returns the encoded reply. A rejected append writes nothing. */
   private ByteBuffer append(Append append) {
     ByteBuffer key = keyOf(append.key());
     ByteBuffer failure = check(append.key(), key, append.entries());
@@ -262,26 +281,27 @@ public final class JournalState implements ReplicatedState {
     StreamHead head = headOf(append.key(), key);
     if (!matches(append.number(), head.number()) || !matches(append.offset(), head.offset())) {
       refusedWrites++;
-      return new Result(false, head).encode();
+      return new Result(/* accepted= */ false, head).encode();
     }
-    if (head.offset() < 0 && !indexMemory.hasRoom(index.growthFor(inFlight.size() + 1))) {
+    // Only a new key makes the index grow, so existing entities can write when memory is full.
+if (head.offset() < 0 && !indexMemory.hasRoom(index.growthFor(inFlight.size() + 1))) {
       return Result.failure(
           ErrorCode.MEMORY_FULL, "nothing was written, because " + indexMemory.refusal());
     }
     for (Entry entry : append.entries()) {
-      long offset = log.nextOffset();
+      long offset = requireLog().nextOffset();
       long previous = entry.previous() == JournalCommand.ANY ? head.offset() : entry.previous();
       StreamLinkHeader link =
           new StreamLinkHeader(previous, Math.max(head.number(), entry.number()));
       long keepFrom = Math.max(0, Math.min(entry.keepFrom(), offset));
       head = new StreamHead(link.number(), offset);
-      List<Header> headers =
-          append.key().startsWith(STATES) && previous >= 0
+      boolean replacesState = append.key().startsWith(STATES) && previous >= 0;
+List<Header> headers = replacesState
               ? link.headers(keepFrom, KeepFromHeader.NO_LAG)
               : link.headers(keepFrom);
       write(append.key(), key, entry.value(), headers, head);
     }
-    return new Result(true, head).encode();
+    return new Result(/* accepted= */ true, head).encode();
   }
 
   /**
@@ -289,7 +309,7 @@ public final class JournalState implements ReplicatedState {
    * back (J13). If the recovery offset is unknown, a snapshot counts as stale when its sequence
    * number is above that of the entity's current events.
    */
-  private boolean isFromBeforePurge(Append append, StreamId id) {
+  private boolean isFromBeforePurge(Append append, @Nullable StreamId id) {
     if (id == null) {
       return false;
     }
@@ -312,14 +332,14 @@ public final class JournalState implements ReplicatedState {
    * Returns an error reply if the key is reserved, the write is too large or the disk is full, and
    * null if the write may proceed.
    */
-  private ByteBuffer check(String name, ByteBuffer key, List<Entry> entries) {
+  private @Nullable ByteBuffer check(String name, ByteBuffer key, List<Entry> entries) {
     if (name.isEmpty() || name.charAt(0) == 0 || name.startsWith(HOLDS)) {
       return Result.failure(ErrorCode.INVALID_REQUEST, "this key is reserved");
     }
     long bytes = (long) REPLY_BYTES + key.remaining() + JournalCommand.RECORD_BYTES;
     for (int i = 0; i < entries.size(); i++) {
       bytes += entries.get(i).value().remaining();
-      bytes += i == 0 ? 0 : key.remaining() + JournalCommand.RECORD_BYTES;
+      if (i > 0) { bytes += key.remaining() + JournalCommand.RECORD_BYTES; }
     }
     if (bytes > host.maxBytes()) {
       return Result.failure(
@@ -336,6 +356,7 @@ public final class JournalState implements ReplicatedState {
         : Result.failure(ErrorCode.DISK_FULL, "nothing was written. " + full);
   }
 
+  /** Erases an entity by appending tombstones for its events, snapshots and durable state, and returns the encoded reply. It erases nothing if the entity's last offsets are not the expected ones. */
   private ByteBuffer purge(Purge purge) {
     String persistenceId = purge.persistenceId();
     if (persistenceId.length() > EntityStream.MAX_ID_CHARS) {
@@ -345,25 +366,22 @@ public final class JournalState implements ReplicatedState {
     String state = StreamId.Kind.STATE.of(persistenceId).key();
     if (!matches(purge.eventsOffset(), headOf(events, keyOf(events)).offset())
         || !matches(purge.stateOffset(), headOf(state, keyOf(state)).offset())) {
-      return new Result(false, StreamHead.NONE).encode();
+      return new Result(/* accepted= */ false, StreamHead.NONE).encode();
     }
     for (StreamId.Kind kind : StreamId.Kind.values()) {
       String name = kind.of(persistenceId).key();
       StreamHead head = headOf(name, keyOf(name));
       if (head.offset() >= 0) {
-        purges.appended(name, log.nextOffset());
-        List<Header> note =
-            kind == StreamId.Kind.STATE
-                ? List.of(
-                    ScannedRecord.purgeNote(head.number() + 1, log.timestamp(), purge.stateTag()))
-                : List.of();
-        write(name, keyOf(name), null, note, StreamHead.NONE);
+        purges.appended(name, requireLog().nextOffset());
+        List<Header> note = List.of();
+if (kind == StreamId.Kind.STATE) { note = List.of(ScannedRecord.purgeNote(head.number() + 1, requireLog().timestamp(), purge.stateTag())); }
+        write(name, keyOf(name), /* value= */ null, note, StreamHead.NONE);
       }
     }
-    return new Result(true, StreamHead.NONE).encode();
+    return new Result(/* accepted= */ true, StreamHead.NONE).encode();
   }
 
-  /** Returns a reader's compaction limit, including uncommitted changes. */
+  /** Returns the offset at which a reader such as an outbox stops compaction, including uncommitted changes, or {@link #NO_LIMIT}. */
   private long newestLimit(String name) {
     Pending pending = inFlight.get(name);
     return pending == null
@@ -371,14 +389,16 @@ public final class JournalState implements ReplicatedState {
         : pending.head().number();
   }
 
+  /** Lets compaction proceed without waiting for a reader such as an outbox, and returns the encoded reply. */
   private ByteBuffer removeCompactionLimit(String reader) {
     String name = HOLDS + reader;
     if (newestLimit(name) != NO_LIMIT) {
-      write(name, keyOf(name), null, List.of(), new StreamHead(NO_LIMIT, -1));
+      write(name, keyOf(name), /* value= */ null, List.of(), new StreamHead(NO_LIMIT, -1));
     }
-    return new Result(true, StreamHead.NONE).encode();
+    return new Result(/* accepted= */ true, StreamHead.NONE).encode();
   }
 
+  /** Stores the offset from which compaction must keep all records for a reader such as an outbox, unless that reader's limit is already higher. Returns the encoded reply. */
   private ByteBuffer setCompactionLimit(String reader, long offset) {
     String name = HOLDS + reader;
     long currentLimit = newestLimit(name);
@@ -400,6 +420,7 @@ public final class JournalState implements ReplicatedState {
     return ByteBuffer.wrap(name.getBytes(UTF_8));
   }
 
+  /** Returns the highest sequence number and the last offset of a key, including the leader's uncommitted records. The two parameters are the same key as text and as bytes. */
   private StreamHead headOf(String name, ByteBuffer key) {
     Pending pending = inFlight.get(name);
     if (pending != null) {
@@ -414,15 +435,20 @@ public final class JournalState implements ReplicatedState {
     return head;
   }
 
+  /**
+   * Appends a record, and remembers the key's new sequence number and offset for the commands that run before the record is committed.
+   *
+   * @param value the record's value, or null for a tombstone
+   */
   private void write(
-      String name, ByteBuffer key, ByteBuffer value, List<Header> headers, StreamHead head) {
-    Pending pending = new Pending(name, log.nextOffset(), head);
+      String name, ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers, StreamHead head) {
+    Pending pending = new Pending(name, requireLog().nextOffset(), head);
     inFlight.put(name, pending);
-    log.append(key, value, headers, pending);
+    requireLog().append(key, value, headers, pending);
   }
 
   @Override
-  public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+  public void query(ByteBuffer query, Consumer<@Nullable ByteBuffer> answer) {
     if (ScanRequest.isScan(query)) {
       scans.query(query, answer);
     } else if (query.equals(keyOf(HOLDS))) {
@@ -433,15 +459,11 @@ public final class JournalState implements ReplicatedState {
       String text = UTF_8.decode(query.duplicate()).toString();
       answer.accept(settledHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));
     } else {
-      answer.accept(new Result(true, index.get(query)).encode());
+      answer.accept(new Result(/* accepted= */ true, index.get(query)).encode());
     }
   }
 
-  /**
-   * Returns the encoded heads of a recovering entity's streams. It refuses during a migration,
-   * while the entity has an uncommitted write, and on a follower, which cannot know of such writes
-   * (J8).
-   */
+  /** Encodes where a recovering entity's events, snapshots and durable state end. It encodes a rejection instead during a journal migration, while the entity has an uncommitted write, and on a follower, which cannot know of such writes (J8). */
   private ByteBuffer settledHeads(String persistenceId) {
     String events = StreamId.Kind.EVENTS.of(persistenceId).key();
     String snapshots = StreamId.Kind.SNAPSHOTS.of(persistenceId).key();
@@ -458,7 +480,7 @@ public final class JournalState implements ReplicatedState {
             index.get(keyOf(snapshots)),
             index.get(keyOf(state)),
             host.applied(),
-            log.timestamp())
+            requireLog().timestamp())
         .encode();
   }
 

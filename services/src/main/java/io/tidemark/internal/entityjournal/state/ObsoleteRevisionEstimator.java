@@ -22,6 +22,7 @@ final class ObsoleteRevisionEstimator {
 
   private long released;
 
+  /** Records that the durable state at this offset supersedes a revision of about this size. */
   void add(long offset, int bytes) {
     all = new Count(offset + 1, all.bytes() + bytes);
   }

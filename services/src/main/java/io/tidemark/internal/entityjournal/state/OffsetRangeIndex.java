@@ -60,6 +60,7 @@ final class OffsetRangeIndex {
         : Long.MIN_VALUE + Math.floorMod(own, MAX_TERMS);
   }
 
+  /** Merges ranges of the keys that have the most of them, until the index is at most three quarters full. */
   private void shrink() {
     while (ranges > MAX_RANGES / 4 * 3) {
       int most =
@@ -70,13 +71,13 @@ final class OffsetRangeIndex {
     }
   }
 
-  /** Returns the first range at or after an offset that may contain one of the wanted keys. */
+  /** Returns the first range at or after an offset that may contain one of the keys, or {@link Range#NONE}. */
   Range next(List<IndexKey> wanted, long from) {
     Range first = Range.NONE;
     for (IndexKey term : wanted) {
       Ranges own = terms.get(keyOf(term));
       Range found = own == null ? Range.NONE : own.next(from);
-      first = found.start() < first.start() ? found : first;
+      if (found.start() < first.start()) { first = found; }
     }
     return first;
   }
@@ -105,6 +106,7 @@ final class OffsetRangeIndex {
     }
   }
 
+  /** Reads a number from a checkpoint, and throws if it is outside the inclusive bounds. */
   private static long readBetween(FieldReader in, long min, long max) {
     long value = in.number();
     if (value < min || value > max) {
@@ -115,25 +117,28 @@ final class OffsetRangeIndex {
     return value;
   }
 
+  /** The offset ranges of one entry of the index. */
   private static final class Ranges {
     /** The ranges as alternating start and end offsets, in strictly increasing order. */
     private long[] bounds = new long[2];
 
     private int size;
+    /** The largest distance at which a new range is merged into the previous one. */
     private long gap = LEAST_GAP;
 
-    /** Returns the number of new ranges. */
+    /** Appends a range, or extends the last range if that is close enough. Returns how many ranges were added, which is 1 or 0. */
     int add(long start, long end) {
       if (size > 0 && start - bounds[size - 1] <= gap) {
         bounds[size - 1] = end;
         return 0;
       }
-      bounds = size < bounds.length ? bounds : Arrays.copyOf(bounds, 2 * size);
+      if (size >= bounds.length) { bounds = Arrays.copyOf(bounds, 2 * size); }
       bounds[size++] = start;
       bounds[size++] = end;
       return 1;
     }
 
+    /** Returns a copy that merges ranges over twice the distance. */
     Ranges coarser() {
       Ranges joined = new Ranges();
       joined.gap = 2 * gap;
@@ -143,9 +148,12 @@ final class OffsetRangeIndex {
       return joined;
     }
 
+    /** Returns the part of the first range that lies at or after an offset, or {@link Range#NONE}. */
     Range next(long from) {
       int found = Arrays.binarySearch(bounds, 0, size, from);
-      int start = (found >= 0 ? found + 1 : -found - 1) / 2 * 2;
+      int firstHigherBound = found >= 0 ? found + 1 : -found - 1;
+// Start offsets have even indexes, so rounding down finds the range of that bound.
+int start = firstHigherBound / 2 * 2;
       return start == size
           ? Range.NONE
           : new Range(Math.max(from, bounds[start]), bounds[start + 1]);

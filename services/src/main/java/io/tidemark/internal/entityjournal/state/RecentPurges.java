@@ -32,29 +32,32 @@ final class RecentPurges {
   private final Map<Long, Long> inFlight = new HashMap<>();
   private long last = -1;
 
+  /** Remembers a purge that the leader has appended but not yet committed. */
   void appended(String key, long offset) {
     inFlight.put(hash(key), offset);
   }
 
+  /** Remembers a committed purge, which replaces any earlier purge of the same key. */
   void applied(String key, long offset) {
     long hash = hash(key);
     inFlight.remove(hash, offset);
-    committed.remove(hash);
+    // Removing the key first moves it to the end, which keeps the map in the order of offsets.
+committed.remove(hash);
     committed.put(hash, offset);
     last = offset;
   }
 
-  /** The offset of the last committed purge; −1 for none. */
+  /** Returns the offset of the last committed purge of any entity, or −1 if there is none. */
   long last() {
     return last;
   }
 
-  /** Returns whether a committed purge follows this record. */
+  /** Returns whether a later, committed purge has erased the entity's record at this offset. */
   boolean hides(StreamId id, long offset) {
     return offset < last && offset < lastOf(id);
   }
 
-  /** The offset of a stream's last committed purge; −1 if none is known. */
+  /** Returns the offset of the last committed purge of an entity's events, snapshots or state, or −1 if none is known. */
   long lastOf(StreamId id) {
     return committed.getOrDefault(hash(id.key()), -1L);
   }
@@ -63,10 +66,7 @@ final class RecentPurges {
     return committed.size() > KEPT_STREAMS;
   }
 
-  /**
-   * Forgets the oldest surplus purges, but only below the offset up to which compaction has removed
-   * tombstones. Scans still need the later purges to skip erased records.
-   */
+  /** Forgets the oldest purges while more than {@link #KEPT_STREAMS} are remembered, but only below the offset up to which compaction has removed tombstones. Queries still need the later purges to skip erased records. */
   void forgetBelow(long offset) {
     Iterator<Long> oldest = committed.values().iterator();
     while (hasSurplus() && oldest.next() < offset) {
@@ -74,6 +74,7 @@ final class RecentPurges {
     }
   }
 
+  /** Forgets the uncommitted purges when this replica stops leading. */
   void stepDown() {
     inFlight.clear();
   }
@@ -82,7 +83,7 @@ final class RecentPurges {
     return committed.isEmpty() && inFlight.isEmpty();
   }
 
-  /** Returns −1 if no purge of the stream is known. */
+  /** Returns the offset of the last purge of an entity's events, snapshots or state, even if it is not committed yet, or −1 if none is known. */
   long offsetOf(StreamId id) {
     long hash = hash(id.key());
     return inFlight.getOrDefault(hash, committed.getOrDefault(hash, -1L));

@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.state;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
@@ -31,7 +33,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Answers each {@link ScanRequest}, such as one page of {@code eventsByTag}, on a replica of the
+ * Serves each {@link ScanRequest}, such as one page of {@code eventsByTag}, on a replica of the
  * replicated journal.
  *
  * <p>It uses an index from tags and entity types to offset ranges ({@link OffsetRangeIndex}) to
@@ -47,13 +49,14 @@ final class ScanExecutor {
   /** The assumed size of a record, for estimating how many bytes to fetch for an offset range. */
   private static final int RECORD_BYTES = 1 << 10;
 
-  private static final long FORGET_NANOS = 60_000_000_000L;
+  private static final long FORGET_NANOS = MINUTES.toNanos(1);
 
   private final ReplicatedStateContext host;
   private final StreamIndex heads;
   private final OffsetRangeIndex index = new OffsetRangeIndex();
   private final Set<Runnable> watches = new LinkedHashSet<>();
   private final RecentPurges purges;
+  /** The offset of the last applied record that belongs to an entity, or −1 if there is none. */
   private long lastEntry = -1;
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
 
@@ -75,6 +78,7 @@ final class ScanExecutor {
     epochs = epochs.assign(epoch, offset);
   }
 
+  /** Indexes a committed record under its tags and its entity type. */
   void apply(Record record) {
     ScannedRecord entry = ScannedRecord.of(record, -1);
     if (entry == null) {
@@ -88,6 +92,7 @@ final class ScanExecutor {
     lastEntry = record.offset();
   }
 
+  /** Runs the callback at once if the record at the offset is applied, and otherwise after the next records are applied. Returns an action that cancels the wait. */
   Runnable watch(long offset, Runnable changed) {
     if (host.applied() > offset) {
       changed.run();
@@ -102,7 +107,8 @@ final class ScanExecutor {
     watches.clear();
   }
 
-  void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+  /** Handles an encoded scan request, and passes the encoded page or error to the callback. The callback gets null if this replica cannot read its log now, and the client then retries at the leader. */
+  void query(ByteBuffer query, Consumer<@Nullable ByteBuffer> answer) {
     ScanRequest scan;
     try {
       scan = ScanRequest.decode(query);
@@ -117,18 +123,12 @@ final class ScanExecutor {
     OffsetRangeIndex.Range range = index.next(scan.filter().terms(), from.offset());
     if (!isInHistory(from)) {
       answer.accept(
-          new ScanPage(
-                  true,
-                  false,
-                  positionAt(commonEnd(from)),
-                  positionAt(host.applied()),
-                  -1,
-                  -1,
-                  0,
-                  List.of())
+          ScanPage.diverging(positionAt(commonEnd(from)), positionAt(host.applied()))
               .encode());
     } else if (range.start() >= limit) {
-      answer.accept(page(false, limit, 0, scan.findsLastPurge() ? lastPurges(scan) : List.of()));
+      // The index rules out any match, so the log need not be read.
+List<ScannedRecord> found = scan.findsLastPurge() ? lastPurges(scan) : List.of();
+answer.accept(page(/* isCut= */ false, limit, /* cleanedTo= */ 0, found));
     } else if (!hasRoomAt(range.start())) {
       answer.accept(null);
     } else {
@@ -137,10 +137,11 @@ final class ScanExecutor {
       fetch(
           range.start(),
           (int) Math.max(1, bytes),
-          it -> host.runQuery(answer, to -> to.accept(pageOf(scan, range.start(), limit, it))));
+          it -> host.runQuery(answer, guardedRespond -> guardedRespond.accept(pageOf(scan, range.start(), limit, it))));
     }
   }
 
+  /** Returns the last known purge (erasure) of each entity that the request names. */
   private List<ScannedRecord> lastPurges(ScanRequest scan) {
     return scan.filter().terms().stream()
         .map(it -> it.kind().of(it.name()))
@@ -149,6 +150,7 @@ final class ScanExecutor {
         .toList();
   }
 
+  /** Returns whether a reader's position lies in the applied part of this log, with the same topic ID and leader epoch. */
   private boolean isInHistory(LogPosition position) {
     LogPosition own = positionAt(position.offset());
     return position.offset() <= host.applied()
@@ -156,6 +158,7 @@ final class ScanExecutor {
         && (position.epoch() < 0 || position.epoch() == own.epoch());
   }
 
+  /** Returns the offset up to which this log agrees with the log in which a reader has reached the given position. */
   private long commonEnd(LogPosition other) {
     var end = epochs.endOffsetFor(other.epoch(), host.applied());
     return Math.min(other.offset(), end.isDefined() ? end.endOffset() : host.applied());
@@ -166,17 +169,19 @@ final class ScanExecutor {
         host.partition().topicId().hashCode(), offset, epochs.epochAt(offset - 1));
   }
 
+  /** Returns whether another scan may start or share a log read at this offset without exceeding the limits on concurrent reads. */
   private boolean hasRoomAt(long offset) {
     var waiting = fetches.get(offset);
     return waiting == null ? fetches.size() < MAX_FETCHES : waiting.size() < MAX_SCANS_OF_FETCH;
   }
 
+  /** Reads the local log from an offset, or shares the response of a read that is already in flight for that offset. */
   private void fetch(long offset, int bytes, Consumer<FetchResponse> then) {
     var waiting = fetches.computeIfAbsent(offset, it -> new ArrayList<>());
     waiting.add(then);
     if (waiting.size() == 1) {
       host.askLog(
-          FetchRequest.reader(host.partition(), -1, offset, 0, bytes),
+          FetchRequest.reader(host.partition(), /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, bytes),
           response -> {
             fetches.remove(offset);
             waiting.forEach(it -> it.accept(response));
@@ -184,8 +189,8 @@ final class ScanExecutor {
     }
   }
 
-  /** Returns null if the log cannot be read now. The client then asks the leader. */
-  private ByteBuffer pageOf(ScanRequest scan, long start, long limit, FetchResponse fetched) {
+  /** Encodes a page with the fetched records that match the scan. Returns null if the fetch brought no usable batch, which makes the client retry at the leader. */
+  private @Nullable ByteBuffer pageOf(ScanRequest scan, long start, long limit, FetchResponse fetched) {
     List<ScannedRecord> found = new ArrayList<>();
     long cleanedTo = fetched.cleaned().highWatermark();
     long room = Math.min(scan.maxBytes(), host.maxBytes() / 2);
@@ -195,14 +200,13 @@ final class ScanExecutor {
         break;
       }
       for (RecordReader reader = batch.reader(); reader.next() && reader.offset() < limit; ) {
-        ScannedRecord entry =
-            reader.offset() < start
-                ? null
-                : select(scan.filter(), reader.record(), batch.leaderEpoch(), limit);
+        // The first batch may begin before the requested offset.
+if (reader.offset() < start) { continue; }
+ScannedRecord entry = select(scan.filter(), reader.record(), batch.leaderEpoch(), limit);
         if (entry != null) {
           room -= entry.bytes();
           if (room < 0 && !found.isEmpty()) {
-            return page(true, entry.offset(), cleanedTo, found);
+            return page(/* isCut= */ true, entry.offset(), cleanedTo, found);
           }
           found.add(entry);
         }
@@ -213,14 +217,14 @@ final class ScanExecutor {
     return next == start ? null : page(skippedTo < limit, skippedTo, cleanedTo, found);
   }
 
-  /** Returns null for a record that the scan leaves out. */
-  private ScannedRecord select(ScanFilter filter, Record record, int epoch, long limit) {
+  /** Converts a log record into an entry of the response. Returns null if the record does not match the filter, was erased, or is a durable state whose newest revision the scan will reach. */
+  private @Nullable ScannedRecord select(ScanFilter filter, Record record, int epoch, long limit) {
     ScannedRecord entry = ScannedRecord.of(record, epoch);
     if (entry == null || !filter.matches(entry) || purges.hides(entry.id(), entry.offset())) {
       return null;
     }
     if (entry.id().kind() == StreamId.Kind.STATE && !entry.isPurge()) {
-      StreamHead head = heads.get(record.key());
+      StreamHead head = heads.get(record.requireKey());
       if (head.number() > entry.link().number()) {
         // If the newest revision is beyond the scan's end, report this one as replaced. Otherwise a
         // state that changes constantly would never be found.
@@ -233,13 +237,15 @@ final class ScanExecutor {
     return hasValue ? entry : entry.with(entry.status(), ScannedRecord.NO_VALUE);
   }
 
+  /** Encodes the response to a scan. {@link ScanPage} describes the parameters. */
   private ByteBuffer page(boolean isCut, long next, long cleanedTo, List<ScannedRecord> found) {
     LogPosition end = positionAt(host.applied());
     return new ScanPage(
-            false, isCut, positionAt(next), end, lastEntry, purges.last(), cleanedTo, found)
+            /* diverges= */ false, isCut, positionAt(next), end, lastEntry, purges.last(), cleanedTo, found)
         .encode();
   }
 
+  /** Forgets erased entities whose tombstones compaction has removed, if too many are remembered. It asks the log how far compaction has come at most once a minute. */
   void timePassed() {
     if (purges.hasSurplus() && host.now() - forgotAt >= FORGET_NANOS) {
       forgotAt = host.now();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.store;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.EntityHeads;
@@ -32,7 +33,7 @@ import java.util.function.Supplier;
  */
 public final class CommandDeadlines {
   private static final long UNKNOWN = Long.MIN_VALUE;
-  private static final long MS = 1_000_000;
+  
 
   private final LongSupplier nanos;
   private final Function<JournalCommand, CompletionStage<Result>> leader;
@@ -54,10 +55,11 @@ public final class CommandDeadlines {
     this.leader = leader;
   }
 
+  /** Sends a command to the leader, with a deadline shortly before the caller's timeout, and keeps track of whether it fails. */
   public CompletionStage<Result> run(JournalCommand command, long timeoutNanos) {
     long failedBefore = failedCommands.get();
     // The last sixth of the timeout is a margin for clock differences between leaders.
-    return run(command, timeoutNanos / MS * 5 / 6, true)
+    return run(command, NANOSECONDS.toMillis(timeoutNanos) * 5 / 6, /* isFirstAttempt= */ true)
         .whenComplete(
             (result, failure) -> {
               if (failure == null) {
@@ -69,7 +71,7 @@ public final class CommandDeadlines {
   }
 
   /**
-   * Reads an entity's heads for its recovery. Returns empty if a command that was reported as
+   * Reads where a recovering entity's stored data ends, and learns the leader's time from the response. Returns empty if a command that was reported as
    * failed could still run after the read.
    */
   public CompletionStage<Optional<EntityHeads>> readHeads(
@@ -82,30 +84,33 @@ public final class CommandDeadlines {
         .thenApply(
             heads -> {
               heads.ifPresent(it -> learnLeaderTime(it.timeMs()));
-              // The read has waited for earlier commands, and one of them may have failed
-              // meanwhile.
+              // The read has waited for earlier commands, and one of them may have failed.
               return heads.filter(it -> failedCommands.get() == superseded);
             });
   }
 
   private void learnLeaderTime(long timeMs) {
-    aheadMs = timeMs - nanos.getAsLong() / MS;
+    aheadMs = timeMs - NANOSECONDS.toMillis(nanos.getAsLong());
   }
 
-  private CompletionStage<Result> run(JournalCommand command, long validMs, boolean isFirst) {
-    long ahead = aheadMs;
-    return leader
-        .apply(
-            ahead == UNKNOWN
-                ? command
-                : new JournalCommand.WithDeadline(
-                    nanos.getAsLong() / MS + ahead + validMs, command))
+  /** Attaches a deadline on the leader's clock to a command, unless that clock is not yet known. */
+private JournalCommand withDeadline(JournalCommand command, long validMs) {
+long clockOffsetMs = aheadMs;
+if (clockOffsetMs == UNKNOWN) { return command; }
+long leaderTimeMs = NANOSECONDS.toMillis(nanos.getAsLong()) + clockOffsetMs;
+return new JournalCommand.WithDeadline(leaderTimeMs + validMs, command);
+}
+
+/** Sends a command with a deadline. If the first attempt reaches the leader too late, it sends the command once more. */
+private CompletionStage<Result> run(JournalCommand command, long validMs, boolean isFirst) {
+return leader.apply(withDeadline(command, validMs))
         .thenCompose(
             result -> {
               if (result.position() >= 0) {
                 learnLeaderTime(result.timeMs());
               }
-              if (result.accepted() || result.position() < 0) {
+              // A rejection has a position only if the command missed its deadline.
+if (result.accepted() || result.position() < 0) {
                 return CompletableFuture.completedFuture(result);
               }
               if (!isFirst) {
@@ -116,7 +121,7 @@ public final class CommandDeadlines {
               // The deadline passed although the caller is still waiting, as after a jump of the
               // leader's clock or an outage. Nothing was written, so retry once with a new
               // deadline.
-              return run(command, validMs, false);
+              return run(command, validMs, /* isFirstAttempt= */ false);
             });
   }
 }

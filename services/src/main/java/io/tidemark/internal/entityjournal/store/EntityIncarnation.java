@@ -29,6 +29,7 @@ public final class EntityIncarnation {
   /** The actor's last sequence number, which can be ahead of the highest one in the journal. */
   private long last;
 
+  /** The highest sequence number that the journal is expected to have. */
   private long stored;
   private volatile long since = JournalCommand.ANY;
 
@@ -41,7 +42,7 @@ public final class EntityIncarnation {
   }
 
   /**
-   * Returns the log offset as of which the actor's state is current. A purge at or above it makes
+   * Returns the log offset as of which the actor's state is current. A purge (erasure) of the entity at or above that offset makes
    * the state stale. Any thread may call this.
    */
   public long since() {
@@ -52,9 +53,8 @@ public final class EntityIncarnation {
    * Looks up where the entity's stored events end. A write that has failed before this call is
    * either included or never stored.
    *
-   * @param snapshot the sequence number that the actor already has; 0 for none
-   * @param known the heads, if this recovery has already read them after all of this node's writes
-   *     of the entity
+   * @param snapshot the sequence number of the snapshot that the actor has loaded, or 0 for none
+   * @param known the result of the lookup, if this recovery has already made it after all of this node's writes of the entity
    */
   public CompletionStage<StreamHead> recover(
       EventStore store, long snapshot, Optional<EntityHeads> known) {
@@ -68,16 +68,12 @@ public final class EntityIncarnation {
               stored = recovered.head().number();
               last = Math.max(stored, snapshot);
               since = recovered.position();
-              return stored == 0 && snapshot > 0
-                  ? checkSnapshot(events.streams()).thenApply(done -> recovered.head())
-                  : CompletableFuture.completedFuture(recovered.head());
+              if (stored == 0 && snapshot > 0) { return checkSnapshot(events.streams()).thenApply(done -> recovered.head()); }
+return CompletableFuture.completedFuture(recovered.head());
             });
   }
 
-  /**
-   * Handles a recovery from a snapshot without any stored events. If the snapshot is not in this
-   * journal, its age is unknown, so any purge must invalidate it.
-   */
+  /** Sets {@link #since()} to the offset of the entity's last snapshot record, for an actor that recovers from a snapshot without any stored events. If the snapshot is not in this journal, its age is unknown. The offset is then 0, so that any purge of the entity invalidates the actor's state. */
   private CompletionStage<Void> checkSnapshot(JournalPartitions streams) {
     return new EntityStream(streams, StreamId.Kind.SNAPSHOTS.of(persistenceId))
         .head()
@@ -90,7 +86,9 @@ public final class EntityIncarnation {
    * @param entries the writes of the batch that were not rejected; possibly none
    */
   public CompletionStage<Void> write(EventStore store, long from, long to, List<Entry> entries) {
-    stored = from == last + 1 ? stored : from - 1;
+    if (from != last + 1) {
+// The batch does not continue what this instance has seen, so no known gap applies to it.
+stored = from - 1; }
     if (entries.isEmpty()) {
       last = to;
       return CompletableFuture.completedFuture(null);

@@ -61,31 +61,36 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     this(streams, id, JournalCommand.ANY);
   }
 
-  private int partition() {
+  /** Creates a request that reads a stream backwards from its last record with one record in each page, for callers that usually need only the newest record. */
+static StreamWalk recordByRecord(StreamHead head, long minSequenceNr) {
+return new StreamWalk(head.offset(), /* minOffset= */ 0, minSequenceNr, /* maxBytes= */ 0, Integer.MAX_VALUE);
+}
+
+private int partition() {
     return streams.journal().partitionOf(id);
   }
 
+  /** Reads where the entity's events, snapshots and durable state end. The result is empty if an earlier write may still commit. */
   CompletionStage<Optional<EntityHeads>> settledHeads() {
     return withEntityInErrors(streams.settledHeads(partition(), id.persistenceId()));
   }
 
   /**
-   * Looks up the stream's head for a recovery, including all earlier writes that may still commit.
+   * Looks up the stream's highest sequence number and last offset for a recovery, including all earlier writes that may still commit.
    * It tries a read first, and falls back to a command that is ordered after those writes.
    */
   CompletionStage<Result> recover() {
     return settledHeads()
         .thenCompose(
-            heads ->
-                heads.isPresent()
-                    ? CompletableFuture.completedFuture(heads.get().recoveryOf(id.kind()))
-                    : recoverByCommand());
+            heads -> { if (heads.isEmpty()) { return recoverByCommand(); }
+return CompletableFuture.completedFuture(heads.get().recoveryOf(id.kind())); });
   }
 
   private CompletionStage<Result> recoverByCommand() {
     return withEntityInErrors(streams.run(partition(), new JournalCommand.Recover(id.key())));
   }
 
+  /** Reads the stream's highest sequence number and the offset of its last record. */
   CompletionStage<StreamHead> head() {
     return withEntityInErrors(streams.head(partition(), id.key()));
   }
@@ -95,10 +100,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
         streams.run(partition(), new Append(id.key(), number, offset, since, entries)));
   }
 
-  /**
-   * Appends the entries if the stream's head has the expected sequence number and offset. If only
-   * the offset differs, the failure is one that {@link #fromHead} retries.
-   */
+  /** Appends the entries if the stream's highest sequence number and last offset are the expected ones, and returns their new values. If only the offset differs, the failure is one that {@link #fromHead} retries. */
   CompletionStage<StreamHead> appendBehind(long number, long offset, List<Entry> entries) {
     return append(number, offset, entries)
         .thenCompose(
@@ -120,11 +122,13 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             });
   }
 
+  /** Erases the entity. The result is false if the entity has written more than the command expects. */
   CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
     return withEntityInErrors(streams.run(partition(), purge))
         .thenApply(JournalCommand.Result::accepted);
   }
 
+  /** Reads the next page of the stream's records, newest first. */
   CompletionStage<StreamPage> page(StreamWalk walk) {
     if (walk.hasEnded()) {
       return CompletableFuture.completedFuture(StreamPage.EMPTY);
@@ -146,15 +150,12 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
             });
   }
 
-  /**
-   * Runs a load once twice the value's size has been reserved, because the heap holds both the
-   * parts and the joined value.
-   */
+  /** Loads a value that is stored in several parts, once the node has memory for it. It reserves twice the value's size, because the heap holds both the parts and the joined value. */
   <T> CompletionStage<T> withMemory(long bytes, Supplier<CompletionStage<T>> load) {
     return streams.withMemory(2 * bytes, load);
   }
 
-  /** Passes the records to the visitor, the newest first, until it returns false. */
+  /** Passes the stream's records to the visitor, newest first, until the visitor returns false or no record is left. */
   CompletionStage<Void> walk(StreamWalk walk, Predicate<Record> visitor) {
     return page(walk)
         .thenCompose(
@@ -164,9 +165,8 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
                   return CompletableFuture.completedFuture(null);
                 }
               }
-              return page.next() < 0
-                  ? CompletableFuture.completedFuture(null)
-                  : walk(walk.after(page), visitor);
+              if (page.next() < 0) { return CompletableFuture.completedFuture(null); }
+return walk(walk.after(page), visitor);
             });
   }
 
@@ -186,27 +186,27 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
   }
 
   /**
-   * Runs an operation on the stream's current head. If compaction or another writer interferes, it
+   * Runs an operation on the stream's current head, that is, its highest sequence number and last offset. If compaction or another writer interferes, it
    * reads the head again and retries a few times.
    */
   <T> CompletionStage<T> fromHead(Function<StreamHead, CompletionStage<T>> operation) {
     return fromHead(head(), operation);
   }
 
+  /** Runs an operation on a head (highest sequence number and last offset) that the caller has looked up. If compaction or another writer interferes, it reads the head again and retries a few times. */
   <T> CompletionStage<T> fromHead(
       CompletionStage<StreamHead> head, Function<StreamHead, CompletionStage<T>> operation) {
     CompletionStage<T> result = head.thenCompose(operation);
     for (int i = 1; i < ATTEMPTS; i++) {
       result =
           result.exceptionallyCompose(
-              failure ->
-                  isOvertaken(failure)
-                      ? head().thenCompose(operation)
-                      : CompletableFuture.failedFuture(failure));
+              failure -> { if (isOvertaken(failure)) { return head().thenCompose(operation); }
+return CompletableFuture.failedFuture(failure); });
     }
     return result;
   }
 
+  /** Returns whether an operation failed because compaction removed a record that it needed, or because another writer appended to the stream. */
   static boolean isOvertaken(Throwable failure) {
     return FailureCauses.cause(failure) instanceof JournalException cause
         && (cause.error() == ErrorCode.OFFSET_OUT_OF_RANGE
@@ -218,29 +218,30 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
     return streams.maxBytes() - 2 * JournalCommand.RECORD_BYTES - id.key().getBytes(UTF_8).length;
   }
 
+  /** Creates an exception whose message names the entity. */
   JournalException failure(ErrorCode error, String reason) {
     return new JournalException(error, "Entity %s: %s".formatted(id.persistenceId(), reason));
   }
 
+  /** Creates the exception for an append whose sequence number does not continue the stored ones, with the likely cause. */
   private JournalException refusal(long number, StreamHead head, String writer) {
-    String reason =
-        head.number() >= number
-            ? "%s has written up to %s. The entity runs twice, or a write has arrived late"
-                .formatted(writer, head.number())
-            : "its highest sequence number is %s. It was purged, or an earlier write has failed"
-                .formatted(head.number());
+    String reason;
+if (head.number() >= number) { reason = "%s has written up to %s. The entity runs twice, or a write has arrived late"
+                .formatted(writer, head.number()); } else { reason = "its highest sequence number is %s. It was purged, or an earlier write has failed"
+                .formatted(head.number()); }
     return failure(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
         "the journal refuses sequence number %s from node %s, because %s. Nothing was written; the entity must recover again"
             .formatted(number, streams.node(), reason));
   }
 
+  /** Describes who wrote the stream's last events or state, for an error message. The result is "another writer" if that cannot be determined. */
   private CompletionStage<String> writerOf(StreamHead head) {
     String[] writer = {"another writer"};
     return walk(
-            new StreamWalk(head.offset(), 0, head.number(), 0, Integer.MAX_VALUE),
+            recordByRecord(head, head.number()),
             record -> {
-              JournalRecord value = JournalRecord.decode(record.value());
+              JournalRecord value = JournalRecord.decode(record.requireValue());
               if (value instanceof JournalRecord.State state) {
                 writer[0] = "a writer on node " + state.node();
               } else if (value instanceof JournalRecord.Events write && !write.events().isEmpty()) {
@@ -255,6 +256,7 @@ public record EntityStream(JournalPartitions streams, StreamId id, long since) {
         .handle((done, failure) -> writer[0]);
   }
 
+  /** Wraps any failure of the stage in a {@link JournalException} that names the entity. */
   private <T> CompletionStage<T> withEntityInErrors(CompletionStage<T> call) {
     return call.exceptionally(
         thrown -> {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.store;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalRecord;
@@ -34,7 +35,7 @@ public final class EventReplay {
   private final Deque<Record> unread = new ArrayDeque<>();
 
   /** The head from which to follow the links backwards, or null once the replay has begun. */
-  private StreamHead head;
+  private @Nullable StreamHead head;
 
   /**
    * The offset of the entity's last record when the replay began. A requested sequence number at a
@@ -43,6 +44,7 @@ public final class EventReplay {
   private long lastOffset;
 
   private int pageBytes = EntityStream.PAGE_BYTES;
+  /** The lowest sequence number that has yet to be returned. */
   private long from;
   private long deletedTo;
 
@@ -68,38 +70,40 @@ public final class EventReplay {
     return from <= to && (head != null || !pages.isEmpty() || !unread.isEmpty());
   }
 
-  /** The highest deleted sequence number in the range, known after the first page; else 0. */
+  /** Returns the sequence number up to which the requested events were deleted. It is 0 if no deletion was found, or if the first page has not been read yet. */
   public long deletedTo() {
     return deletedTo;
   }
 
-  /** The next events, possibly none. Call it again only when the result has completed. */
+  /** Reads the next events. The list may be empty even if more events follow. Call this again only after the result has completed. */
   public CompletionStage<List<StoredEvent>> next() {
     if (head != null) {
       StreamHead known = head;
       head = null;
       return stream.fromHead(CompletableFuture.completedFuture(known), this::walkBack);
     }
-    return (unread.isEmpty() ? nextPage() : nextLarge())
-        .exceptionallyCompose(
-            failure ->
-                EntityStream.isOvertaken(failure)
-                    ? stream.fromHead(this::walkBack)
-                    : CompletableFuture.failedFuture(failure));
+    if (unread.isEmpty()) { return nextPage().exceptionallyCompose(this::restartAfterCompaction); }
+return nextLarge().exceptionallyCompose(this::restartAfterCompaction);
+}
+
+/** Locates the remaining pages again if compaction has removed a record during the replay, and passes on any other failure. */
+private CompletionStage<List<StoredEvent>> restartAfterCompaction(Throwable failure) {
+if (EntityStream.isOvertaken(failure)) { return stream.fromHead(this::walkBack); }
+return CompletableFuture.failedFuture(failure);
   }
 
   private CompletionStage<List<StoredEvent>> nextPage() {
     return stream
         .page(pages.remove())
         .thenCompose(
-            page ->
-                // A page can end earlier than on the first read if its records are now batched
-                // differently. Find the page boundaries again, so that no event is skipped.
-                page.next() >= 0
-                    ? stream.fromHead(this::walkBack)
-                    : CompletableFuture.completedFuture(eventsOf(stream.recordsOf(page))));
+            page -> { if (page.next() >= 0) {
+// A page can end earlier than on the first read if its records are now batched
+// differently. Find the page boundaries again, so that no event is skipped.
+return stream.fromHead(this::walkBack); }
+return CompletableFuture.completedFuture(eventsOf(stream.recordsOf(page))); });
   }
 
+  /** Loads the next atomic write, which was too large for one record. Returns its events and those that follow in the page, up to the next such write. */
   private CompletionStage<List<StoredEvent>> nextLarge() {
     // The previous attempt to load this value failed, and it has not been deleted since. Retrying
     // would loop forever.
@@ -109,7 +113,7 @@ public final class EventReplay {
               ErrorCode.CORRUPT_MESSAGE, "its write at offset %s lacks a part".formatted(loaded)));
     }
     loaded = unread.element().offset();
-    var large = (JournalRecord.LargeValueCommit) JournalRecord.decode(unread.element().value());
+    var large = (JournalRecord.LargeValueCommit) JournalRecord.decode(unread.element().requireValue());
     return LargeValueStore.load(stream, large)
         .thenApply(
             value -> {
@@ -119,16 +123,19 @@ public final class EventReplay {
             });
   }
 
+  /** Discards the pages found so far, locates them again from the entity's last record, and returns the first events that have not been returned yet. */
   private CompletionStage<List<StoredEvent>> walkBack(StreamHead current) {
-    if (current.number() < to) {
+    // Only a purge lowers an entity's highest sequence number.
+if (current.number() < to) {
       throw purged();
     }
-    lastOffset = hasEmitted ? lastOffset : current.offset();
+    if (!hasEmitted) { lastOffset = current.offset(); }
     pages.clear();
     unread.clear();
     return walkBack(new StreamWalk(current.offset(), 0, from, pageBytes, Integer.MAX_VALUE));
   }
 
+  /** Follows the links backwards, notes each page's boundaries and any deletions, and returns the first events of the oldest page. */
   private CompletionStage<List<StoredEvent>> walkBack(StreamWalk walk) {
     return stream
         .page(walk)
@@ -142,7 +149,8 @@ public final class EventReplay {
                     new StreamWalk(walk.offset(), floor, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
                 return walkBack(walk.after(page));
               }
-              if (hasEmitted && deletedTo >= from) {
+              // The caller already has earlier events, so continuing would leave a silent gap.
+if (hasEmitted && deletedTo >= from) {
                 throw stream.failure(
                     ErrorCode.EVENTS_DELETED,
                     "its events up to %s were deleted while they were read; read again"
@@ -152,14 +160,16 @@ public final class EventReplay {
             });
   }
 
+  /** Makes these records the current page, and returns their events up to the first write that was too large for one record. */
   private List<StoredEvent> eventsOf(List<Record> newestFirst) {
     newestFirst.forEach(unread::push);
     return takeUntilLarge(new ArrayList<>());
   }
 
+  /** Adds the events of the current page's unread records to the list, and returns the list. It stops at a write that was too large for one record, which must be loaded separately. */
   private List<StoredEvent> takeUntilLarge(List<StoredEvent> events) {
     while (!unread.isEmpty()) {
-      JournalRecord value = JournalRecord.decode(unread.element().value());
+      JournalRecord value = JournalRecord.decode(unread.element().requireValue());
       if (value instanceof JournalRecord.LargeValueCommit) {
         break;
       }
@@ -187,9 +197,10 @@ public final class EventReplay {
         }
       }
     }
-    from = Math.max(from, StreamLinkHeader.in(record.headers()).number() + 1);
+    from = Math.max(from, StreamLinkHeader.requireIn(record.headers()).number() + 1);
   }
 
+  /** Creates the exception for an entity that was erased during the replay. */
   private JournalException purged() {
     return stream.failure(ErrorCode.EVENTS_DELETED, "it was purged while its events were read");
   }
@@ -200,8 +211,8 @@ public final class EventReplay {
    * deletion cannot hide later events even if a purge has reset the sequence numbers.
    */
   static long deletedBy(Record record) {
-    return JournalRecord.fieldsOf(record.value()) instanceof JournalRecord.EventsDeleted deletion
-        ? Math.min(deletion.toSequenceNr(), StreamLinkHeader.in(record.headers()).number())
-        : 0;
+    if (JournalRecord.fieldsOf(record.requireValue()) instanceof JournalRecord.EventsDeleted deletion) {
+return Math.min(deletion.toSequenceNr(), StreamLinkHeader.requireIn(record.headers()).number()); }
+return 0;
   }
 }

@@ -72,7 +72,11 @@ public final class EventStore {
     return stream(persistenceId).head();
   }
 
-  /** Reads the undeleted events between two inclusive sequence numbers, up to a head. */
+  /**
+   * Creates a replay of the undeleted events between two inclusive sequence numbers.
+   *
+   * @param head the entity's highest sequence number and last offset, beyond which nothing is replayed
+   */
   public EventReplay replay(String persistenceId, StreamHead head, long from, long to) {
     return new EventReplay(stream(persistenceId), head, from, to);
   }
@@ -85,9 +89,9 @@ public final class EventStore {
           long[] found = {-1};
           return stream
               .walk(
-                  new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE),
+                  EntityStream.recordByRecord(head, /* minSequenceNr= */ 0),
                   record -> {
-                    JournalRecord value = JournalRecord.decode(record.value());
+                    JournalRecord value = JournalRecord.decode(record.requireValue());
                     if (value instanceof JournalRecord.LargeValueCommit
                         || (value instanceof JournalRecord.Events write
                             && !write.events().isEmpty())) {
@@ -99,12 +103,14 @@ public final class EventStore {
         });
   }
 
-  /** Hides the events up to a sequence number, and lets the cleaner remove their records. */
+  /** Hides the events up to a sequence number, and lets compaction remove their records. */
   public CompletionStage<Void> delete(String persistenceId, long toSequenceNr) {
     return delete(persistenceId, toSequenceNr, JournalCommand.ANY);
   }
 
   /**
+   * Deletes the events up to a sequence number on behalf of a running actor.
+   *
    * @param since the requesting actor's {@link EntityIncarnation#since}, so that the deletion fails
    *     if the entity was purged meanwhile
    */
@@ -118,6 +124,7 @@ public final class EventStore {
                     Math.min(toSequenceNr, head.number())));
   }
 
+  /** Appends the marker that deletes the events up to a sequence number, unless an earlier deletion already covers them. */
   private static CompletionStage<Void> delete(EntityStream stream, StreamHead head, long to) {
     // Find the offset from which compaction must keep records. It must spare events that are
     // appended meanwhile, atomic writes with an undeleted event, and the parts of a large write
@@ -129,8 +136,8 @@ public final class EventStore {
             new StreamWalk(
                 head.offset(), 0, to, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
             record -> {
-              JournalRecord value = JournalRecord.fieldsOf(record.value());
-              if (StreamLinkHeader.in(record.headers()).number() > to
+              JournalRecord value = JournalRecord.fieldsOf(record.requireValue());
+              if (StreamLinkHeader.requireIn(record.headers()).number() > to
                   || value instanceof JournalRecord.LargeValuePart) {
                 keepFrom[0] =
                     value instanceof JournalRecord.LargeValueCommit commit
@@ -160,7 +167,7 @@ public final class EventStore {
     return purge(new JournalCommand.Purge(persistenceId, "")).thenApply(erased -> null);
   }
 
-  /** Runs a purge, and returns false if the entity has written more than the command expects. */
+  /** Erases an entity completely. If the entity has written more than the command expects, nothing is erased and the result is false. */
   public CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
     return stream(purge.persistenceId()).purge(purge);
   }

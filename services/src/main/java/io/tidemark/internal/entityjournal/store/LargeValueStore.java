@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.store;
 
+import io.tidemark.common.JournalException;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
@@ -52,6 +53,7 @@ public final class LargeValueStore {
                     : CompletableFuture.failedFuture(failure));
   }
 
+  /** Reserves memory for a value, and then reads and joins its parts. */
   static CompletionStage<ByteBuffer> load(EntityStream stream, LargeValueCommit large) {
     long maxValueBytes =
         Math.min(MAX_BYTES, (large.lastPart() - large.firstPart() + 1) * stream.room());
@@ -64,7 +66,7 @@ public final class LargeValueStore {
         .walk(
             new StreamWalk(
                 large.lastPart(), large.firstPart(), 0, EntityStream.PAGE_BYTES, Integer.MAX_VALUE),
-            it -> parts.offerFirst(((LargeValuePart) JournalRecord.decode(it.value())).bytes()))
+            it -> parts.offerFirst(((LargeValuePart) JournalRecord.decode(it.requireValue())).bytes()))
         .thenApply(
             done -> {
               ByteBuffer all =
@@ -74,7 +76,12 @@ public final class LargeValueStore {
             });
   }
 
-  /** Encodes events or a state, and throws if they are too large even for parts. */
+  /**
+   * Encodes events or a durable state as an entry to append.
+   *
+   * @param keepFrom the offset below which compaction may remove the entity's earlier records
+   * @throws JournalException if the value exceeds {@link #MAX_BYTES}, or its tags do not fit into one record
+   */
   static Entry entryOf(EntityStream stream, long number, long keepFrom, JournalRecord record) {
     ByteBuffer value = record.encode();
     if (value.remaining() > stream.room()) {
@@ -97,6 +104,7 @@ public final class LargeValueStore {
     }
   }
 
+  /** Encodes the commit record for a value. It repeats the value's tags, so that replicas can index the value without reading its parts. */
   private static ByteBuffer encodeCommit(JournalRecord record, long firstPart, long lastPart) {
     if (record instanceof JournalRecord.Events write) {
       List<String> tags =
@@ -123,18 +131,15 @@ public final class LargeValueStore {
     int count = 1;
     long bytes = entries.get(0).value().remaining();
     boolean isLarge = bytes > room;
-    while (count < entries.size()
-        && (bytes += overhead + entries.get(count).value().remaining()) <= room) {
-      count++;
-    }
-    CompletionStage<StreamHead> first =
-        isLarge
-            ? append(stream, number, entries.get(0))
-            : stream.appendBehind(number, JournalCommand.ANY, entries.subList(0, count));
+    while (count < entries.size()) {
+bytes += overhead + entries.get(count).value().remaining();
+if (bytes > room) { break; }
+count++; }
+    CompletionStage<StreamHead> first;
+if (isLarge) { first = append(stream, number, entries.get(0)); } else { first = stream.appendBehind(number, JournalCommand.ANY, entries.subList(0, count)); }
     List<Entry> rest = entries.subList(count, entries.size());
-    return rest.isEmpty()
-        ? first
-        : first.thenCompose(head -> appendAfter(stream, head.number(), rest));
+    if (rest.isEmpty()) { return first; }
+return first.thenCompose(head -> appendAfter(stream, head.number(), rest));
   }
 
   /**
@@ -145,13 +150,21 @@ public final class LargeValueStore {
       EntityStream stream, long highest, Entry whole) {
     return stream.fromHead(
         head ->
-            new Attempt(stream, highest, whole, head.offset()).continueAt(0, -1, head.offset()));
+            new Attempt(stream, highest, whole, head.offset()).continueAt(/* writtenBytes= */ 0, /* firstPartOffset= */ -1, head.offset()));
   }
 
   /**
-   * @param before offset of the record before the parts
+   * One attempt to write a large value, which fails if another record of the stream comes between its parts.
+   *
+   * @param before the offset of the stream's last record before the parts
    */
   private record Attempt(EntityStream stream, long highest, Entry whole, long before) {
+    /**
+     * Appends the value's remaining parts one at a time, and then its commit record.
+     *
+     * @param firstPart the offset of the first part, or −1 if none is written yet
+     * @param last the offset of the record that the next append must directly follow in the stream
+     */
     CompletionStage<StreamHead> continueAt(int written, long firstPart, long last) {
       ByteBuffer all = whole.value();
       int size = Math.min(all.remaining() - written, stream.room() - JournalRecord.FIELDS_BYTES);

@@ -37,7 +37,8 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                     .thenCompose(
                         noted -> {
                           if (noted.isEmpty()) {
-                            return write(head.offset(), List.of(type))
+                            // Check again afterwards, because another node may have stored a type first.
+return write(head.offset(), List.of(type))
                                 .thenCompose(result -> require(type));
                           }
                           if (!noted.contains(type)) {
@@ -50,7 +51,7 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                         }));
   }
 
-  /** Returns false if the reader is known to read another entity type. */
+  /** Returns whether the outbox may be reading this entity type, which is the case unless another type is stored for it. */
   public CompletionStage<Boolean> mayRead(String type) {
     return streams
         .head(partition, key())
@@ -63,12 +64,13 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
     return write(ANY, List.of());
   }
 
+  /** Reads the stored entity type. The list has one element, or none if no type is stored. */
   private CompletionStage<List<String>> read(StreamHead head) {
     if (head.offset() < 0) {
       return CompletableFuture.completedFuture(List.of());
     }
     return streams
-        .read(partition, new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE))
+        .read(partition, EntityStream.recordByRecord(head, /* minSequenceNr= */ 0))
         .thenApply(
             response -> {
               if (response.error() != ErrorCode.NONE) {
@@ -77,11 +79,12 @@ public record ReaderEntityTypeCheck(JournalPartitions streams, String reader, in
                     "%s cannot read its entity type (%s). Check the replicas of %s-%s"
                         .formatted(reader, response.error(), streams.journal().topic(), partition));
               }
-              return new FieldReader(response.page().records().get(0).value())
+              return new FieldReader(response.page().records().get(0).requireValue())
                   .list(FieldReader::text);
             });
   }
 
+  /** Replaces the stored entity type if its record is still at the expected offset. An empty list removes the type. */
   private CompletionStage<Result> write(long behind, List<String> types) {
     Entry entry =
         new Entry(0, Entry.KEEP_NONE, new FieldWriter().list(types, FieldWriter::text).toBuffer());

@@ -35,6 +35,7 @@ public record SkippedEventStore(JournalPartitions streams, String reader) {
     return put(partitionOf(write.id()), failureKey(), value.toBuffer());
   }
 
+  /** Returns whether an operator has marked this event of an atomic write as skipped. */
   public CompletionStage<Boolean> isSkipped(ScannedRecord write, long sequenceNr) {
     return streams
         .head(partitionOf(write.id()), skipKey(write.offset(), sequenceNr))
@@ -52,11 +53,11 @@ public record SkippedEventStore(JournalPartitions streams, String reader) {
         .thenCompose(
             head ->
                 new EntityStream(streams, id)
-                    .page(new StreamWalk(head.offset(), 0, 0, 0, Integer.MAX_VALUE)))
+                    .page(EntityStream.recordByRecord(head, /* minSequenceNr= */ 0)))
         .thenCompose(
             page -> {
               for (Record failure : page.records()) {
-                FieldReader in = new FieldReader(failure.value());
+                FieldReader in = new FieldReader(failure.requireValue());
                 if (in.text().equals(hashOf(id, sequenceNr))) {
                   return put(
                       partitionOf(id), skipKey(in.number(), sequenceNr), ByteBuffer.allocate(0));
@@ -69,6 +70,7 @@ public record SkippedEventStore(JournalPartitions streams, String reader) {
             });
   }
 
+  /** Stores a value under a key of the journal partition, replacing any earlier value. */
   private CompletionStage<JournalCommand.Result> put(int partition, String key, ByteBuffer value) {
     long any = JournalCommand.ANY;
     var entry = new JournalCommand.Entry(0, JournalCommand.Entry.KEEP_NONE, value);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.store;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.EntityHeads;
@@ -44,7 +45,9 @@ public final class SnapshotStore {
   private static final int SEARCH_BYTES = 16 << 10;
 
   /**
-   * @param timestamp ms since the epoch
+   * An entity's serialized state as of a sequence number.
+   *
+   * @param timestamp when the snapshot was taken, in milliseconds since the epoch
    */
   public record Snapshot(
       long sequenceNr,
@@ -64,6 +67,8 @@ public final class SnapshotStore {
   }
 
   /**
+   * Saves a snapshot on behalf of a running actor.
+   *
    * @param since the saving actor's {@link EntityIncarnation#since}, so that the save fails if the
    *     entity was purged meanwhile
    */
@@ -76,6 +81,11 @@ public final class SnapshotStore {
         () -> save(stream(persistenceId, since), snapshot, out.toBuffer(), 0, JournalCommand.ANY));
   }
 
+  /**
+   * Appends the parts of an encoded snapshot one at a time, beginning with the given part.
+   *
+   * @param behind the offset of the previous part, or {@link JournalCommand#ANY} for the first part
+   */
   private static CompletionStage<Void> save(
       EntityStream stream, Snapshot snapshot, ByteBuffer all, int index, long behind) {
     int size = Math.min(EntityStream.PAGE_BYTES, stream.room() - JournalRecord.FIELDS_BYTES);
@@ -86,10 +96,8 @@ public final class SnapshotStore {
     return appendBehind(
             stream, behind, new Entry(snapshot.sequenceNr(), Entry.KEEP_ALL, part.encode()))
         .thenCompose(
-            offset ->
-                part.isLast()
-                    ? CompletableFuture.completedFuture(null)
-                    : save(stream, snapshot, all, index + 1, offset));
+            offset -> { if (part.isLast()) { return CompletableFuture.completedFuture(null); }
+return save(stream, snapshot, all, index + 1, offset); });
   }
 
   /**
@@ -99,15 +107,14 @@ public final class SnapshotStore {
   public CompletionStage<Optional<Snapshot>> load(String persistenceId, SnapshotRange range) {
     EntityStream stream = stream(persistenceId, JournalCommand.ANY);
     return order.run(
-        persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, 1))));
+        persistenceId, () -> stream.fromHead(head -> load(stream, head, new Search(range, /* maxParts= */ 1))));
   }
 
   /**
-   * Like {@link #load}, as the first step of a recovery.
+   * Loads the snapshot with the highest sequence number in the range, as the first step of an entity's recovery. It begins by looking up where the entity's stored data ends.
    *
-   * @param ifNoSnapshots receives the entity's heads if it has no snapshots, which saves the replay
-   *     a second read. Loading a snapshot can take long, so a replay after one reads them again
-   * @param aroundLookup wraps the lookup of the heads, and so can delay the reading of records
+   * @param ifNoSnapshots receives the result of that lookup if the entity has no snapshots, so that the replay of events need not repeat it. Loading a snapshot can take long, so a replay after a snapshot does repeat it
+   * @param aroundLookup wraps the lookup, and so can delay the reading of records
    */
   public CompletionStage<Optional<Snapshot>> loadForRecovery(
       String persistenceId,
@@ -120,9 +127,10 @@ public final class SnapshotStore {
         () ->
             stream.fromHead(
                 aroundLookup.apply(headForRecovery(stream, ifNoSnapshots)),
-                head -> load(stream, head, new Search(range, 1))));
+                head -> load(stream, head, new Search(range, /* maxParts= */ 1))));
   }
 
+  /** Looks up the entity's last snapshot record. If there is none, and the same response also says where the entity's events end, that response is passed to the callback. */
   private static CompletionStage<StreamHead> headForRecovery(
       EntityStream stream, Consumer<EntityHeads> ifNoSnapshots) {
     return stream
@@ -130,28 +138,20 @@ public final class SnapshotStore {
         .thenCompose(
             heads -> {
               heads.filter(it -> it.snapshots().offset() < 0).ifPresent(ifNoSnapshots);
-              return heads.isPresent()
-                  ? CompletableFuture.completedFuture(heads.get().snapshots())
-                  : stream.head();
+              if (heads.isEmpty()) { return stream.head(); }
+return CompletableFuture.completedFuture(heads.get().snapshots());
             });
   }
 
-  /**
-   * Runs a search. If it stops at a snapshot with too many parts, this reserves memory for that
-   * snapshot and searches again.
-   */
+  /** Searches the entity's snapshot records from newest to oldest. If the search stops at a snapshot that has more parts than it may hold, this reserves memory for that snapshot and searches again. */
   private static CompletionStage<Optional<Snapshot>> load(
       EntityStream stream, StreamHead head, Search search) {
-    var walk = new StreamWalk(head.offset(), 0, 0, SEARCH_BYTES, Integer.MAX_VALUE);
+    var walk = new StreamWalk(head.offset(), /* minOffset= */ 0, /* minSequenceNr= */ 0, SEARCH_BYTES, Integer.MAX_VALUE);
     return stream
         .walk(walk, search::visit)
         .thenCompose(
-            done ->
-                search.neededParts == 0
-                    ? CompletableFuture.completedFuture(search.result(stream))
-                    : stream.withMemory(
-                        (long) search.neededParts * EntityStream.PAGE_BYTES,
-                        () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))));
+            done -> { if (search.neededParts == 0) { return CompletableFuture.completedFuture(search.result(stream)); }
+return stream.withMemory((long) search.neededParts * EntityStream.PAGE_BYTES, () -> load(stream, head, new Search(search.range, Integer.MAX_VALUE))); });
   }
 
   /**
@@ -162,11 +162,17 @@ public final class SnapshotStore {
     return delete(persistenceId, range, JournalCommand.ANY);
   }
 
+  /**
+   * Deletes the snapshots in the range on behalf of a running actor.
+   *
+   * @param since the actor's {@link EntityIncarnation#since}, so that the deletion fails if the entity was purged meanwhile
+   */
   public CompletionStage<Void> delete(String persistenceId, SnapshotRange range, long since) {
     EntityStream stream = stream(persistenceId, since);
     return order.run(persistenceId, () -> stream.fromHead(head -> delete(stream, head, range)));
   }
 
+  /** Appends a deletion if any snapshot is in the range. The deletion lets compaction remove all records before the oldest remaining snapshot. */
   private static CompletionStage<Void> delete(
       EntityStream stream, StreamHead head, SnapshotRange range) {
     Undeleted undeleted = new Undeleted();
@@ -175,7 +181,7 @@ public final class SnapshotStore {
     return stream
         .walk(
             new StreamWalk(
-                head.offset(), 0, 0, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
+                head.offset(), /* minOffset= */ 0, /* minSequenceNr= */ 0, EntityStream.PAGE_BYTES, JournalRecord.FIELDS_BYTES),
             record -> {
               SnapshotPart part = undeleted.partIn(record);
               if (part != null && range.contains(part)) {
@@ -186,13 +192,12 @@ public final class SnapshotStore {
               return true;
             })
         .thenCompose(
-            done ->
-                isNeeded[0]
-                    ? appendBehind(stream, head.offset(), new Entry(0, keepFrom[0], range.encode()))
-                        .thenApply(offset -> null)
-                    : CompletableFuture.completedFuture(null));
+            done -> { if (!isNeeded[0]) { return CompletableFuture.completedFuture(null); }
+Entry deletion = new Entry(0, keepFrom[0], range.encode());
+return appendBehind(stream, head.offset(), deletion).thenApply(offset -> null); });
   }
 
+  /** Appends an entry if the entity's last snapshot record is at the expected offset, and returns the entry's offset. */
   private static CompletionStage<Long> appendBehind(EntityStream stream, long offset, Entry entry) {
     return stream
         .appendBehind(JournalCommand.ANY, offset, List.of(entry))
@@ -210,8 +215,9 @@ public final class SnapshotStore {
     /** The index of the part that must come next; −1 between snapshots. */
     private int expected = -1;
 
-    SnapshotPart partIn(Record record) {
-      JournalRecord value = JournalRecord.decode(record.value());
+    /** Examines the next older record. Returns its content if it is a part of a complete, undeleted snapshot, and null otherwise. */
+    @Nullable SnapshotPart partIn(Record record) {
+      JournalRecord value = JournalRecord.decode(record.requireValue());
       if (value instanceof SnapshotRange range) {
         deleted.add(range);
       } else if (value instanceof SnapshotPart part
@@ -223,6 +229,7 @@ public final class SnapshotStore {
     }
   }
 
+  /** Finds the snapshot with the highest sequence number in a range, among records that are read newest first. */
   private static final class Search {
     private final Undeleted undeleted = new Undeleted();
     private final SnapshotRange range;
@@ -240,6 +247,7 @@ public final class SnapshotStore {
       this.range = range;
     }
 
+    /** Examines the next older record, and returns whether the search must continue. */
     boolean visit(Record record) {
       SnapshotPart part = undeleted.partIn(record);
       if (part != null && isIncomplete()) {
@@ -247,7 +255,7 @@ public final class SnapshotStore {
       } else if (part != null
           && part.isLast()
           && range.contains(part)
-          && (best.isEmpty() || part.sequenceNr() > best.peek().sequenceNr())) {
+          && (best.isEmpty() || part.sequenceNr() > best.getFirst().sequenceNr())) {
         best.clear();
         if (part.count() > maxParts) {
           neededParts = part.count();
@@ -256,19 +264,21 @@ public final class SnapshotStore {
         best.push(part);
       }
       long possible =
-          Math.min(range.maxSequenceNr(), StreamLinkHeader.in(record.headers()).number());
-      return best.isEmpty() || isIncomplete() || best.peek().sequenceNr() < possible;
+          Math.min(range.maxSequenceNr(), StreamLinkHeader.requireIn(record.headers()).number());
+      return best.isEmpty() || isIncomplete() || best.getFirst().sequenceNr() < possible;
     }
 
+    /** Returns whether earlier parts of the best snapshot so far have yet to be read. */
     private boolean isIncomplete() {
-      return !best.isEmpty() && best.peek().index() > 0;
+      return !best.isEmpty() && best.getFirst().index() > 0;
     }
 
+    /** Joins and decodes the parts of the snapshot that was found, if any. It throws if a part is missing. */
     Optional<Snapshot> result(EntityStream stream) {
       if (best.isEmpty()) {
         return Optional.empty();
       }
-      SnapshotPart first = best.peek();
+      SnapshotPart first = best.getFirst();
       if (best.size() != first.count()) {
         throw stream.failure(
             ErrorCode.CORRUPT_MESSAGE,

@@ -43,7 +43,7 @@ public final class StateStore {
   }
 
   /**
-   * Like {@link #get}, but also guarantees that an update that failed earlier is either included in
+   * Reads the latest revision for a recovering entity. Unlike {@link #get}, it guarantees that an update that failed earlier is either included in
    * the result or never stored.
    */
   public CompletionStage<Optional<State>> recover(String persistenceId) {
@@ -56,6 +56,7 @@ public final class StateStore {
                 head -> read(stream, head)));
   }
 
+  /** Stores a state if its revision is exactly one above the stored revision, and fails otherwise. */
   public CompletionStage<Void> put(
       String persistenceId, long revision, long timestamp, String tag, SerializedPayload value) {
     State state = new State(streams.node(), revision, timestamp, tag, Optional.of(value));
@@ -99,20 +100,19 @@ public final class StateStore {
     return stream.fromHead(head -> read(stream, head));
   }
 
+  /** Reads the newest complete state, going backwards from the given last record. It skips the parts of a large state whose write has not finished. */
   private static CompletionStage<Optional<State>> read(EntityStream stream, StreamHead head) {
     JournalRecord[] last = {null};
     return stream
         .walk(
-            new StreamWalk(head.offset(), 0, 1, 0, Integer.MAX_VALUE),
+            EntityStream.recordByRecord(head, /* minSequenceNr= */ 1),
             record -> {
-              last[0] = JournalRecord.decode(record.value());
+              last[0] = JournalRecord.decode(record.requireValue());
               return last[0] instanceof JournalRecord.LargeValuePart;
             })
         .thenCompose(
-            done ->
-                last[0] instanceof JournalRecord.LargeValueCommit large
-                    ? LargeValueStore.load(stream, large).thenApply(JournalRecord::decode)
-                    : CompletableFuture.completedFuture(last[0]))
+            done -> { if (last[0] instanceof JournalRecord.LargeValueCommit large) { return LargeValueStore.load(stream, large).thenApply(JournalRecord::decode); }
+return CompletableFuture.completedFuture(last[0]); })
         .thenApply(it -> Optional.ofNullable((State) it));
   }
 

@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.store;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -25,7 +27,7 @@ import java.util.stream.Stream;
  */
 public final class StreamReadCore {
   private static final int MAX_READS = 100_000;
-  private static final long PAUSE_NANOS = 50_000_000;
+  private static final long PAUSE_NANOS = MILLISECONDS.toNanos(50);
 
   /**
    * Gives the core access to metadata and messaging. Its methods must not call back into the core.
@@ -34,7 +36,7 @@ public final class StreamReadCore {
     MetadataImage image();
 
     /**
-     * Sends a read to a broker. Its response, if one arrives, must be passed to {@code answered}.
+     * Sends a read to a broker. Its response, if one arrives, must be passed to {@link StreamReadCore#answered}.
      */
     void send(int broker, long requestId, ReadStreamRequest request);
   }
@@ -62,7 +64,9 @@ public final class StreamReadCore {
       new InFlightRequests<>(new RequestIdGenerator(1), MAX_READS);
 
   /**
-   * @param attemptNanos how long a replica may be silent before the next one is asked
+   * Creates a core that reads from the replicas of a journal's topic.
+   *
+   * @param attemptNanos how long to wait for a replica's response before trying the next replica
    */
   public StreamReadCore(String topic, int self, long attemptNanos, Port port) {
     this.topic = topic;
@@ -71,6 +75,7 @@ public final class StreamReadCore {
     this.port = port;
   }
 
+  /** Starts reading one page of an entity's records. The callback runs once, with the page or with an error. */
   public void read(
       int partition,
       StreamWalk walk,
@@ -84,6 +89,7 @@ public final class StreamReadCore {
     }
   }
 
+  /** Sends a read to the next replica, or schedules a retry if the metadata names no replica that could serve it. */
   private void send(Entry<Read> call, long now) {
     Read read = call.value();
     MetadataImage image = port.image();
@@ -91,7 +97,7 @@ public final class StreamReadCore {
     PartitionId id = known == null ? null : new PartitionId(known.id(), read.partition);
     PartitionState state = id == null ? null : image.partition(id);
     List<Integer> order = state == null ? List.of() : orderOf(state, image);
-    if (order.isEmpty()) {
+    if (id == null || order.isEmpty()) {
       call.state().retryAt(now + PAUSE_NANOS);
       return;
     }
@@ -99,16 +105,16 @@ public final class StreamReadCore {
     read.hasAskedAll = read.attempts >= order.size();
     read.lastError = ErrorCode.REQUEST_TIMED_OUT;
     // Let the replica queue the read until shortly after it would be asked again, because without
-    // that retry another replica must have answered. Also leave one attempt's time before the
+    // that retry another replica must have responded. Also leave one attempt's time before the
     // deadline, since a read that starts later would finish too late.
     long maxWait =
         Math.min((order.size() + 1) * attemptNanos, call.deadline() - now - attemptNanos);
-    var request = new ReadStreamRequest(id, read.walk, (int) (Math.max(0, maxWait) / 1_000_000));
+    var request = new ReadStreamRequest(id, read.walk, (int) NANOSECONDS.toMillis(Math.max(0, maxWait)));
     port.send(broker, call.state().send(now + attemptNanos), request);
   }
 
   /**
-   * Returns the registered brokers to ask, in order: this node if it is in sync, the leader, and
+   * Returns the registered brokers to try, in order: this node if it is in sync, the leader, and
    * the other in-sync replicas.
    */
   private List<Integer> orderOf(PartitionState state, MetadataImage image) {
@@ -119,6 +125,7 @@ public final class StreamReadCore {
         .toList();
   }
 
+  /** Completes a read with a replica's response, or tries the next replica after an error. Missing records are reported only once every replica has been tried. */
   public void answered(long requestId, ReadStreamResponse response, long now) {
     Entry<Read> call = reads.get(requestId);
     if (call == null) {
