@@ -58,6 +58,16 @@ public record BackupManifest(
     this(backup, metadata, partitions, Map.of());
   }
 
+/**
+ * Returns the offsets of a partition that must be in this backup.
+ *
+ * @throws IllegalStateException if the backup does not contain the partition
+ */
+public PartitionRange requirePartition(PartitionId partition) {
+PartitionRange range = partitions.get(partition);
+if (range == null) { throw new IllegalStateException("the backup of %s has no partition %s".formatted(backup.time(), partition)); }
+return range; }
+
   /** Returns a copy of this manifest that omits every topic to which one of these partitions belongs. */
   public BackupManifest withoutTopicsOf(Collection<PartitionId> ids) {
     Set<UUID> topics = ids.stream().map(PartitionId::topicId).collect(Collectors.toSet());

@@ -238,6 +238,15 @@ draft.clusterId = r.incarnation(); }
     return requireEntry(partitions, partition, "partition");
   }
 
+/**
+ * Returns the ID of a cluster in which a broker is known to have registered.
+ *
+ * @throws IllegalStateException if the cluster has no ID yet
+ */
+public UUID requireClusterId() {
+if (clusterId == null) { throw new IllegalStateException("the cluster has no ID until its first broker has registered"); }
+return clusterId; }
+
   /**
    * Returns a topic that must exist, such as the topic of one of this image's partitions.
    *

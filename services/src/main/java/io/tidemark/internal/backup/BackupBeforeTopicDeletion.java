@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
@@ -30,7 +32,7 @@ import java.util.function.Supplier;
  *
  * <p>The active controller answers the deletion request with a retriable error, and each retry
  * advances the work: find the partitions' end offsets, have them uploaded, take a backup, and
- * finally delete. If this work stalls or keeps failing, the controller refuses the deletion with an
+ * finally delete. If this work stalls or keeps failing, the controller rejects the deletion with an
  * error that is not retriable.
  *
  * <p>Invariant: a topic that this cluster currently backs up is deleted only when a complete backup
@@ -39,10 +41,11 @@ import java.util.function.Supplier;
  * retention-bytes} to 0.
  */
 final class BackupBeforeTopicDeletion {
+  /** How many request timeouts to wait without progress while an upload fails or a partition is unavailable. */
   private static final int TIMEOUTS_AFTER_FAILURE = 5;
 
   /**
-   * How many request timeouts to wait without progress while nothing has failed. The refusal should
+   * How many request timeouts to wait without progress while nothing has failed. The rejection should
    * arrive before the client times out.
    */
   private static final int TIMEOUTS_FOR_BACKUP = 20;
@@ -59,17 +62,22 @@ final class BackupBeforeTopicDeletion {
     /**
      * Polls the backup that was started for this deletion; null as long as no new backup is needed.
      */
-    Supplier<ControllerResponse> backup;
+    @Nullable Supplier<ControllerResponse> backup;
 
-    String failure;
+    /** Why a leader failed in the last round of requests, or null if none did. */
+    @Nullable String failure;
+    /** Why the backup is not complete yet, for the error message after a timeout. */
     String obstacle = "the backup is not complete";
+    /** Whether requests to the leaders or the metadata change are in flight. */
     boolean busy;
+    /** Whether the deletion was submitted to the controller, after which it must not be reported as rejected. */
     boolean isDecided;
     long askedAt;
 
     /** When the uploads last showed a sign of progress. */
     long progressAt;
 
+    /** Creates the request for a partition's offsets or, once they are known, for the upload of its records. */
     BackupRequest nextRequest(PartitionId partition, int leaderEpoch) {
       Long end = ends.get(partition);
       return end == null
@@ -81,18 +89,21 @@ final class BackupBeforeTopicDeletion {
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
   private final BackupSettings settings;
-  private final Supplier<BackupManifest> lastBackup;
+  private final Supplier<@Nullable BackupManifest> lastBackup;
   private final Supplier<Supplier<ControllerResponse>> takeBackup;
   private final Map<UUID, PendingDeletion> waiting = new HashMap<>();
 
   /**
+   * Creates an instance with no pending deletions.
+   *
    * @param lastBackup supplies the newest complete backup, or null if none is known
+   * @param takeBackup starts a backup, and returns a supplier of its current state
    */
   BackupBeforeTopicDeletion(
       BackupPort port,
       ReplicaRequestRounds rounds,
       BackupSettings settings,
-      Supplier<BackupManifest> lastBackup,
+      Supplier<@Nullable BackupManifest> lastBackup,
       Supplier<Supplier<ControllerResponse>> takeBackup) {
     this.port = port;
     this.rounds = rounds;
@@ -102,9 +113,11 @@ final class BackupBeforeTopicDeletion {
   }
 
   /**
-   * @param deletion null if the metadata has changed since the request came
+   * Starts or advances the backup and deletion of a topic. Returns a retriable error while that work continues, and a final error if it has stalled.
+   *
+   * @param deletion the requested deletion; null if a metadata change has overtaken the request
    */
-  ControllerResponse answer(TopicDeletion deletion) {
+  ControllerResponse answer(@Nullable TopicDeletion deletion) {
     long now = port.nowMs();
     waiting.values().removeIf(it -> now - it.askedAt > patienceMs());
     if (deletion == null) {
@@ -135,6 +148,7 @@ final class BackupBeforeTopicDeletion {
             .formatted(topic.name()));
   }
 
+  /** Sends the next request to the leaders whose records are not uploaded yet, and proceeds to the deletion when none is left. */
   private void askLeaders(TopicDeletion deletion, PendingDeletion state) {
     MetadataImage image = port.image();
     List<PartitionId> asked =
@@ -174,6 +188,7 @@ final class BackupBeforeTopicDeletion {
         });
   }
 
+  /** Records the offset up to which a partition must be uploaded, and starts a backup unless the last one already has the partition's records. */
   private void onOffsets(PartitionId id, LogOffsets log, PendingDeletion state) {
     state.ends.put(id, log.stableOffset());
     state.progressAt = port.nowMs();
@@ -185,7 +200,8 @@ final class BackupBeforeTopicDeletion {
   }
 
   private void onUploadProgress(PartitionId id, UploadProgress upload, PendingDeletion state) {
-    if (upload.uploadedOffset() >= state.ends.get(id)) {
+    long endOffset = requireNonNull(state.ends.get(id), "an upload is requested only for a known end offset");
+if (upload.uploadedOffset() >= endOffset) {
       state.uploaded.add(id);
       state.progressAt = port.nowMs();
     } else if (upload.failure().isEmpty()) {
@@ -195,12 +211,14 @@ final class BackupBeforeTopicDeletion {
     }
   }
 
+  /** Returns whether the last backup has all committed records of the partition. */
   private boolean isBackedUp(PartitionId id, LogOffsets log) {
     BackupManifest last = lastBackup.get();
     BackupManifest.PartitionRange part = last == null ? null : last.partitions().get(id);
     return log.highWatermark() == (part == null ? 0 : part.range().end());
   }
 
+  /** Deletes the topic if its backup is complete or none was needed. Starts another backup if the last one has failed or may lack records. */
   private void deleteIfDone(TopicDeletion deletion, PendingDeletion state) {
     ControllerResponse backup = state.backup == null ? null : state.backup.get();
     if (backup instanceof ControllerResponse.Failed failed) {
@@ -212,8 +230,7 @@ final class BackupBeforeTopicDeletion {
       state.backup = takeBackup.get();
     } else {
       if (backup instanceof ControllerResponse.BackupTaskState task) {
-        port.report(
-            false,
+        port.logInfo(
             "Topic '%s' is deleted. The backup of %s has its last records"
                 .formatted(deletion.topic().name(), task.backups().get(0).time()));
       }
@@ -237,6 +254,7 @@ final class BackupBeforeTopicDeletion {
         >= (state.failure != null ? patienceMs() : TIMEOUTS_FOR_BACKUP * settings.timeoutMs());
   }
 
+  /** Returns how long a deletion may keep failing, or go without a retry from its client, before it is abandoned. */
   private long patienceMs() {
     return TIMEOUTS_AFTER_FAILURE * settings.timeoutMs();
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
@@ -53,7 +55,7 @@ public final class BackupCore {
   private static final int PAGE = 1_000;
 
   /** A request is forgotten when its client has not polled for this long. */
-  private static final long REQUEST_EXPIRY_MS = 60_000;
+  private static final long REQUEST_EXPIRY_MS = MINUTES.toMillis(1);
 
   /**
    * A client that has not polled for this long has probably stopped waiting, so its request is
@@ -88,6 +90,7 @@ public final class BackupCore {
    */
   private final Map<String, Optional<TaskProgress>> listings = new LinkedHashMap<>();
 
+  /** The verifications that start as soon as no expired backups are being deleted. */
   private final Deque<Runnable> afterExpiry = new ArrayDeque<>();
 
   public BackupCore(BackupSettings settings, BackupPort port) {
@@ -104,27 +107,27 @@ public final class BackupCore {
             port, rounds, settings, continuousBackup::last, continuousBackup::take);
   }
 
-  /** Answers a task, or a request that is a {@link TopicDeletion}. */
+  /** Handles a client's request to run a backup task, or to delete a topic that must be backed up first ({@link TopicDeletion}). */
   public ControllerResponse asked(ControllerRequest request) {
     return request instanceof ControllerRequest.RunBackupTask task
         ? run(task)
         : deletions.answer(TopicDeletion.of(request, port.image()));
   }
 
-  /** Starts or joins a task, and says how far it has come. */
+  /** Starts the requested task unless the client is polling for it already, and returns the task's progress or result. */
   private ControllerResponse run(ControllerRequest.RunBackupTask request) {
     BackupTask task = request.task();
     if (task.kind() == BackupTask.Kind.RESTORE) {
       return restores.answer(request.id(), task);
     }
     TaskRequest known = requests.remove(request.id());
-    Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
-    if (answer == null) {
+    if (known == null && exceedsReadLimit(task)) {
       return new ControllerResponse.Failed(
           ErrorCode.REQUEST_TIMED_OUT,
           "%s other stores are being read; try again later".formatted(MAX_READS));
     }
-    if (requests.size() >= MAX_REQUESTS) {
+    Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
+if (requests.size() >= MAX_REQUESTS) {
       evictOneRequest();
     }
     requests.put(request.id(), new TaskRequest(task.kind(), answer, port.nowMs()));
@@ -144,10 +147,7 @@ public final class BackupCore {
         Collections.min(requests.entrySet(), Map.Entry.comparingByValue(order)).getKey());
   }
 
-  /**
-   * Starts or joins a task, and returns a supplier of its current response. Returns null if too
-   * many stores are being read.
-   */
+  /** Starts a task or joins an equal one, and returns a supplier of its current response. */
   private Supplier<ControllerResponse> start(BackupTask task) {
     if (task.kind() == BackupTask.Kind.TAKE) {
       return continuousBackup.take();
@@ -157,26 +157,37 @@ public final class BackupCore {
     }
     TaskProgress work =
         task.kind() == BackupTask.Kind.LIST ? joinListing(task.url()) : joinCheck(task);
-    return work == null ? null : () -> work.answer;
-  }
+    return () -> work.answer; }
 
+/** Returns whether the task needs a new listing or verification, although the maximum number is already running. */
+private boolean exceedsReadLimit(BackupTask task) {
+return switch (task.kind()) {
+case TAKE, RESTORE, CANCEL_RESTORE -> false;
+case LIST -> !listings.containsKey(task.url()) && listings.size() >= MAX_READS;
+case VERIFY -> !verifications.containsKey(task) && verifications.size() >= MAX_READS;
+}; }
+
+  /** Starts listing a store's backups or, if a listing is already running, joins the one that is queued behind it. */
   private TaskProgress joinListing(String url) {
     if (listings.containsKey(url)) {
       TaskProgress next = listings.get(url).orElseGet(TaskProgress::new);
       listings.put(url, Optional.of(next));
       return next;
     }
-    return listings.size() < MAX_READS ? list(url, new TaskProgress()) : null;
+    return list(url, new TaskProgress());
   }
 
+  /** Returns the progress of an equal verification, and queues a new verification if there is none. */
   private TaskProgress joinCheck(BackupTask task) {
-    if (!verifications.containsKey(task) && verifications.size() < MAX_READS) {
-      verifications.put(task, new TaskProgress());
-      afterExpiry.add(() -> verify(task, new BackupVerification()));
-    }
-    return verifications.get(task);
+    TaskProgress existing = verifications.get(task);
+if (existing != null) { return existing; }
+TaskProgress work = new TaskProgress();
+verifications.put(task, work);
+afterExpiry.add(() -> verify(task, new BackupVerification(), work));
+return work;
   }
 
+  /** Lists a store's backups in the background, and then starts the queued listing, if any. Returns {@code work}, which receives the result. */
   private TaskProgress list(String url, TaskProgress work) {
     listings.put(url, Optional.empty());
     Consumer<ControllerResponse> ended =
@@ -191,30 +202,33 @@ public final class BackupCore {
     return work;
   }
 
-  private void verify(BackupTask task, BackupVerification check) {
+  /** Runs a verification in the background, and updates its progress after each step. */
+  private void verify(BackupTask task, BackupVerification check, TaskProgress work) {
     port.offload(
         catalogs -> check.step(catalogs.at(task.url()), catalogs.readers()),
         ended -> {
           if (ended) {
-            verified(task, check);
+            verified(task, check, work);
           } else {
-            verifications.get(task).answer = BackupResponses.running(check.progress());
-            verify(task, check);
+            work.answer = BackupResponses.running(check.progress());
+            verify(task, check, work);
           }
         },
-        failure -> verifications.remove(task).answer = BackupResponses.failed(failure));
+        failure -> { verifications.remove(task); work.answer = BackupResponses.failed(failure); });
   }
 
-  private void verified(BackupTask task, BackupVerification check) {
-    Runnable answer =
-        () ->
-            verifications.remove(task).answer =
-                new BackupTaskState(
-                    ErrorCode.NONE, true, check.progress(), List.of(), check.result(), false);
-    continuousBackup.suspect(check.losses(), answer);
+  /** Starts the repair of the missing or corrupt objects that a verification has found, and then publishes its result. */
+  private void verified(BackupTask task, BackupVerification check, TaskProgress work) {
+    continuousBackup.suspect(check.losses(), () -> { verifications.remove(task);
+work.answer = new BackupTaskState(ErrorCode.NONE, /* done= */ true, check.progress(), List.of(), check.result(), /* warning= */ false); });
   }
 
-  private static ControllerResponse pageOf(ControllerResponse answer, Backup after) {
+  /**
+   * Limits the backups in a finished task's response to one page. Other responses are returned unchanged.
+   *
+   * @param after the last backup of the previous page, or null for the first page
+   */
+  private static ControllerResponse pageOf(ControllerResponse answer, @Nullable Backup after) {
     if (!(answer instanceof BackupTaskState state) || !state.done()) {
       return answer;
     }
@@ -226,8 +240,7 @@ public final class BackupCore {
         until == all.size(),
         state.progress(),
         List.copyOf(all.subList(from, until)),
-        state.check(),
-        false);
+        state.check(), /* warning= */ false);
   }
 
   /** Returns the IDs of the clients' requests that are being worked on. */
@@ -237,10 +250,12 @@ public final class BackupCore {
     return all;
   }
 
+  /** Handles a replica's response to a request that was sent with {@link BackupPort#send}. */
   public void answered(long requestId, ReplicaResponse response) {
     rounds.answered(requestId, response);
   }
 
+  /** Handles timeouts, and starts the verifications, restore steps and backups that are due. */
   public void step() {
     rounds.endRounds();
     requests.values().removeIf(it -> port.nowMs() - it.askedAt() > REQUEST_EXPIRY_MS);
@@ -256,7 +271,7 @@ public final class BackupCore {
     continuousBackup.step();
   }
 
-  /** Returns whether it needs no step until the next request or callback. */
+  /** Returns whether {@link #step} has nothing to do until the next request or callback. */
   public boolean isIdle() {
     return requests.isEmpty()
         && rounds.isIdle()

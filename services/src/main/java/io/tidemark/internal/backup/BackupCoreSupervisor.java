@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
@@ -35,7 +36,7 @@ public final class BackupCoreSupervisor {
   private final Consumer<RuntimeException> faults;
 
   /** The current instance; null before the first input and during the pause after an exception. */
-  private BackupCore core;
+  private @Nullable BackupCore core;
 
   private long run;
   private long resumeAt = Long.MIN_VALUE;
@@ -46,7 +47,8 @@ public final class BackupCoreSupervisor {
    */
   private Set<UUID> failedCalls = Set.of();
 
-  private ControllerResponse failure;
+  /** The error response for the last exception; null before the first. */
+  private @Nullable ControllerResponse failure;
 
   public BackupCoreSupervisor(
       BackupSettings settings, BackupPort port, Consumer<RuntimeException> faults) {
@@ -61,7 +63,7 @@ public final class BackupCoreSupervisor {
    */
   public <T> Consumer<T> bound(Consumer<T> callback) {
     long own = run;
-    return result -> input(own, () -> callback.accept(result));
+    return result -> input(own, current -> callback.accept(result));
   }
 
   /**
@@ -71,23 +73,25 @@ public final class BackupCoreSupervisor {
     return (run << ID_BITS) + requestId;
   }
 
+  /** Passes a replica's response to the core, unless the instance that sent the request has been discarded. */
   public void answered(long sentId, ReplicaResponse response) {
-    input(sentId >> ID_BITS, () -> core.answered(sentId - sentId(0), response));
+    input(sentId >> ID_BITS, current -> current.answered(sentId - sentId(0), response));
   }
 
+  /** Passes a client's request to the core, and returns the response. Returns an error if the core throws or is waiting for its restart. */
   public ControllerResponse asked(ControllerRequest request) {
-    if (request instanceof ControllerRequest.RunBackupTask it && failedCalls.contains(it.id())) {
+    if (failure != null && request instanceof ControllerRequest.RunBackupTask it && failedCalls.contains(it.id())) {
       return failure;
     }
-    if (!resume()) {
+    BackupCore current = resume();
+if (current == null) {
       return request.refused(
           ErrorCode.REQUEST_TIMED_OUT, "backups pause after a failure; try again");
     }
     try {
-      return core.asked(request);
+      return current.asked(request);
     } catch (RuntimeException e) {
-      end(e);
-      return failure;
+      return end(e);
     }
   }
 
@@ -96,36 +100,39 @@ public final class BackupCoreSupervisor {
    * idle.
    */
   public void step() {
-    input(run, () -> core.step());
+    input(run, BackupCore::step);
   }
 
   public boolean isIdle() {
     return core != null && core.isIdle();
   }
 
-  private boolean resume() {
+  /** Returns the current core, creating it if necessary, or null during the pause after an exception. */
+  private @Nullable BackupCore resume() {
     if (core == null && port.nowMs() >= resumeAt) {
       core = new BackupCore(settings, port);
     }
-    return core != null;
+    return core;
   }
 
-  private void input(long ofRun, Runnable action) {
-    if (ofRun == run && resume()) {
-      try {
-        action.run();
+  /** Runs an action on the core with the given run number, and discards that core if the action throws. Does nothing if the core is not running. */
+  private void input(long ofRun, Consumer<BackupCore> action) {
+if (ofRun != run) { return; }
+BackupCore current = resume();
+if (current != null) { try { action.accept(current);
       } catch (RuntimeException e) {
-        failedCalls = core.openCalls();
+        failedCalls = current.openCalls();
         end(e);
       }
     }
   }
 
-  private void end(RuntimeException cause) {
+  /** Discards the failed core, schedules its replacement, and returns the error response for its clients. */
+  private ControllerResponse end(RuntimeException cause) {
     core = null;
     run++;
     resumeAt = port.nowMs() + PAUSE_MS;
     failure = ControllerRejections.after(cause);
-    faults.accept(cause);
+    faults.accept(cause); return failure;
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup;
 
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.archive.ArchiveListing;
@@ -37,13 +38,15 @@ final class BackupVerification {
 
   private final Map<String, ObjectStoreException> problems = new LinkedHashMap<>();
   private final Map<String, ArchiveListing> listings = new HashMap<>();
+  /** The offset range that was last checked in each partition folder, so that an idle partition is not checked again for every backup. */
   private final Map<String, LogRange> lastRanges = new HashMap<>();
 
   /** The objects to read, each with the lowest offset that some backup needs from it. */
   private final Map<RequiredObject, Long> needed = new HashMap<>();
 
   private final Map<String, Deque<ObjectName>> unread = new LinkedHashMap<>();
-  private List<Backup> backups;
+  private List<Backup> backups = List.of();
+private boolean hasListedBackups;
 
   private int checkedManifests;
   private long objects;
@@ -51,19 +54,20 @@ final class BackupVerification {
 
   /** Performs the next blocking step, and returns whether the verification has finished. */
   boolean step(BackupCatalog catalog, ObjectPrefetcher.Threads threads) {
-    if (backups == null) {
-      backups = catalog.list();
+    if (!hasListedBackups) { backups = catalog.list(); hasListedBackups = true;
     } else if (checkedManifests < backups.size()) {
       Backup backup = backups.get(checkedManifests++);
       recordingLosses(() -> cover(catalog.read(backup), catalog));
     } else if (unread.isEmpty()) {
       return true;
     } else {
-      read(new PartitionFolder(catalog.store(), unread.keySet().iterator().next()), threads);
+      Map.Entry<String, Deque<ObjectName>> next = unread.entrySet().iterator().next();
+read(new PartitionFolder(catalog.store(), next.getKey()), next.getValue(), threads);
     }
     return problems.size() >= BackupCheck.MAX_PROBLEMS;
   }
 
+  /** Checks that the stored objects cover each offset range of the manifest, and queues those objects for reading. */
   private void cover(BackupManifest manifest, BackupCatalog catalog) {
     manifest
         .partitions()
@@ -92,6 +96,7 @@ final class BackupVerification {
             });
   }
 
+  /** Queues an object for reading unless it was queued before, and records the lowest offset that is needed from it. */
   private void requireObject(PartitionFolder folder, ObjectName name, long from) {
     RequiredObject object = new RequiredObject(folder.path(), name);
     if (!needed.containsKey(object)) {
@@ -100,14 +105,12 @@ final class BackupVerification {
     needed.merge(object, from, Math::min);
   }
 
-  private void read(PartitionFolder folder, ObjectPrefetcher.Threads threads) {
-    Deque<ObjectName> waiting = unread.get(folder.path());
+  /** Reads and verifies as many of a folder's unread objects as fit into one step. */
+  private void read(PartitionFolder folder, Deque<ObjectName> waiting, ObjectPrefetcher.Threads threads) {
     List<ObjectName> names = new ArrayList<>();
-    for (long until = bytes + BYTES_PER_STEP;
-        !waiting.isEmpty() && names.size() < OBJECTS_PER_STEP && bytes < until;
-        objects++) {
-      bytes += waiting.peek().bytes();
-      names.add(waiting.remove());
+    long byteLimit = bytes + BYTES_PER_STEP;
+while (!waiting.isEmpty() && names.size() < OBJECTS_PER_STEP && bytes < byteLimit) {
+ObjectName name = waiting.remove(); names.add(name); bytes += name.bytes(); objects++;
     }
     ObjectPrefetcher opened = threads.open(folder, names);
     names.forEach(name -> recordingLosses(() -> verify(opened, folder, name)));
@@ -116,16 +119,14 @@ final class BackupVerification {
     }
   }
 
-  /** If the object was merged or trimmed since the listing, its replacement is read instead. */
+  /** Verifies the prefetcher's next object. If the object was merged or trimmed since the listing, its replacement is queued instead. */
   private void verify(ObjectPrefetcher opened, PartitionFolder folder, ObjectName name) {
     try {
       opened.next().verify();
     } catch (ObjectStoreException e) {
-      long from = needed.get(new RequiredObject(folder.path(), name));
-      ObjectName replacement =
-          !e.isLost() || folder.has(name)
-              ? null
-              : ArchiveListing.list(folder).replacementOf(name, from);
+      if (!e.isLost() || folder.has(name)) { throw e; }
+long from = requireNonNull(needed.get(new RequiredObject(folder.path(), name)), "only required objects are read");
+ObjectName replacement = ArchiveListing.list(folder).replacementOf(name, from);
       if (replacement == null) {
         throw e;
       }
@@ -164,6 +165,7 @@ final class BackupVerification {
     return new BackupCheck(checkedManifests, objects, bytes, List.copyOf(problems.keySet()));
   }
 
+  /** Returns an exception for each missing or corrupt object that was found. */
   List<ObjectStoreException> losses() {
     return List.copyOf(problems.values());
   }

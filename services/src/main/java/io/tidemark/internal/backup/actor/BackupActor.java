@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -67,10 +68,12 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
   private final BackgroundLogger logger = new BackgroundLogger(getContext());
   private final long origin = System.nanoTime();
   private final BackgroundFailures failures = BackgroundFailures.get(getContext().getSystem());
+  /** The tasks whose failures this actor has shown in the cluster's status, and must clear when it stops. */
   private final Set<String> failing = new HashSet<>();
   private final CoreFaultReporter faults = new CoreFaultReporter(getContext());
   private final BackupCoreSupervisor core;
-  private BackupMessage.Metadata metadata;
+  /** The latest committed metadata; null until the actor's first message delivers it. */
+  private BackupMessage.@Nullable Metadata metadata;
 
   private BackupActor(
       ActorContext<BackupMessage> context,
@@ -109,11 +112,13 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
         .build();
   }
 
+  /** Reports an unexpected exception of the core, and clears the failures that the discarded core had shown in the status. */
   private void fault(RuntimeException cause) {
     failing.forEach(failures::clear);
     faults.report("the backup", cause);
   }
 
+  /** Runs an input, lets the core start the work that is due, and schedules a tick unless the core is idle. */
   private Behavior<BackupMessage> run(Runnable input) {
     input.run();
     core.step();
@@ -125,13 +130,16 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
 
   @Override
   public MetadataImage image() {
-    return metadata.image();
+    return requireMetadata().image();
   }
 
   @Override
   public int voters() {
-    return metadata.voters();
-  }
+    return requireMetadata().voters(); }
+
+private BackupMessage.Metadata requireMetadata() {
+if (metadata == null) { throw new IllegalStateException("the metadata must be the backup actor's first message"); }
+return metadata; }
 
   @Override
   public long nowMs() {
@@ -179,6 +187,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
             });
   }
 
+  /** Wraps a callback so that any thread may call it, and it then runs inside this actor. */
   private <T> Consumer<T> inActor(Consumer<T> callback) {
     Consumer<T> bound = core.bound(callback);
     return result -> self.tell(new Callback(() -> bound.accept(result)));
@@ -194,7 +203,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
   }
 
   @Override
-  public void setFailure(String work, String reason) {
+  public void setFailure(String work, @Nullable String reason) {
     if (reason == null) {
       failures.clear(work);
     } else {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup.actor;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Iterator;
 import com.typesafe.config.Config;
 import io.tidemark.internal.archive.ObjectPrefetcher;
 import io.tidemark.internal.archive.store.ObjectStore;
@@ -25,9 +27,10 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
 
   private record Read(String url, BackupManifest manifest) {}
 
-  private final ObjectStore own;
+  private final @Nullable ObjectStore own;
   private final Config config;
   private final ObjectPrefetcher.Threads readers;
+  /** The open catalogs by URL, the least recently used first. */
   private final Map<String, BackupCatalog> open = new LinkedHashMap<>();
   private final Object reading = new Object();
 
@@ -35,10 +38,12 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
   private SoftReference<Read> last = new SoftReference<>(null);
 
   /**
+   * Creates a cache that opens each store when it is first used.
+   *
    * @param own the cluster's own backup store, which the caller must close; null if backups are
    *     disabled
    */
-  public BackupStores(ObjectStore own, Config config, Executor readers) {
+  public BackupStores(@Nullable ObjectStore own, Config config, Executor readers) {
     this.readers = new ObjectPrefetcher.Threads(readers);
     this.own = own;
     this.config = config;
@@ -46,20 +51,15 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
 
   @Override
   public synchronized BackupCatalog at(String url) {
-    if (url.isEmpty() && own == null) {
-      throw new IllegalArgumentException(BackupSettings.NO_STORE);
-    }
     if (url.isEmpty()) {
-      return new BackupCatalog(own);
-    }
-    BackupCatalog catalog =
-        open.containsKey(url)
-            ? open.remove(url)
-            : new BackupCatalog(ObjectStores.open(url, config));
-    if (open.size() == MAX_OPEN) {
-      open.remove(open.keySet().iterator().next()).store().close();
-    }
-    open.put(url, catalog);
+if (own == null) { throw new IllegalArgumentException(BackupSettings.NO_STORE); }
+return new BackupCatalog(own); }
+BackupCatalog catalog = open.remove(url);
+if (catalog == null) { catalog = new BackupCatalog(ObjectStores.open(url, config)); }
+if (open.size() == MAX_OPEN) {
+Iterator<BackupCatalog> oldestFirst = open.values().iterator();
+BackupCatalog evicted = oldestFirst.next(); oldestFirst.remove(); evicted.store().close(); }
+open.put(url, catalog);
     return catalog;
   }
 

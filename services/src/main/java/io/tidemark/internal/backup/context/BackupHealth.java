@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.context;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
@@ -20,11 +21,15 @@ public final class BackupHealth {
    * success does not clear another's problem.
    */
   public enum ProblemSource {
+    /** The cluster cannot acquire or renew the ownership of its folder in the store. */
     FOLDER,
+    /** Another cluster with the same ID is trying to write to the folder. */
     RIVAL,
     /** The last backup lacks something, or an earlier controller had a problem. */
     LAST_BACKUP,
+    /** A captured manifest cannot be completed, for example because uploads fail. */
     STORE,
+    /** The partitions' end offsets cannot be captured for a manifest. */
     CUTS,
     EXPIRY,
     MERGES,
@@ -36,11 +41,12 @@ public final class BackupHealth {
   private final Map<ProblemSource, String> problems = new EnumMap<>(ProblemSource.class);
   private final long sinceMs;
   private long lastCompleteMs;
+  /** How long commits were paused for the last complete backup. */
   private long holdMs;
   private boolean reporting;
   private long reportAt;
   private long failures;
-  private String lastFailure;
+  private @Nullable String lastFailure;
 
   public BackupHealth(BackupPort port, BackupSettings settings) {
     this.port = port;
@@ -55,33 +61,28 @@ public final class BackupHealth {
   }
 
   public BackupStatus status() {
-    String problem = problems.values().stream().distinct().collect(Collectors.joining("; "));
-    return settings.enabled()
-        ? new BackupStatus(
-            sinceMs,
-            lastCompleteMs,
-            settings.overdueMs(),
-            holdMs,
-            BackupResponses.shortened(problem))
-        : BackupStatus.OFF;
+    if (!settings.enabled()) { return BackupStatus.OFF; }
+String problem = problems.values().stream().distinct().collect(Collectors.joining("; "));
+return new BackupStatus(sinceMs, lastCompleteMs, settings.overdueMs(), holdMs, BackupResponses.shortened(problem));
   }
 
+  /** Records a complete backup, and how long commits were paused for it. */
   public void completed(Backup backup, long heldMs) {
     lastCompleteMs = backup.timeMs();
     holdMs = heldMs;
   }
 
-  public void set(ProblemSource part, String reason) {
+  /** Records the current problem of a source, and logs a warning if that source had no problem before. */
+  public void set(ProblemSource part, @Nullable String reason) {
     if (problems.put(part, BackupResponses.shortened(reason)) == null) {
-      port.report(
-          true, "Backups have a problem, and the controller retries: " + problems.get(part));
+      port.logWarning( "Backups have a problem, and the controller retries: " + problems.get(part));
     }
   }
 
   /**
    * Records a problem like {@link #set}, and also fails the requests that are waiting for a backup.
    */
-  public void fail(ProblemSource part, String reason) {
+  public void fail(ProblemSource part, @Nullable String reason) {
     set(part, reason);
     failures++;
     lastFailure = problems.get(part);
@@ -95,15 +96,17 @@ public final class BackupHealth {
    * Returns a supplier of the most recent failure's reason, which yields null until a failure
    * occurs after this call.
    */
-  public Supplier<String> nextFailure() {
+  public Supplier<@Nullable String> nextFailure() {
     long before = failures;
     return () -> failures > before ? lastFailure : null;
   }
 
+  /** Returns whether the committed metadata has the current status. */
   public boolean isReported() {
     return status().equals(port.image().backups().status());
   }
 
+  /** Writes the status to the metadata log if it has changed, with a short pause between two writes. */
   public void step() {
     if (!reporting && port.nowMs() >= reportAt && !isReported()) {
       reporting = true;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.context;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -23,20 +24,20 @@ public interface BackupPort {
    */
   MetadataImage image();
 
-  /** The number of voters in the controller quorum. */
+  /** Returns the number of voters in the controller quorum. */
   int voters();
 
-  /** Monotonic time in ms. */
+  /** Returns the monotonic time in milliseconds, from an arbitrary origin. */
   long nowMs();
 
-  /** Identifies this run of the node's process: the lower 64 bits of its incarnation ID. */
+  /** Returns the ID of this run of the node's process: the lower 64 bits of its incarnation ID. */
   long process();
 
-  /** The time that most nodes agree on, in ms since the epoch. */
+  /** Returns the wall-clock time on which most nodes agree, in milliseconds since 1970. */
   long wallClockMs();
 
   /**
-   * Sends a request to a replica. The response goes to {@code BackupCore.answered}, unless a
+   * Sends a request to a replica. The response goes to {@code BackupCore.handleResponse}, unless a
    * message is lost.
    */
   void send(int broker, long requestId, ReplicaRequest<?> request);
@@ -57,8 +58,12 @@ public interface BackupPort {
   /** Writes a message to the node's application log. */
   void report(boolean warning, String message);
 
+default void logInfo(String message) { report(/* warning= */ false, message); }
+
+default void logWarning(String message) { report(/* warning= */ true, message); }
+
   /**
    * Shows in the cluster's status why the named work is failing. A null reason clears the entry.
    */
-  void setFailure(String work, String reason);
+  void setFailure(String work, @Nullable String reason);
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.context;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
@@ -19,12 +20,13 @@ public final class BackupResponses {
   private BackupResponses() {}
 
   public static ControllerResponse running(BackupProgress progress) {
-    return new BackupTaskState(ErrorCode.NONE, false, progress, List.of(), null, false);
+    return new BackupTaskState(ErrorCode.NONE, /* done= */ false, progress, List.of(), /* check= */ null, /* warning= */ false);
   }
 
+  /** Returns the final response of a task, with the backups that it concerned and its total units of progress. */
   public static ControllerResponse done(List<Backup> backups, long total) {
     return new BackupTaskState(
-        ErrorCode.NONE, true, new BackupProgress("done", total, total), backups, null, false);
+        ErrorCode.NONE, /* done= */ true, new BackupProgress("done", total, total), backups, /* check= */ null, /* warning= */ false);
   }
 
   /**
@@ -35,11 +37,9 @@ public final class BackupResponses {
     String step =
         manifest.older().isEmpty() ? "done" : shortened("done, but " + manifest.olderText());
     return new BackupTaskState(
-        ErrorCode.NONE,
-        true,
+        ErrorCode.NONE, /* done= */ true,
         new BackupProgress(step, total, total),
-        List.of(manifest.backup()),
-        null,
+        List.of(manifest.backup()), /* check= */ null,
         !manifest.older().isEmpty());
   }
 
@@ -55,7 +55,7 @@ public final class BackupResponses {
    * Truncates a text, such as an object store's error message, to a bounded length. The text may be
    * null.
    */
-  public static String shortened(String text) {
+  public static String shortened(@Nullable String text) {
     String whole = String.valueOf(text);
     return whole.substring(0, Math.min(whole.length(), MAX_TEXT));
   }

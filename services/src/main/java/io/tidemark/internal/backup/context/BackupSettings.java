@@ -31,20 +31,20 @@ public record BackupSettings(
   public static final String NO_STORE =
       "backups are off; set tidemark.backup.url on all nodes to a directory or a bucket";
 
-  /** How long a leader may take to answer, and the pause after a failure. */
+  /** Returns the timeout of a request to a partition leader, which is also the backoff after a failure. */
   public long timeoutMs() {
     return 5 * holdMs;
   }
 
   /**
-   * How long a node may write to the store before it checks again that its cluster owns the backup
+   * Returns how long a node may write to the store before it checks again that its cluster owns the backup
    * folder.
    */
   public long leaseMs() {
     return 5 * holdMs;
   }
 
-  /** The time for a round of requests to this many replicas. */
+  /** Returns the time that is allowed for sending a request to this many replicas at once and collecting their responses. */
   public long roundMs(int replicas) {
     return holdMs + replicas / 10;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.context;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -34,13 +35,15 @@ public final class ReplicaRequestRounds {
   }
 
   /**
+   * A request together with the broker to which it is sent.
+   *
    * @param broker −1 for a partition without a leader
    */
   public record AddressedRequest(int broker, ReplicaRequest<?> request) {
 
     public static AddressedRequest toLeader(
         PartitionId id, MetadataImage image, RequestFactory factory) {
-      PartitionState state = image.partition(id);
+      PartitionState state = image.requirePartition(id);
       return new AddressedRequest(state.leader(), factory.create(id, state.leaderEpoch()));
     }
   }
@@ -97,7 +100,8 @@ public final class ReplicaRequestRounds {
           && image.partitions().equals(port.image().partitions());
     }
 
-    void answered(long requestId, ReplicaResponse response) {
+    /** Records a response, unless it is a duplicate or belongs to another round. */
+void answered(long requestId, ReplicaResponse response) {
       long index = requestId - firstId;
       if (index >= 0 && index < answers.size() && answers.get((int) index) == null) {
         answers.set((int) index, type.cast(response));
@@ -108,6 +112,7 @@ public final class ReplicaRequestRounds {
       }
     }
 
+    /** Fills in a timeout error for each missing response, and calls the round's callback. */
     void end() {
       for (int i = 0; i < requests.size() && missing > 0; i++) {
         String reason = "broker %s does not answer".formatted(requests.get(i).broker());
@@ -138,9 +143,9 @@ public final class ReplicaRequestRounds {
   }
 
   /**
-   * Like {@link #ask} with fewer attempts, and also measures how long each broker takes to respond.
+   * Starts a round that measures how long each broker takes to respond. It makes fewer attempts than {@link #ask}.
    *
-   * @param delays gets the ms until each broker's last answer without an error
+   * @param delays receives, by broker ID, the milliseconds until the broker's last successful response
    */
   public void askTimed(
       List<AddressedRequest> requests,
@@ -193,19 +198,15 @@ public final class ReplicaRequestRounds {
     }
   }
 
-  /** Names the first partition with an error, and says why; null when there is none. */
-  public static String problemOf(
+  /** Describes the first error among the responses, with the name of its partition, or returns null if there is none. */
+  public static @Nullable String problemOf(
       List<PartitionId> asked, List<BackupResponse> answers, MetadataImage image) {
     for (int i = 0; i < asked.size(); i++) {
       if (answers.get(i) instanceof BackupResponse.Failed answer) {
-        return "%s: %s"
-            .formatted(
-                image.nameOf(asked.get(i)),
-                answer.error() == ErrorCode.REQUEST_TIMED_OUT
-                        || answer.error() == ErrorCode.LEADER_NOT_AVAILABLE
-                        || answer.error() == ErrorCode.OFFSET_NOT_AVAILABLE
-                    ? answer.message()
-                    : "its leader is changing");
+        String reason = switch (answer.error()) {
+case REQUEST_TIMED_OUT, LEADER_NOT_AVAILABLE, OFFSET_NOT_AVAILABLE -> answer.message();
+default -> "its leader is changing"; };
+return "%s: %s".formatted(image.nameOf(asked.get(i)), reason);
       }
     }
     return null;

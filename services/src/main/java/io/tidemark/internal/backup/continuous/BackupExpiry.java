@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
+import static java.util.concurrent.TimeUnit.HOURS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.format.LogRange;
@@ -29,20 +31,22 @@ import java.util.UUID;
  * backups.
  */
 final class BackupExpiry {
-  private static final long MAX_PAUSE_MS = 3_600_000;
+  private static final long MAX_PAUSE_MS = HOURS.toMillis(1);
 
   /**
+   * The outcome of one run.
+   *
    * @param oldest the oldest remaining backup, before which no records are needed; null if this run
    *     did not determine it
    */
-  record Result(int deletedBackups, BackupManifest oldest) {}
+  record Result(int deletedBackups, @Nullable BackupManifest oldest) {}
 
   private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
   private boolean running;
   private long runAt;
-  private BackupManifest oldest;
+  private @Nullable BackupManifest oldest;
 
   BackupExpiry(BackupPort port, BackupSettings settings, BackupHealth health) {
     this.port = port;
@@ -54,11 +58,12 @@ final class BackupExpiry {
     return running;
   }
 
-  /** The oldest backup that the last run has kept; null if unknown. */
-  BackupManifest oldest() {
+  /** Returns the oldest backup that the last run has kept, or null if that run did not determine it. */
+  @Nullable BackupManifest oldest() {
     return oldest;
   }
 
+  /** Starts deleting expired backups in the background, if the next run is due. */
   void step(BackupManifest newest) {
     if (running || port.nowMs() < runAt) {
       return;
@@ -75,8 +80,7 @@ final class BackupExpiry {
           running = false;
           health.clear(ProblemSource.EXPIRY);
           if (result.deletedBackups() > 0) {
-            port.report(
-                false,
+            port.logInfo(
                 "Deleted %s backups that were older than tidemark.backup.retention"
                     .formatted(result.deletedBackups()));
           }
@@ -108,10 +112,7 @@ final class BackupExpiry {
     // all later ones from expiring.
     while (oldest == null && !old.isEmpty()) {
       Backup candidate = old.remove(old.size() - 1);
-      oldest =
-          candidate.id() <= horizonId && candidate.timeMs() <= horizonMs
-              ? catalog.readIfIntact(candidate)
-              : null;
+      if (candidate.id() <= horizonId && candidate.timeMs() <= horizonMs) { oldest = catalog.readIfIntact(candidate); }
     }
     if (oldest == null) {
       return new Result(0, null);
@@ -135,6 +136,7 @@ final class BackupExpiry {
     return new Result(old.size(), oldest);
   }
 
+  /** Deletes the objects that no backup from the oldest to the newest needs, including those of topics that were deleted before the oldest. */
   private static void deleteObjects(
       BackupCatalog catalog, BackupManifest oldest, BackupManifest newest) {
     UUID cluster = newest.backup().clusterId();

@@ -38,7 +38,9 @@ final class BackupScrubber {
    */
   private static final int INTERVALS_PER_PASS = 10;
 
-  private final BackupPort port;
+  private record UnreadObject(PartitionFolder folder, ObjectName name) {}
+
+private final BackupPort port;
   private final BackupSettings settings;
   private final BackupHealth health;
   private final Consumer<String> onLoss;
@@ -48,12 +50,11 @@ final class BackupScrubber {
 
   /**
    * The partitions that this pass has yet to visit. During a read, only the background thread uses
-   * this field and the next two.
+   * this field and the next one.
    */
   private final List<PartitionId> partitions = new ArrayList<>();
 
-  private final Deque<ObjectName> objects = new ArrayDeque<>();
-  private PartitionFolder folder;
+  private final Deque<UnreadObject> objects = new ArrayDeque<>();
 
   BackupScrubber(
       BackupPort port, BackupSettings settings, BackupHealth health, Consumer<String> onLoss) {
@@ -64,6 +65,7 @@ final class BackupScrubber {
     this.runAt = port.nowMs() + settings.intervalMs();
   }
 
+  /** Starts reading the next objects of the newest backup in the background, at most once per backup interval. */
   void step(BackupManifest last) {
     if (running || port.nowMs() < runAt) {
       return;
@@ -104,7 +106,9 @@ final class BackupScrubber {
     long bytes = 0;
     for (int i = 0; i < READS_PER_INTERVAL && bytes < BYTES_PER_INTERVAL; i++) {
       if (!objects.isEmpty()) {
-        ObjectName name = objects.peek();
+        // The object stays queued until it has been read, so that a failed read is retried.
+PartitionFolder folder = objects.element().folder();
+ObjectName name = objects.element().name();
         bytes += name.bytes();
         if (!DamagedObjects.isIntact(folder, name)
             && new DamagedObjects(catalog.store(), cluster).check(folder.path() + name)) {
@@ -113,20 +117,21 @@ final class BackupScrubber {
         objects.remove();
       } else if (!partitions.isEmpty()) {
         PartitionId id = partitions.remove(partitions.size() - 1);
-        folder = catalog.folder(cluster, id);
+        PartitionFolder folder = catalog.folder(cluster, id);
         Optional.ofNullable(last.partitions().get(id))
-            .ifPresent(it -> list(it.range(), last.backup().id(), found));
+            .ifPresent(it -> list(folder, it.range(), last.backup().id(), found));
       }
     }
     return found;
   }
 
-  private void list(LogRange range, long backupId, List<String> found) {
+  /** Queues the objects that contain an offset range, and adds a description to {@code found} if some of its records are missing. */
+  private void list(PartitionFolder folder,LogRange range, long backupId, List<String> found) {
     CoveringObjects cover = ArchiveListing.list(folder).cover(range);
     // Reading a large partition can take longer than a controller runs, so the start varies.
     List<ObjectName> rotated = new ArrayList<>(cover.objects());
     Collections.rotate(rotated, (int) backupId);
-    objects.addAll(rotated);
+    rotated.forEach(name -> objects.add(new UnreadObject(folder, name)));
     if (!cover.isComplete()) {
       found.add(folder.lacks(cover.firstMissingFrom(cover.start())).getMessage());
     }

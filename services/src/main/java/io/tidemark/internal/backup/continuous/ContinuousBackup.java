@@ -1,5 +1,8 @@
 package io.tidemark.internal.backup.continuous;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -38,7 +41,7 @@ public final class ContinuousBackup {
    * pending one may never complete if one of its topics is deleted. The urgency also ends this long
    * after the client's last poll, because it costs many requests to the store.
    */
-  private static final long URGENT_MS = 60_000;
+  private static final long URGENT_MS = MINUTES.toMillis(1);
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
@@ -52,20 +55,19 @@ public final class ContinuousBackup {
   private final BackupScrubber scrubber;
   private final ManifestCaptureAttempt.AttemptHistory history =
       new ManifestCaptureAttempt.AttemptHistory();
+  /** Whether, at the last step, an operator had finished a restore, but no backup had recorded that yet. */
   private boolean wasFinishUnsaved;
   private boolean capturing;
   private long captureAt;
 
-  /**
-   * The sequence number of the latest attempt to capture a manifest. The next field is the first
-   * attempt that can satisfy the latest urgent request.
-   */
+  /** The sequence number of the latest attempt to capture a manifest. */
   private long attempts;
 
+  /** The first attempt that can satisfy the latest request for an urgent backup. */
   private long awaitedAttempt;
 
   private long urgentUntil;
-  private Supplier<String> urgentFailure = () -> null;
+  private Supplier<@Nullable String> urgentFailure = () -> null;
 
   public ContinuousBackup(
       BackupPort port,
@@ -99,27 +101,26 @@ public final class ContinuousBackup {
     requestUrgentBackup();
     merges.backupRequested();
     long attempt = awaitedAttempt;
-    Supplier<String> failure = health.nextFailure();
+    Supplier<@Nullable String> failure = health.nextFailure();
     return () -> {
       urgentUntil = port.nowMs() + URGENT_MS;
       if (pending.completed() >= attempt) {
-        return BackupResponses.done(pending.last(), pending.last().partitions().size());
-      }
-      return failure.get() != null
-          ? new ControllerResponse.Failed(ErrorCode.KAFKA_STORAGE_ERROR, failure.get())
-          : BackupResponses.running(
-              owner.owns()
-                  ? pending.progress
-                  : new BackupProgress("checking that no other cluster writes to the store", 0, 0));
+        BackupManifest manifest = requireNonNull(pending.last(), "a completed attempt leaves its manifest");
+return BackupResponses.done(manifest, manifest.partitions().size()); }
+String reason = failure.get();
+if (reason != null) { return new ControllerResponse.Failed(ErrorCode.KAFKA_STORAGE_ERROR, reason); }
+if (!owner.owns()) { return BackupResponses.running(new BackupProgress("checking that no other cluster writes to the store", /* done= */ 0, /* total= */ 0)); }
+return BackupResponses.running(pending.progress());
     };
   }
 
+  /** Makes the next backup due at once, and marks it as urgent, so that leaders are asked to upload ahead of their schedule. */
   private void requestUrgentBackup() {
     awaitedAttempt = attempts + 1;
     captureAt = port.nowMs();
     urgentUntil = port.nowMs() + URGENT_MS;
     urgentFailure = health.nextFailure();
-    pending.progress = new BackupProgress("asking the leaders", 0, 0);
+    pending.showStep("asking the leaders");
   }
 
   /**
@@ -146,7 +147,7 @@ public final class ContinuousBackup {
    * Handles missing or corrupt objects that a reader has found. If they are in this cluster's own
    * folder, it records the damage and starts a new backup to repair it.
    *
-   * @param done runs when the next backup will know the damaged objects
+   * @param done runs after the attempt to record the damage, or at once if there is nothing to record
    */
   public void suspect(List<ObjectStoreException> losses, Runnable done) {
     UUID cluster = port.image().clusterId();
@@ -156,7 +157,7 @@ public final class ContinuousBackup {
             .filter(it -> it.contains(cluster + "/"))
             .findFirst()
             .orElse(null);
-    if (reason == null || !owner.owns()) {
+    if (cluster == null || reason == null || !owner.owns()) {
       done.run();
       return;
     }
@@ -184,14 +185,16 @@ public final class ContinuousBackup {
    * Returns the newest backup, or null if this controller has not completed one or the cluster does
    * not own its folder in the store.
    */
-  public BackupManifest last() {
+  public @Nullable BackupManifest last() {
     return pending.completed() > 0 && owner.owns() ? pending.last() : null;
   }
 
+  /** Returns whether expired backups are being deleted right now. */
   public boolean isExpiring() {
     return expiry.isRunning();
   }
 
+  /** Renews the ownership of the store's folder and, if the cluster owns it, starts the backups and maintenance tasks that are due. */
   public void step() {
     health.step();
     if (settings.enabled()) {
@@ -225,7 +228,7 @@ public final class ContinuousBackup {
       scrubber.step(pending.last());
     }
     if (last() != null && owner.mayDelete() && mayExpire.getAsBoolean()) {
-      expiry.step(pending.last());
+      expiry.step(last());
     }
     if (last() != null && owner.mayDelete()) {
       merges.step(expiry.oldest(), last());
@@ -255,12 +258,13 @@ public final class ContinuousBackup {
   private void attemptFailed(String reason) {
     capturing = false;
     captureWithin(settings.holdMs() << Math.min(history.failures(), isUrgent() ? 3 : 16));
-    pending.progress = new BackupProgress("retrying, because " + reason, 0, 0);
+    pending.showStep("retrying, because " + reason);
     if (history.failures() > 3) {
       health.set(ProblemSource.CUTS, "no backup can be taken: " + reason);
     }
   }
 
+  /** Queues a captured manifest until its records are uploaded. If it omits unavailable partitions, the next attempt is brought forward. */
   private void taken(PendingManifest manifest) {
     capturing = false;
     health.clear(ProblemSource.CUTS);
@@ -270,6 +274,7 @@ public final class ContinuousBackup {
     }
   }
 
+  /** Makes the next attempt to capture a manifest start after this delay at the latest. */
   private void captureWithin(long ms) {
     captureAt = Math.min(captureAt, port.nowMs() + ms);
   }

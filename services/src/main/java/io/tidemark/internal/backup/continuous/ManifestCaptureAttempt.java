@@ -57,7 +57,7 @@ final class ManifestCaptureAttempt {
     private boolean hadSlowLeaders;
     private final Map<PartitionId, Long> unavailableSince = new HashMap<>();
 
-    /** The number of failed attempts since the last successful one. */
+    /** Returns the number of failed attempts since the last successful one. */
     int failures() {
       return failures;
     }
@@ -78,10 +78,11 @@ final class ManifestCaptureAttempt {
   private final long roundMs;
   private final long startedAt;
   private final Consumer<String> failed;
+  /** How long each broker took to respond in the first round; empty if this attempt does not measure it. */
   private final Map<Integer, Long> delays = new HashMap<>();
   private final List<BackupResponse> held = new ArrayList<>();
 
-  /** The extra time for the slowest leader. */
+  /** The time that is added to timeouts and pauses for the slowest leader; 0 if no leader is slow. */
   private long slowMs;
 
   private long heldAt;
@@ -119,6 +120,8 @@ final class ManifestCaptureAttempt {
   }
 
   /**
+   * Starts the attempt with the first round of requests, which checks that all leaders respond.
+   *
    * @param ids supplies the backup's ID
    * @param taken receives the manifest, and how long the high watermarks were paused, in ms
    */
@@ -141,10 +144,12 @@ final class ManifestCaptureAttempt {
     return history.unavailableSince.values().stream().anyMatch(this::isLongAgo);
   }
 
+  /** Returns whether a partition that has been unavailable since this time should be left out of the manifest. */
   private boolean isLongAgo(long ms) {
     return startedAt - ms >= UNAVAILABLE_TIMEOUTS * settings.timeoutMs();
   }
 
+  /** Records which partitions are unavailable, and drops those that have been so for too long from this attempt. Returns the responses of the remaining partitions. */
   private List<BackupResponse> withoutUnavailable(List<BackupResponse> answers) {
     List<PartitionId> asked = List.copyOf(partitions);
     Map<PartitionId, Long> before = Map.copyOf(history.unavailableSince);
@@ -166,9 +171,10 @@ final class ManifestCaptureAttempt {
   }
 
   private boolean isSlow(PartitionId id) {
-    return delays.getOrDefault(image.partition(id).leader(), 0L) > roundMs / 2;
+    return delays.getOrDefault(image.requirePartition(id).leader(), 0L) > roundMs / 2;
   }
 
+  /** Asks the leaders to stop advancing their high watermarks, the slow leaders first, and then runs {@code next}. */
   private void pauseCommits(Runnable next) {
     partitions.sort(Comparator.comparing(it -> !isSlow(it)));
     int slow = (int) partitions.stream().filter(this::isSlow).count();
@@ -192,40 +198,40 @@ final class ManifestCaptureAttempt {
     return (partition, leaderEpoch) -> new PauseCommits(partition, leaderEpoch, maxPauseMs);
   }
 
+  /** Lets the leaders commit again. If no high watermark has moved and the controller confirms that no leader has changed, passes the manifest to {@code taken}. */
   private void release(long id, BiConsumer<BackupManifest, Long> taken) {
-    Backup backup = new Backup(image.clusterId(), id, port.wallClockMs());
+    Backup backup = new Backup(image.requireClusterId(), id, port.wallClockMs());
     ask(
         requestsFor(partitions, ResumeCommits::new),
         released -> {
-          Map<PartitionId, BackupManifest.PartitionRange> parts =
-              fails(held) || fails(released) ? null : partsOf(released);
+          if (fails(held) || fails(released)) { return; }
+if (hasHighWatermarkMoved(released)) {
+// A pause has timed out, so the offsets may not all be from the same instant.
+failed.accept("the leaders have not all answered within %s ms; a node or the network is slow".formatted(roundMs));
+return; }
+Map<PartitionId, BackupManifest.PartitionRange> parts = partsOf(released);
           long holdMs = port.nowMs() - heldAt;
-          if (parts != null) {
-            port.decide(
+          port.decide(
                 BackupChanges.confirmCut(image, id),
                 answer -> {
                   if (answer instanceof ControllerResponse.Failed refusal) {
                     failed.accept(refusal.message());
                   } else {
                     history.failures = 0;
-                    taken.accept(new BackupManifest(backup, image, parts), holdMs);
-                  }
-                });
-          }
-        });
-  }
+                    taken.accept(new BackupManifest(backup, image, parts), holdMs); } }); }); }
+
+/** Returns whether any leader reported a different high watermark when it resumed than when it paused. */
+private boolean hasHighWatermarkMoved(List<BackupResponse> released) {
+for (int i = 0; i < partitions.size(); i++) {
+LogOffsets atPause = (LogOffsets) held.get(i);
+LogOffsets atResume = (LogOffsets) released.get(i);
+if (atResume.highWatermark() != atPause.highWatermark()) { return true; } }
+return false; }
 
   private Map<PartitionId, BackupManifest.PartitionRange> partsOf(List<BackupResponse> released) {
     Map<PartitionId, BackupManifest.PartitionRange> parts = new LinkedHashMap<>();
     for (int i = 0; i < partitions.size(); i++) {
-      LogOffsets first = (LogOffsets) held.get(i);
       LogOffsets last = (LogOffsets) released.get(i);
-      if (last.highWatermark() != first.highWatermark()) {
-        failed.accept(
-            "the leaders have not all answered within %s ms; a node or the network is slow"
-                .formatted(roundMs));
-        return null;
-      }
       LogRange range =
           new LogRange(
               last.startOffset(), last.highWatermark(), BackupManifest.epochsIn(last.epochs()));
@@ -246,6 +252,7 @@ final class ManifestCaptureAttempt {
     rounds.askOnce(requests, BackupResponse.class, settings.timeoutMs() + roundMs + slowMs, done);
   }
 
+  /** Fails the attempt if any response has an error, and returns whether it did. */
   private boolean fails(List<BackupResponse> answers) {
     String problem = ReplicaRequestRounds.problemOf(partitions, answers, image);
     if (problem != null) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ObjectMergePass;
 import io.tidemark.internal.archive.ObjectMergePolicy;
@@ -53,13 +55,11 @@ public final class ObjectMergeScheduler {
   /** The partitions that the next round must visit even if they have no new records. */
   private final Set<PartitionId> unfinished = new HashSet<>();
 
-  /**
-   * The oldest and the newest backup when this round began. The oldest is null until some backup is
-   * older than the retention.
-   */
-  private BackupManifest oldest;
+  /** The oldest backup when this round began; null until some backup is older than the retention. */
+  private @Nullable BackupManifest oldest;
 
-  private BackupManifest newest;
+  /** The newest backup when this round began; null before the first round. */
+  private @Nullable BackupManifest newest;
 
   private boolean isSecondPass;
   private int running;
@@ -89,10 +89,12 @@ public final class ObjectMergeScheduler {
   }
 
   /**
+   * Starts merge passes up to the concurrency limit, and begins the next round over the partitions when it is due.
+   *
    * @param first the oldest backup that the expiry has kept; null for none
    * @param last the newest backup
    */
-  public void step(BackupManifest first, BackupManifest last) {
+  public void step(@Nullable BackupManifest first, BackupManifest last) {
     if (running == 0 && queue.isEmpty() && port.nowMs() >= graceEndsAt) {
       isSecondPass = !rewritten.isEmpty();
       queue.addAll(rewritten);
@@ -109,15 +111,20 @@ public final class ObjectMergeScheduler {
     }
   }
 
+  /**
+   * Queues the partitions of both backups for merging.
+   *
+   * @param visited the offset ranges in the previous round. A partition whose range is unchanged is skipped, unless it has work left
+   */
   private void beginRound(
-      BackupManifest first,
+      @Nullable BackupManifest first,
       BackupManifest last,
       Map<PartitionId, BackupManifest.PartitionRange> visited) {
     roundAt = port.nowMs() + UPLOADS_PER_ROUND * settings.uploadIntervalMs();
     oldest = first;
     newest = last;
     Set<PartitionId> all = new LinkedHashSet<>(last.partitions().keySet());
-    all.addAll(first == null ? Set.of() : first.partitions().keySet());
+    if (first != null) { all.addAll(first.partitions().keySet()); }
     all.removeIf(
         partition ->
             !unfinished.contains(partition)
@@ -128,10 +135,11 @@ public final class ObjectMergeScheduler {
     clearProblemIfDone();
   }
 
+  /** Merges and trims the objects of one partition in the background. */
   private void pass(PartitionId id) {
-    BackupManifest last = newest.partitions().containsKey(id) ? newest : oldest;
+    BackupManifest last = latestManifestWith(id);
     BackupManifest.PartitionRange first = oldest == null ? null : oldest.partitions().get(id);
-    TopicConfig config = last.metadata().topicsById().get(id.topicId()).config();
+    TopicConfig config = last.metadata().requireTopic(id.topicId()).config();
     ObjectMergePolicy policy =
         ObjectMergePolicy.forRetention(config.retentionBytes(), config.retentionMs());
     running++;
@@ -139,7 +147,7 @@ public final class ObjectMergeScheduler {
         catalogs -> {
           PartitionFolder folder = catalogs.at("").folder(last.backup().clusterId(), id);
           return new ObjectMergePass(folder, ArchiveListing.list(folder), catalogs.readers())
-              .run(first == null ? null : first.range(), last.partitions().get(id).range(), policy);
+              .run(first == null ? null : first.range(), last.requirePartition(id).range(), policy);
         },
         hasWritten -> {
           if (hasWritten) {
@@ -164,8 +172,14 @@ public final class ObjectMergeScheduler {
         });
   }
 
-  private void passAgain(PartitionId id) {
-    (isSecondPass ? unfinished : rewritten).add(id);
+  /** Returns the round's newest backup, or its oldest backup for a partition that has since been deleted. */
+private BackupManifest latestManifestWith(PartitionId id) {
+if (newest != null && newest.partitions().containsKey(id)) { return newest; }
+return requireNonNull(oldest, "a queued partition is in the newest or the oldest backup"); }
+
+/** Schedules a second pass over the partition after the grace period or, if this was the second pass, a visit in the next round. */
+private void passAgain(PartitionId id) {
+    if (isSecondPass) { unfinished.add(id); } else { rewritten.add(id); }
     graceEndsAt =
         port.nowMs()
             + Math.min(

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.continuous;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.format.LogRange;
@@ -30,17 +31,18 @@ final class PendingManifest {
    *
    * @param damaged the full name of their object; null if it is missing
    */
-  record LostRecords(PartitionId partition, long offset, String damaged, String text) {}
+  record LostRecords(PartitionId partition, long offset, @Nullable String damaged, String text) {}
 
   /**
    * The manifest. {@link #complete} may remove deleted topics from it, and add ranges from the
    * previous backup for unavailable partitions.
    */
-  BackupManifest manifest;
+  private BackupManifest manifest;
 
   /** The sequence number of the attempt that captured the manifest. */
   final long attempt;
 
+  /** How long commits were paused to capture the manifest. */
   final long holdMs;
 
   /** The partitions that were left out of the manifest because their leaders were unavailable. */
@@ -62,6 +64,8 @@ final class PendingManifest {
             .filter(it -> !missing.contains(it))
             .toList();
   }
+
+BackupManifest manifest() { return manifest; }
 
   /**
    * Returns the partitions whose records have not yet been found in the store. A check can stop at
@@ -94,14 +98,13 @@ final class PendingManifest {
   }
 
   /**
-   * Writes the manifest if it is a complete backup, and returns whether it was. Blocks.
+   * Writes the manifest if the store has all of its records, and returns whether it did. This method blocks.
    *
-   * <p>Uploads of a topic end with its deletion. The manifest leaves it out if no backup has it
-   * yet. Otherwise short-lived topics could prevent all backups.
+   * <p>A topic's uploads stop when it is deleted. A deleted topic that is not in the previous backup is therefore dropped from the manifest, or short-lived topics could prevent all backups.
    *
    * @param last the last complete manifest; null for none
    */
-  boolean complete(BackupCatalog catalog, BackupManifest last, MetadataImage now) {
+  boolean complete(BackupCatalog catalog, @Nullable BackupManifest last, MetadataImage now) {
     losses.clear();
     for (PartitionId id : missing()) {
       int lostBefore = losses.size();
@@ -112,28 +115,24 @@ final class PendingManifest {
         manifest = manifest.withoutTopicsOf(List.of(id));
         missing.remove(id);
       } else if (losses.size() == lostBefore) {
+// The partition is waiting for an upload, so listing the others would be wasted.
         return false;
       }
     }
-    UnavailablePartitionFallback older =
-        new UnavailablePartitionFallback(manifest, last, unavailable);
-    if (missing.isEmpty() && (unavailable.isEmpty() || older.areSafe(catalog))) {
-      BackupManifest whole = older.whole();
-      catalog.write(whole);
-      manifest = whole;
-      return true;
-    }
-    if (missing.isEmpty()) {
-      salvage(catalog, last);
-    }
-    return false;
-  }
+    if (!missing.isEmpty()) { return false; }
+if (unavailable.isEmpty()) { catalog.write(manifest); return true; }
+if (last != null) {
+var fallback = new UnavailablePartitionFallback(manifest, last, unavailable);
+if (fallback.areSafe(catalog)) {
+BackupManifest completed = fallback.whole(); catalog.write(completed); manifest = completed; return true; } }
+salvage(catalog, last);
+return false; }
 
   /**
    * Writes a partial manifest of the topics that are completely in the store, at most once. This
    * method blocks.
    */
-  void salvage(BackupCatalog catalog, BackupManifest last) {
+  void salvage(BackupCatalog catalog, @Nullable BackupManifest last) {
     if (isSalvaged) {
       return;
     }
@@ -151,7 +150,8 @@ final class PendingManifest {
     isSalvaged = true;
   }
 
-  private boolean isStored(PartitionId id, BackupCatalog catalog, BackupManifest last) {
+  /** Returns whether the store has all of the partition's records for this manifest, in objects that are not known to be corrupt. Records any losses that it finds. */
+  private boolean isStored(PartitionId id, BackupCatalog catalog, @Nullable BackupManifest last) {
     BackupManifest.PartitionRange part = manifest.partitions().get(id);
     if (part == null || part.range().start() == part.range().end()) {
       return true;
@@ -178,7 +178,7 @@ final class PendingManifest {
                     damageOf(folder, name))));
     if (wasStored && !cover.isComplete()) {
       long offset = cover.firstMissingFrom(cover.start());
-      losses.add(new LostRecords(id, offset, null, folder.lacks(offset).getMessage()));
+      losses.add(new LostRecords(id, offset, null, String.valueOf(folder.lacks(offset).getMessage())));
     }
     return cover.isComplete() && bad.isEmpty();
   }
@@ -196,10 +196,10 @@ final class PendingManifest {
     long from = Math.max(stored.end(), range.start());
     if (range.start() < stored.start()
         || range.end() < from
-        || from > range.start()
-            && range.epochs().epochAt(from - 1) != stored.epochs().epochAt(from - 1)) {
-      return false;
-    }
+        ) { return false; }
+if (from > range.start() && range.epochs().epochAt(from - 1) != stored.epochs().epochAt(from - 1)) {
+// The log has diverged from the stored range, for example in an unclean election.
+return false; }
     return ArchiveListing.uploadsOf(new LogRange(from, range.end(), range.epochs()), folder)
         .isComplete();
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup.continuous;
 
+import static java.util.concurrent.TimeUnit.HOURS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.backup.context.BackupHealth;
@@ -49,10 +51,15 @@ final class PendingManifestWriter {
    * How long new backups may assume that earlier objects still exist before all objects are listed
    * again.
    */
-  private static final long LIST_ALL_INTERVAL_MS = 3_600_000;
+  private static final long LIST_ALL_INTERVAL_MS = HOURS.toMillis(1);
 
-  /** The last backup so far, and the newest pending manifest that is complete. */
-  private record Checked(BackupManifest before, PendingManifest complete) {}
+  /**
+   * The result of checking the pending manifests against the store.
+   *
+   * @param before the last backup before this check, or null
+   * @param complete the newest manifest that this check has completed, or null
+   */
+  private record Checked(@Nullable BackupManifest before, @Nullable PendingManifest complete) {}
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
@@ -64,17 +71,14 @@ final class PendingManifestWriter {
   private long listAllAt;
   private int lastRequestCount;
 
-  /**
-   * The attempt number of the last completed manifest. The next two fields are those of the last
-   * checked manifest, and of the first one captured after a possible loss of objects.
-   */
   private long lastCompletedAttempt;
 
   private long lastCheckedAttempt;
+  /** The sequence number of the first attempt to capture a manifest after a possible loss of objects. */
   private long trustedFrom;
 
-  private BackupManifest last;
-  BackupProgress progress;
+  private @Nullable BackupManifest last;
+  private BackupProgress progress = new BackupProgress("", /* done= */ 0, /* total= */ 0);
 
   PendingManifestWriter(
       BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings, BackupHealth health) {
@@ -84,14 +88,20 @@ final class PendingManifestWriter {
     this.health = health;
   }
 
+  /** Returns the sequence number of the capture attempt whose manifest was completed last, or 0 if there is none. */
   long completed() {
     return lastCompletedAttempt;
   }
 
-  /** The last backup; null before the first check, or if there is none. */
-  BackupManifest last() {
+  /** Returns the last complete backup, or null if there is none or the store has not been checked yet. */
+  @Nullable BackupManifest last() {
     return last;
   }
+
+BackupProgress progress() { return progress; }
+
+/** Sets the text that tells waiting clients what the backup is doing. */
+void showStep(String description) { progress = new BackupProgress(description, /* done= */ 0, /* total= */ 0); }
 
   void add(PendingManifest manifest) {
     if (pending.size() == MAX_PENDING) {
@@ -111,6 +121,8 @@ final class PendingManifestWriter {
   }
 
   /**
+   * Checks the pending manifests against the store, if one of them is new or the polling interval has elapsed.
+   *
    * @param urgentFrom the number of the first attempt whose manifest is urgent; {@link
    *     Long#MAX_VALUE} for none
    */
@@ -128,6 +140,7 @@ final class PendingManifestWriter {
     }
   }
 
+  /** Writes, in the background, each manifest whose records are all in the store. If the manifests have been stuck for long, writes a partial backup instead. */
   private void check(List<PendingManifest> manifests, boolean isUrgent) {
     PendingManifest newest = manifests.get(manifests.size() - 1);
     BackupManifest known = last;
@@ -135,7 +148,7 @@ final class PendingManifestWriter {
     boolean listsAll = isUrgent || lastCompletedAttempt < trustedFrom || port.nowMs() >= listAllAt;
     boolean isNew = newest.attempt > lastCheckedAttempt;
     boolean isStuck =
-        newest.manifest.backup().id() - manifests.get(0).manifest.backup().id()
+        newest.manifest().backup().id() - manifests.get(0).manifest().backup().id()
             > settings.overdueMs() / 2;
     lastCheckedAttempt = newest.attempt;
     checking = true;
@@ -143,13 +156,13 @@ final class PendingManifestWriter {
         catalogs -> {
           BackupCatalog catalog = catalogs.at("");
           if (listsAll) {
-            Set<String> damaged = damagedIn(catalog, image.clusterId(), isNew);
+            Set<String> damaged = damagedIn(catalog, image.requireClusterId(), isNew);
             manifests.forEach(it -> it.listAll(damaged));
           }
-          BackupManifest before = known != null ? known : lastIn(catalog, image.clusterId());
+          BackupManifest before = known != null ? known : lastIn(catalog, image.requireClusterId());
           PendingManifest complete = null;
           for (PendingManifest each : manifests) {
-            if (each.complete(catalog, complete == null ? before : complete.manifest, image)) {
+            if (each.complete(catalog, complete == null ? before : complete.manifest(), image)) {
               complete = each;
             }
           }
@@ -163,14 +176,14 @@ final class PendingManifestWriter {
         result -> {
           last = result.before();
           if (result.complete() != null) {
-            listAllAt = listsAll ? port.nowMs() + LIST_ALL_INTERVAL_MS : listAllAt;
+            if (listsAll) { listAllAt = port.nowMs() + LIST_ALL_INTERVAL_MS; }
             completed(result.complete());
           } else if (last == null && health.status().lastCompleteMs() > 0) {
             health.set(
                 ProblemSource.LAST_BACKUP,
                 "the store lacks the last backup, and the next one is not complete yet");
           }
-          checked(manifests, isUrgent || isStuck && isNew);
+          checked(manifests, isUrgent || (isStuck && isNew));
         },
         this::storeFailed);
   }
@@ -190,16 +203,17 @@ final class PendingManifestWriter {
    * Reads the last backup that an earlier controller took. Returns null if there is none or it is
    * corrupt, which must not prevent new backups.
    */
-  private static BackupManifest lastIn(BackupCatalog catalog, UUID cluster) {
+  private static @Nullable BackupManifest lastIn(BackupCatalog catalog, UUID cluster) {
     List<Backup> all = catalog.list(cluster);
     return all.isEmpty() ? null : catalog.readIfIntact(all.get(all.size() - 1));
   }
 
+  /** Makes a manifest that has been written the last backup, and updates the backup status. */
   private void completed(PendingManifest complete) {
     // Drop earlier manifests too. If they are still incomplete, the records that they lack no
     // longer exist.
     pending.removeIf(it -> it.attempt <= complete.attempt);
-    last = complete.manifest;
+    last = complete.manifest();
     lastCompletedAttempt = complete.attempt;
     health.completed(last.backup(), complete.holdMs);
     health.clear(ProblemSource.STORE);
@@ -210,6 +224,11 @@ final class PendingManifestWriter {
     }
   }
 
+  /**
+   * Reports why the checked manifests are still incomplete, and asks the leaders to upload lost records again.
+   *
+   * @param uploadsNow whether to request the newest manifest's other missing records too
+   */
   private void checked(List<PendingManifest> manifests, boolean uploadsNow) {
     PendingManifest newest = manifests.get(manifests.size() - 1);
     // Collect the losses of all incomplete manifests. The newest alone could hide a loss, because
@@ -217,7 +236,7 @@ final class PendingManifestWriter {
     List<LostRecords> losses =
         manifests.stream()
             .filter(it -> it.attempt > lastCompletedAttempt)
-            .flatMap(it -> it.lossesOf(newest.manifest).stream())
+            .flatMap(it -> it.lossesOf(newest.manifest()).stream())
             .distinct()
             .toList();
     if (!losses.isEmpty()) {
@@ -227,15 +246,15 @@ final class PendingManifestWriter {
     if (newest.attempt > lastCompletedAttempt && newest.missing().isEmpty()) {
       String reason =
           "%s is unavailable, so newer backups can restore only single other topics"
-              .formatted(newest.manifest.metadata().nameOf(newest.unavailable.get(0)));
+              .formatted(newest.manifest().metadata().nameOf(newest.unavailable.get(0)));
       health.set(ProblemSource.STORE, reason);
-      progress = new BackupProgress("waiting, because " + reason, 0, 0);
+      showStep("waiting, because " + reason);
     }
     pending.removeIf(it -> it.attempt <= newest.attempt && it.missing().isEmpty());
     Set<PartitionId> wanted = new LinkedHashSet<>(uploadsNow ? newest.missing() : List.of());
     losses.forEach(it -> wanted.add(it.partition()));
     upload(
-        newest.manifest,
+        newest.manifest(),
         wanted.stream().filter(port.image().partitions()::containsKey).toList(),
         losses);
   }
@@ -262,7 +281,7 @@ final class PendingManifestWriter {
                         port.image(),
                         (id, epoch) ->
                             new UploadRecords(
-                                id, epoch, manifest.partitions().get(id).range().end())))
+                                id, epoch, manifest.requirePartition(id).range().end())))
             .toList();
     Consumer<List<BackupResponse>> done = answers -> answered(missing, answers, losses);
     if (losses.isEmpty()) {
@@ -303,7 +322,7 @@ final class PendingManifestWriter {
       pause();
       return;
     }
-    UUID cluster = port.image().clusterId();
+    UUID cluster = port.image().requireClusterId();
     port.offload(
         catalogs ->
             replaceable.stream()
@@ -312,8 +331,7 @@ final class PendingManifestWriter {
         deleted -> {
           deleted.forEach(
               objectName ->
-                  port.report(
-                      true,
+                  port.logWarning(
                       "Deleted the damaged object %s; its leader uploads the records again"
                           .formatted(objectName)));
           pause();

@@ -29,7 +29,7 @@ import java.util.stream.StreamSupport;
  * ranges from the previous backup. Otherwise one offline partition would prevent backups of the
  * whole cluster.
  *
- * <p>Those partitions are then older than the rest. The fallback is therefore refused if it could
+ * <p>Those partitions are then older than the rest. The fallback is therefore not used if it could
  * restore only part of a transaction, or if an unavailable partition belongs to an internal topic,
  * such as those of entities, state machines and consumer groups.
  */
@@ -38,16 +38,15 @@ record UnavailablePartitionFallback(
 
   /**
    * Returns whether the older ranges can be used without splitting a transaction or rolling back an
-   * internal topic. Blocks.
+   * internal topic. This method blocks.
    */
   boolean areSafe(BackupCatalog catalog) {
     MetadataImage image = manifest.metadata();
-    return last != null
-        && last.backup().id() < manifest.backup().id()
+    return  last.backup().id() < manifest.backup().id()
         && !manifest.partitions().isEmpty()
         && last.partitions().keySet().containsAll(unavailable)
         && unavailable.stream()
-            .noneMatch(it -> TopicName.isInternal(image.topicsById().get(it.topicId()).name()))
+            .noneMatch(it -> TopicName.isInternal(image.requireTopic(it.topicId()).name()))
         && image.partitionsOf(TopicName.TRANSACTIONS).stream()
             .noneMatch(it -> maySplitTransaction(it, catalog));
   }
@@ -57,12 +56,12 @@ record UnavailablePartitionFallback(
    * coordinator has written since the last backup.
    */
   private boolean maySplitTransaction(PartitionId coordinator, BackupCatalog catalog) {
-    LogRange now = manifest.partitions().get(coordinator).range();
+    LogRange now = manifest.requirePartition(coordinator).range();
     BackupManifest.PartitionRange part = last.partitions().get(coordinator);
     long from = part == null ? 0 : part.range().end();
     LeaderEpochs epochs = part == null ? LeaderEpochs.EMPTY : part.range().epochs();
     if (from > now.end()
-        || from > now.start() && now.epochs().epochAt(from - 1) != epochs.epochAt(from - 1)) {
+        || (from > now.start() && now.epochs().epochAt(from - 1) != epochs.epochAt(from - 1))) {
       // The log has diverged from the last backup in an unclean election, so a split cannot be
       // ruled out.
       return true;
@@ -86,6 +85,7 @@ record UnavailablePartitionFallback(
             .anyMatch(it -> splitsTransaction(ArchivedObject.open(folder, it), cover));
   }
 
+  /** Returns whether an object of a transaction coordinator's log has a record in the covered range that rules out the fallback. */
   private boolean splitsTransaction(ArchivedObject object, CoveringObjects cover) {
     return IntStream.range(0, object.ranges())
         .boxed()
@@ -100,21 +100,18 @@ record UnavailablePartitionFallback(
    * lacks the records of later commits and the markers of its own open transactions.
    */
   private boolean splitsTransaction(Record record) {
-    return TransactionRecord.CODEC.decode(SelectedBackup.valueOf(record))
-            instanceof TransactionRecord.Changed change
-        && (change.state() == TransactionState.PREPARE_COMMIT
-                && !Collections.disjoint(change.partitions(), unavailable)
-            || unavailable.stream()
-                .map(last.partitions()::get)
-                .anyMatch(part -> part.stable() < part.range().end()));
+    if (!(TransactionRecord.CODEC.decode(SelectedBackup.valueOf(record)) instanceof TransactionRecord.Changed change)) { return false; }
+boolean commitsToUnavailable = change.state() == TransactionState.PREPARE_COMMIT && !Collections.disjoint(change.partitions(), unavailable);
+return commitsToUnavailable || unavailable.stream().map(last::requirePartition).anyMatch(part -> part.stable() < part.range().end());
   }
 
+  /** Returns the manifest with the previous backup's offset ranges added for the unavailable partitions. */
   BackupManifest whole() {
     Map<PartitionId, BackupManifest.PartitionRange> parts =
         new LinkedHashMap<>(manifest.partitions());
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (PartitionId id : unavailable) {
-      parts.put(id, last.partitions().get(id));
+      parts.put(id, last.requirePartition(id));
       older.put(id, last.older().getOrDefault(id, last.backup().timeMs()));
     }
     return new BackupManifest(manifest.backup(), manifest.metadata(), parts, older);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.ownership;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.catalog.BackupCatalog;
@@ -28,11 +29,13 @@ import java.util.stream.Stream;
  * left over from an earlier restore and would discard the data written since then.
  */
 public record ClusterLineage(List<Member> members) {
+  /** A cluster that has backups in the store, with its last backup and the restore that created it, if any. */
   public record Member(Backup last, RestoreOrigin origin) {
     public UUID id() {
       return last.clusterId();
     }
 
+    /** Returns the ID of the first cluster in this cluster's chain of restores, which is its own ID if it was not restored. */
     UUID root() {
       return origin.root().equals(RestoreOrder.NO_CLUSTER) ? id() : origin.root();
     }
@@ -42,9 +45,8 @@ public record ClusterLineage(List<Member> members) {
      * before the given time, either as the same cluster or as a restored successor.
      */
     boolean continues(Member other, long timeMs) {
-      return id().equals(other.id())
-          ? last.id() > other.last.id() && timeMs > other.last.timeMs()
-          : origin.exists()
+      if (id().equals(other.id())) { return last.id() > other.last.id() && timeMs > other.last.timeMs(); }
+return origin.exists()
               && root().equals(other.root())
               && other.last.timeMs() <= origin.sinceMs()
               && origin.sinceMs() <= timeMs;
@@ -59,7 +61,7 @@ public record ClusterLineage(List<Member> members) {
   /**
    * Reads the last backup of each cluster. Clusters that never had topics and deliberate restore
    * drills are ignored. Any other cluster counts even if its restore was never finished, because it
-   * may have accepted writes from users. Blocks.
+   * may have accepted writes from users. This method blocks.
    *
    * @param skipsUnreadable whether to ignore clusters whose manifests are corrupt or missing. That
    *     is safe only if the cluster to restore has already been chosen
@@ -87,7 +89,8 @@ public record ClusterLineage(List<Member> members) {
           members.add(new Member(last, image.backups().origin()));
         }
       } catch (RuntimeException e) {
-        if (!skipsUnreadable || e instanceof ObjectStoreException it && !it.isLost()) {
+        boolean isStoreFailing = e instanceof ObjectStoreException it && !it.isLost();
+if (!skipsUnreadable || isStoreFailing) {
           throw e;
         }
       }
@@ -95,6 +98,7 @@ public record ClusterLineage(List<Member> members) {
     return new ClusterLineage(List.copyOf(members));
   }
 
+  /** Returns whether a cluster may have user data: it has had topics, is not waiting for its own restore, and is not an unfinished restore drill. */
   private static boolean isRestoreCandidate(MetadataImage image) {
     boolean hasHadTopics = !image.topicsById().isEmpty() || !image.deletedTopics().isEmpty();
     RestoreOrigin origin = image.backups().origin();
@@ -103,7 +107,7 @@ public record ClusterLineage(List<Member> members) {
         && !(origin.paused() && origin.order().drill());
   }
 
-  /** The origin of a cluster that restores this manifest now. */
+  /** Returns the ancestry to record for a cluster that restores this manifest now: its parent, and the last backups of the clusters that it replaces. */
   public RestoreOrigin originOf(BackupManifest manifest, long nowMs) {
     Member parent = new Member(manifest.backup(), manifest.metadata().backups().origin());
     List<Backup> relatives =
@@ -113,10 +117,11 @@ public record ClusterLineage(List<Member> members) {
   }
 
   /**
-   * The cluster to restore.
+   * Returns the ID of the cluster whose backups should be restored.
    *
-   * @param own the store to which the new cluster backs up
-   * @throws IllegalArgumentException when an operator must decide
+   * @param order the nodes' {@code tidemark.restore} settings
+   * @param own the clusters in the store to which the new cluster backs up
+   * @throws IllegalArgumentException if there is no backup, several clusters could be meant, or the settings would discard later data
    */
   public UUID choose(RestoreOrder order, ClusterLineage own) {
     Member head = order.namesCluster() ? heirOf(order) : onlyHead(order);
@@ -145,7 +150,7 @@ public record ClusterLineage(List<Member> members) {
     return chosen;
   }
 
-  /** The clusters that no other one has replaced. */
+  /** Returns the clusters that no other cluster has replaced. */
   private List<Member> heads() {
     return members.stream()
         .filter(
@@ -158,17 +163,16 @@ public record ClusterLineage(List<Member> members) {
         .toList();
   }
 
+  /** Returns the only cluster that has not been replaced, and throws if there are none or several. A restore drill prefers clusters without an unfinished restore. */
   private Member onlyHead(RestoreOrder order) {
     List<Member> real = heads().stream().filter(it -> !it.origin().paused()).toList();
     List<Member> heads = order.drill() && !real.isEmpty() ? real : heads();
     if (heads.size() == 1) {
       return heads.get(0);
     }
-    throw new IllegalArgumentException(
-        heads.isEmpty()
-            ? "%s has no backup. Check the URL and the mount. For an empty cluster, restart the nodes without tidemark.restore.from"
-                .formatted(order.url())
-            : "%s has backups of several clusters; choose one with tidemark.restore.cluster: %s"
+    if (heads.isEmpty()) { throw new IllegalArgumentException( "%s has no backup. Check the URL and the mount. For an empty cluster, restart the nodes without tidemark.restore.from"
+                .formatted(order.url())); }
+throw new IllegalArgumentException( "%s has backups of several clusters; choose one with tidemark.restore.cluster: %s"
                 .formatted(order.url(), heads));
   }
 
@@ -176,16 +180,16 @@ public record ClusterLineage(List<Member> members) {
    * Returns the cluster that has replaced the named cluster through a finished restore with the
    * same settings, or null.
    */
-  private Member heirOf(RestoreOrder order) {
+  private @Nullable Member heirOf(RestoreOrder order) {
     List<Member> heads = heads();
-    return heads.stream().anyMatch(it -> it.id().equals(order.clusterId()))
-        ? null
-        : heads.stream()
+    if (heads.stream().anyMatch(it -> it.id().equals(order.clusterId()))) { return null; }
+return heads.stream()
             .filter(it -> !it.origin().paused() && order.asksSameAs(it.origin().order()))
             .findFirst()
             .orElse(null);
   }
 
+  /** Returns the ID of the given cluster, or of the ancestor that was running in its place at the given time. */
   private UUID runningAt(long timeMs, Member head) {
     Map<UUID, RestoreOrigin> origins = new LinkedHashMap<>();
     members.forEach(member -> origins.put(member.id(), member.origin()));

@@ -1,5 +1,8 @@
 package io.tidemark.internal.backup.ownership;
 
+import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
@@ -50,25 +53,27 @@ public final class StoreFolderOwnership {
    */
   private static final int DOUBTFUL_CLAIMS = 20;
 
+  /** For how many lease periods a competing cluster is still reported after it was last seen. */
   private static final int RIVAL_LEASES = 20;
+  /** How many consecutive failures of the store are needed before a problem is reported. */
   private static final int FAILURES = 3;
 
   /**
    * How often the owner writes a new token. A clone made before the last token is fenced even while
    * the original is down.
    */
-  private static final long MARK_INTERVAL_MS = 60_000;
+  private static final long MARK_INTERVAL_MS = MINUTES.toMillis(1);
 
   /**
    * How far the metadata may lag behind the store's token after a forced quorum recovery. A larger
    * gap indicates an old clone rather than a surviving node.
    */
-  private static final long MAX_LOST_MS = 900_000;
+  private static final long MAX_LOST_MS = MINUTES.toMillis(15);
 
-  private static final long MAX_DELETION_PAUSE_MS = 86_400_000;
+  private static final long MAX_DELETION_PAUSE_MS = DAYS.toMillis(1);
 
   /**
-   * Backup IDs count milliseconds, so a higher ID in the store is forged. Continuing after it could
+   * The highest backup ID that is believed. Backup IDs count milliseconds, so a higher ID in the store is forged. Continuing after it could
    * overflow the 18 digits in the names of tokens and manifests, which would stop backups for good.
    */
   private static final long MAX_PLAUSIBLE_ID = 1_000_000_000_000_000L;
@@ -81,20 +86,22 @@ public final class StoreFolderOwnership {
   private int failures;
   private int claims;
 
-  /** The highest fencing token at the first claim. */
-  private FencingToken claimed;
+  /** The store's highest fencing token when this cluster made its first claim; null if there was none. */
+  private @Nullable FencingToken claimed;
 
   /**
    * The ownership state as of the last successful check of the store; null unless this cluster owns
    * the folder.
    */
-  private StoreOwnership owned;
+  private @Nullable StoreOwnership owned;
 
   /** The number of the last fencing token that this owner has stored. */
   private long written;
 
+  /** The brokers whose processes were allowed to write to the folder at the last renewal. */
   private Map<Integer, RegisteredBroker> admitted = Map.of();
   private long clusterTimeOffset = Long.MIN_VALUE;
+  /** The address of the competing cluster that was last seen, or empty. */
   private String rival;
   private long rivalAt;
 
@@ -135,10 +142,11 @@ public final class StoreFolderOwnership {
     return now + clusterTimeOffset;
   }
 
+  /** Lists the fencing tokens in the store when a check is due, and then acquires, renews or gives up the ownership. */
   public void step() {
     if (!busy && port.image().clusterId() != null && (port.nowMs() >= checkAt || hasNews())) {
       busy = true;
-      UUID cluster = port.image().clusterId();
+      UUID cluster = port.image().requireClusterId();
       port.offload(
           catalogs -> new FencingTokenFolder(catalogs.at("").store(), cluster).list(),
           this::listed,
@@ -146,12 +154,13 @@ public final class StoreFolderOwnership {
     }
   }
 
+  /** Returns whether the owner should renew early, because the brokers or the committed ownership have changed. */
   private boolean hasNews() {
-    return owns()
-        && failures == 0
+    return owned != null && failures == 0
         && !(owned.equals(writer()) && admitted.equals(port.image().brokers()));
   }
 
+  /** Compares the store's highest fencing token with the metadata, and then renews the ownership, takes the folder, claims it, or fences this cluster. */
   private void listed(Listing found) {
     FencingToken top = found.top();
     StoreOwnership writer = writer();
@@ -170,7 +179,7 @@ public final class StoreFolderOwnership {
       return;
     }
     owned = null;
-    claimed = claims == 0 ? top : claimed;
+    if (claims == 0) { claimed = top; }
     boolean isDoubtful =
         writer.standing() != Status.NORMAL || !writer.addresses().equals(addresses());
     boolean hasWaited = claims >= (isDoubtful || ownAddress().isEmpty() ? DOUBTFUL_CLAIMS : CLAIMS);
@@ -191,6 +200,7 @@ public final class StoreFolderOwnership {
     }
   }
 
+  /** Returns whether a live broker has one of the owner's recorded addresses or the address that an operator has confirmed, or no addresses are recorded yet. */
   private boolean hasKnownOrConfirmedAddress() {
     List<Integer> home = writer().addresses();
     return home.isEmpty()
@@ -202,12 +212,14 @@ public final class StoreFolderOwnership {
                         || broker.address().equals(settings.newClusterAddress()));
   }
 
+  /** Returns whether an unknown token may be this cluster's own, whose metadata record was lost in a forced quorum recovery. */
   private boolean mayBeFromLostQuorum(FencingToken top) {
     return writer().standing() == Status.RECOVERED
         && top.equals(claimed)
         && top.number() - writer().mark().number() <= MAX_LOST_MS;
   }
 
+  /** Allows the current brokers to write, and reports any competing cluster. Also writes a new fencing token if one is due or another cluster has claimed the folder. */
   private void renewOwnership(Listing found) {
     if (found.rival().isPresent()) {
       rival = found.rival().get();
@@ -256,7 +268,7 @@ public final class StoreFolderOwnership {
    * when an earlier owner's leases have expired.
    */
   private void takeOwnership(Listing found) {
-    UUID cluster = port.image().clusterId();
+    UUID cluster = port.image().requireClusterId();
     FencingToken top = found.top();
     port.offload(
         catalogs ->
@@ -308,6 +320,7 @@ public final class StoreFolderOwnership {
     return RegisteredBroker.addressHashes(port.image().brokers().values());
   }
 
+  /** Commits a change of the ownership to the metadata log, and then runs {@code next}. If the controller rejects the change, the ownership is dropped instead. */
   private void commit(UnaryOperator<StoreOwnership> change, Runnable next) {
     if (change.apply(writer()).equals(writer())) {
       next.run();
@@ -325,8 +338,9 @@ public final class StoreFolderOwnership {
         });
   }
 
+  /** Changes the folder of fencing tokens in the background. On success, runs {@code done} and schedules the next check after the given number of lease periods. */
   private void write(Consumer<FencingTokenFolder> change, int pauseLeases, Runnable done) {
-    UUID cluster = port.image().clusterId();
+    UUID cluster = port.image().requireClusterId();
     port.offload(
         catalogs -> {
           change.accept(new FencingTokenFolder(catalogs.at("").store(), cluster));

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
@@ -33,10 +34,11 @@ import java.util.function.Consumer;
  * @param retry called instead, with the reason, if the check was inconclusive and must be repeated
  */
 public record EmptyClusterCheck(
-    MetadataImage image, boolean sealed, Consumer<String> found, Consumer<String> retry) {
+    MetadataImage image, boolean sealed, Consumer<@Nullable String> found, Consumer<String> retry) {
 
   private static final int FETCH_BYTES = 64 << 10;
 
+  /** Starts the check by asking all partition leaders for their offsets. */
   public void start(ReplicaRequestRounds rounds, long timeoutMs) {
     List<PartitionId> all =
         image.topicsByName().keySet().stream()
@@ -58,7 +60,7 @@ public record EmptyClusterCheck(
               continue;
             }
             if (answer.startOffset() > 0
-                || answer.endOffset() > 0 && !TopicName.isInternal(topicOf(all.get(i)))) {
+                || (answer.endOffset() > 0 && !TopicName.isInternal(topicOf(all.get(i))))) {
               found.accept(hasRecords(all.get(i)));
               return;
             } else if (answer.endOffset() > 0) {
@@ -78,17 +80,18 @@ public record EmptyClusterCheck(
         });
   }
 
+  /** Fetches the non-empty partitions of internal topics, and reports whether they contain application data. A partition that does not fit into one fetch counts as data. */
   private void read(Map<PartitionId, Long> ends, ReplicaRequestRounds rounds, long timeoutMs) {
-    List<PartitionId> asked = List.copyOf(ends.keySet());
+    List<PartitionId> asked = List.copyOf(ends.keySet()); List<Long> expectedEnds = List.copyOf(ends.values());
     rounds.ask(
         asked.stream()
             .map(
                 partition ->
                     new ReplicaRequestRounds.AddressedRequest(
-                        image.partition(partition).leader(),
+                        image.requirePartition(partition).leader(),
                         FetchRequest.reader(
                             partition,
-                            image.partition(partition).leaderEpoch(),
+                            image.requirePartition(partition).leaderEpoch(),
                             0,
                             0,
                             FETCH_BYTES)))
@@ -103,7 +106,7 @@ public record EmptyClusterCheck(
               retry.accept(image.nameOf(id) + " cannot be read");
               return;
             }
-            if (batches.get(batches.size() - 1).nextOffset() < ends.get(id)
+            if (batches.get(batches.size() - 1).nextOffset() < expectedEnds.get(i)
                 || batches.stream().anyMatch(it -> hasData(topicOf(id), it))) {
               found.accept(hasRecords(id));
               return;
@@ -115,7 +118,7 @@ public record EmptyClusterCheck(
 
   /**
    * Returns whether a batch of an internal topic contains application data. Transactions need no
-   * check here, because the controller refuses a restore once it has assigned a producer ID.
+   * check here, because the controller rejects a restore once it has assigned a producer ID.
    */
   private static boolean hasData(String topic, RecordBatch batch) {
     if (topic.equals(TopicName.GROUPS)) {
@@ -130,7 +133,7 @@ public record EmptyClusterCheck(
   }
 
   private String topicOf(PartitionId id) {
-    return image.topicsById().get(id.topicId()).name();
+    return image.requireTopic(id.topicId()).name();
   }
 
   private String hasRecords(PartitionId id) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.archive.store.ObjectStoreException;
@@ -60,18 +61,20 @@ public final class RestoreOrchestrator {
   private boolean hasAskedToFinish;
 
   /** The request whose restore has not begun yet; null for none. */
-  private TaskRequest pendingRequest;
+  private @Nullable TaskRequest pendingRequest;
 
-  private RejectedRequest refused;
-  private BackupManifest manifest;
-  private RestoreProgressTracker progressTracker;
+  /** The last rejected request, whose client gets the error when it polls again; null for none. */
+  private @Nullable RejectedRequest refused;
+  /** The manifest of the backup that is being restored; null until it has been read. */
+  private @Nullable BackupManifest manifest;
+  private @Nullable RestoreProgressTracker progressTracker;
   private String step = "";
 
   /** Whether {@link #step} describes a failure that is being retried, rather than progress. */
   private boolean retrying;
 
   /** The error message about a missing or corrupt object that blocks the restore, or null. */
-  private String lostObject;
+  private @Nullable String lostObject;
 
   public RestoreOrchestrator(
       BackupPort port, ReplicaRequestRounds rounds, BackupSettings settings) {
@@ -89,12 +92,13 @@ public final class RestoreOrchestrator {
     return !hasWork() && pin.isIdle() && cancels.isEmpty();
   }
 
+  /** Returns the IDs of the most recent restore requests. */
   public Set<UUID> openCalls() {
     return waiting.keySet();
   }
 
   private boolean hasWork() {
-    return pendingRequest != null || busy || state().running() && !state().cancelled();
+    return pendingRequest != null || busy || (state().running() && !state().cancelled());
   }
 
   /**
@@ -115,10 +119,7 @@ public final class RestoreOrchestrator {
     return () -> answer[0];
   }
 
-  /**
-   * Runs only between two steps of the restore, so that none of its metadata changes can follow the
-   * cancellation.
-   */
+  /** Commits the cancellation, and responds to the clients that requested it. This runs only between two steps of the restore, so that none of its metadata changes can follow the cancellation. */
   private void cancelNow() {
     boolean wasRunning = hasWork();
     busy = true;
@@ -136,11 +137,12 @@ public final class RestoreOrchestrator {
         });
   }
 
-  /** Why the running restore makes no progress; null if it does. */
-  String problem() {
+  /** Returns why the running restore makes no progress, or null if nothing blocks it. */
+  @Nullable String problem() {
     return lostObject == null && retrying ? step : lostObject;
   }
 
+  /** Accepts a request for a restore, or returns that restore's progress or result if the client is polling. Rejects the request while another restore is running. */
   public ControllerResponse answer(UUID id, BackupTask task) {
     RestoreState state = state();
     if (refused != null && refused.id().equals(id)) {
@@ -165,9 +167,7 @@ public final class RestoreOrchestrator {
           lostObject
               + ". The restore continues when the object is back; repeat this request to wait for it, or cancel it");
     }
-    if (state.running()
-        ? !isFor(task, state)
-        : pendingRequest != null && !pendingRequest.task().equals(task)) {
+    if (isOtherRestoreActive(task, state)) {
       return new ControllerResponse.Failed(
           ErrorCode.INVALID_REQUEST, "another restore is running; wait for its end, or cancel it");
     }
@@ -184,7 +184,12 @@ public final class RestoreOrchestrator {
             : new BackupProgress(step, 0, 0));
   }
 
-  private boolean isFor(BackupTask task, RestoreState state) {
+  private boolean isOtherRestoreActive(BackupTask task, RestoreState state) {
+if (state.running()) { return !isFor(task, state); }
+return pendingRequest != null && !pendingRequest.task().equals(task); }
+
+/** Returns whether the running or finished restore in the metadata is the one that the task asks for. */
+private boolean isFor(BackupTask task, RestoreState state) {
     return state.phase() != Phase.NONE
         && state.url().equals(task.url())
         && state.askedMs() == task.timeMs()
@@ -206,12 +211,12 @@ public final class RestoreOrchestrator {
   private void askToFinish() {
     if (!hasAskedToFinish && !state().running() && port.image().backups().origin().paused()) {
       hasAskedToFinish = true;
-      port.report(
-          true,
+      port.logWarning(
           "This cluster was restored or forked, so its timers, external calls, jobs, outboxes, projections and leader elections are paused. To resume them, check the data, make sure that the original cluster cannot do the same work, and run 'tidemark restore --finish'");
     }
   }
 
+  /** Starts the next step of the restore, according to its phase in the metadata, unless a step is still in progress. */
   public void step() {
     askToFinish();
     RestoreState state = state();
@@ -227,36 +232,37 @@ public final class RestoreOrchestrator {
     }
     busy = true;
     if (!state.running()) {
-      begin(pendingRequest);
+      begin(requirePendingRequest());
       return;
     }
     pendingRequest = null;
     if (manifest == null) {
       port.offload(catalogs -> catalogs.cutOf(state), this::read, this::storeFailed);
     } else if (state.phase() == Phase.CHECKING) {
-      check(true, data -> decide(BackupChanges.checked(manifest, data == null)));
+      BackupManifest source = manifest;
+check(/* sealed= */ true, data -> decide(BackupChanges.checked(source, data == null)));
     } else if (state.phase() == Phase.CREATING) {
       decide(BackupChanges.create(manifest, port.voters()));
     } else if (port.image().backups().topics().containsValue(true)) {
-      progressTracker =
-          progressTracker == null
-              ? new RestoreProgressTracker(port, rounds, settings, manifest)
-              : progressTracker;
+      if (progressTracker == null) { progressTracker = new RestoreProgressTracker(port, rounds, settings, manifest); }
       progressTracker.step(this::polled);
     } else {
-      port.report(
-          false,
+      port.logInfo(
           "The backup of %s of cluster %s is restored"
               .formatted(state.backup().time(), state.backup().clusterId()));
       if (!manifest.older().isEmpty()) {
-        port.report(true, "In the restored backup, " + manifest.olderText());
+        port.logWarning( "In the restored backup, " + manifest.olderText());
       }
       decide(BackupChanges.opened());
     }
   }
 
-  private void begin(TaskRequest call) {
-    UUID own = port.image().clusterId();
+  private TaskRequest requirePendingRequest() {
+if (pendingRequest == null) { throw new IllegalStateException("a request stays pending until its restore begins or is rejected"); }
+return pendingRequest; }
+
+/** Selects the backup for a request in the background, protects it from expiry, and then begins the restore. */
+private void begin(TaskRequest call) { UUID own = port.image().requireClusterId();
     progressTracker = null;
     lostObject = null;
     ControllerResponse refusal =
@@ -270,17 +276,15 @@ public final class RestoreOrchestrator {
         catalogs -> {
           SelectedBackup selected =
               SelectedBackup.of(call.task(), own, settings.enabled(), catalogs);
-          return new Chosen(
-              selected,
-              selected.restore().whole()
-                  ? ClusterLineage.in(catalogs.at(call.task().url()), true)
-                      .originOf(selected.manifest(), now)
-                  : RestoreOrigin.NONE);
+          if (!selected.restore().whole()) { return new Chosen(selected, RestoreOrigin.NONE); }
+ClusterLineage lineage = ClusterLineage.in(catalogs.at(call.task().url()), /* skipsUnreadable= */ true);
+return new Chosen(selected, lineage.originOf(selected.manifest(), now));
         },
         chosen -> pin.begin(chosen.choice().restore(), () -> begin(call, chosen), this::refuse),
         this::refuse);
   }
 
+  /** Records the start of the restore in the metadata. The restore of a whole cluster is rejected if this cluster already has data. */
   private void begin(TaskRequest call, Chosen chosen) {
     SelectedBackup choice = chosen.choice();
     manifest = choice.manifest();
@@ -289,18 +293,23 @@ public final class RestoreOrchestrator {
       return;
     }
     // This first check keeps a mistaken request from stopping the writes of a cluster in use.
-    check(
-        false,
+    check(/* sealed= */ false,
         data -> {
           if (data == null) {
-            decide(BackupChanges.seal(manifest, choice.restore(), chosen.origin()));
+            decide(BackupChanges.seal(choice.manifest(), choice.restore(), chosen.origin()));
           } else {
             refuse(BackupChanges.notEmpty(data));
           }
         });
   }
 
-  private void check(boolean sealed, Consumer<String> found) {
+  /**
+   * Runs an {@link EmptyClusterCheck}, and schedules a retry if it is inconclusive.
+   *
+   * @param sealed whether all leaders must already reject writes
+   * @param found receives a description of the data that was found, or null if the cluster is empty
+   */
+  private void check(boolean sealed, Consumer<@Nullable String> found) {
     new EmptyClusterCheck(
             port.image(),
             sealed,
@@ -309,6 +318,7 @@ public final class RestoreOrchestrator {
         .start(rounds, settings.timeoutMs());
   }
 
+  /** Submits a metadata change to the controller. A failure is retried, unless it is permanent and the restore has not begun, in which case the request is rejected. */
   private void decide(MetadataDecision decision) {
     port.decide(
         decision,
@@ -329,7 +339,7 @@ public final class RestoreOrchestrator {
   }
 
   private void refuse(ControllerResponse response) {
-    refused = new RejectedRequest(pendingRequest.id(), response);
+    refused = new RejectedRequest(requirePendingRequest().id(), response);
     pendingRequest = null;
     manifest = null;
     busy = false;
@@ -341,6 +351,7 @@ public final class RestoreOrchestrator {
     busy = false;
   }
 
+  /** Schedules another attempt to read the manifest. Waiting clients get an error, unless the failure may be temporary. */
   private void storeFailed(RuntimeException failure) {
     lostObject =
         failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
@@ -358,6 +369,7 @@ public final class RestoreOrchestrator {
     retrying = true;
   }
 
+  /** Ends the current step, shows the given text as the restore's progress, and schedules the next step. */
   private void pause(String reason, long ms) {
     retrying = false;
     step = BackupResponses.shortened(reason);

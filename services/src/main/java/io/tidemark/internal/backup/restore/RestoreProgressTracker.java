@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.backup.context.BackupPort;
@@ -34,10 +35,12 @@ import java.util.function.Consumer;
 final class RestoreProgressTracker {
 
   /**
+   * The result of polling the replicas once.
+   *
    * @param retrying whether {@code step} describes a failure that is being retried
    * @param lost names a missing or damaged object; null for none
    */
-  record Poll(String step, boolean retrying, String lost, long pauseMs) {}
+  record Poll(String step, boolean retrying, @Nullable String lost, long pauseMs) {}
 
   /**
    * The maximum number of topics whose first elections are requested at once, so that they do not
@@ -72,7 +75,7 @@ final class RestoreProgressTracker {
             : manifest.metadata().partitionsOf(restore.copy().topic());
     this.total =
         all.stream()
-            .map(it -> manifest.partitions().get(it).range())
+            .map(it -> manifest.requirePartition(it).range())
             .mapToLong(it -> it.end() - it.start())
             .sum();
     this.remainingOffsets = total;
@@ -82,6 +85,7 @@ final class RestoreProgressTracker {
     return new BackupProgress(step, total - remainingOffsets, total);
   }
 
+  /** Asks the live replicas of all topics that are being restored for their progress, and passes the result to {@code done}. */
   void step(Consumer<Poll> done) {
     MetadataImage image = port.image();
     List<TopicImage> topics =
@@ -91,7 +95,7 @@ final class RestoreProgressTracker {
     List<ReplicaRequestRounds.AddressedRequest> questions = new ArrayList<>();
     for (TopicImage topic : topics) {
       for (PartitionId id : image.partitionsOf(topic.name())) {
-        BackupRequest request = new DescribeRestore(id, image.partition(id).leaderEpoch());
+        BackupRequest request = new DescribeRestore(id, image.requirePartition(id).leaderEpoch());
         BackupChanges.liveReplicas(id, image)
             .forEach(it -> questions.add(new ReplicaRequestRounds.AddressedRequest(it, request)));
       }
@@ -104,6 +108,7 @@ final class RestoreProgressTracker {
         answers -> done.accept(answered(image, topics, answers.iterator(), pauseMs / 2)));
   }
 
+  /** Sums up the replicas' progress, and requests leader elections for the topics that are completely restored. */
   private Poll answered(
       MetadataImage image,
       List<TopicImage> topics,
@@ -117,7 +122,7 @@ final class RestoreProgressTracker {
       boolean complete = true;
       for (PartitionId id : image.partitionsOf(topic.name())) {
         LogRange range =
-            manifest.partitions().get(BackupLogReader.sourceOf(id, restore, manifest)).range();
+            manifest.requirePartition(BackupLogReader.sourceOf(id, restore, manifest)).range();
         List<Integer> live = BackupChanges.liveReplicas(id, image);
         long slowest = live.isEmpty() ? 0 : range.end();
         complete &= !live.isEmpty();
@@ -148,7 +153,7 @@ final class RestoreProgressTracker {
           && !tieredCopier.haveCopied(topic)) {
         step = tieredCopier.step();
         retrying = tieredCopier.isRetrying();
-        lost = lost == null ? tieredCopier.lost() : lost;
+        if (lost == null) { lost = tieredCopier.lost(); }
       } else if (complete && opening.size() < MAX_OPENING && opening.add(topic.id())) {
         port.decide(BackupChanges.open(topic, image), answer -> opening.remove(topic.id()));
       }

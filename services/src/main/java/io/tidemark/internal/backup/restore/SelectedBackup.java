@@ -105,7 +105,7 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
       }
     }
     BackupManifest manifest = whole == null ? null : catalog.read(whole);
-    if (manifest == null || isWhole && manifest.topics().isEmpty()) {
+    if (manifest == null || (isWhole && manifest.topics().isEmpty())) {
       throw noBackup(task, "cluster " + cluster, catalog);
     }
     return manifest;
@@ -140,15 +140,14 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
       return others.get(0).clusterId();
     }
     List<ClusterLineage.Member> members =
-        ClusterLineage.in(catalog, false).members().stream()
+        ClusterLineage.in(catalog, /* skipsUnreadable= */ false).members().stream()
             .filter(it -> !it.id().equals(own) && it.origin().sinceMs() <= task.timeMs())
             .toList();
     if (members.size() == 1) {
       return members.get(0).id();
     }
-    throw members.isEmpty()
-        ? noBackup(task, "another cluster", catalog)
-        : new IllegalArgumentException(
+    if (members.isEmpty()) { throw noBackup(task, "another cluster", catalog); }
+throw new IllegalArgumentException(
             "%s has backups of several clusters; choose one by its ID: %s"
                 .formatted(catalog.store().urlOf(""), members));
   }
@@ -186,6 +185,7 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
     return List.copyOf(decided.values());
   }
 
+  /** Applies a batch of a transaction coordinator's log to the map that holds, by transactional ID, the producer IDs of the transactions that are committing. */
   private static void note(RecordBatch batch, Map<String, Long> decided) {
     for (Record record : batch.records()) {
       if (TransactionRecord.CODEC.decode(valueOf(record))
@@ -199,9 +199,10 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
     }
   }
 
+  /** Returns a copy of the value of a coordinator's record, which always has one. */
   public static byte[] valueOf(Record record) {
-    byte[] bytes = new byte[record.value().remaining()];
-    record.value().duplicate().get(bytes);
+    byte[] bytes = new byte[record.requireValue().remaining()];
+    record.requireValue().duplicate().get(bytes);
     return bytes;
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.backup.restore;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupExpiryConstraints;
@@ -15,13 +17,13 @@ import java.util.function.Consumer;
  * If the store is read-only, the restore continues without this protection.
  */
 final class SourceBackupPin {
-  private static final long RENEWAL_MS = 600_000;
+  private static final long RENEWAL_MS = MINUTES.toMillis(10);
 
   private final BackupPort port;
   private final BackupSettings settings;
 
   /** The restore whose backup may currently be pinned in the store, or null. */
-  private RestoreState pinned;
+  private @Nullable RestoreState pinned;
 
   private boolean busy;
   private boolean hasWarned;
@@ -88,8 +90,7 @@ final class SourceBackupPin {
           renewAt = port.nowMs() + (failure == null ? RENEWAL_MS : 10 * settings.timeoutMs());
           if (failure != null && !hasWarned) {
             hasWarned = true;
-            port.report(
-                true,
+            port.logWarning(
                 "The restore goes on, but cannot keep its backup from expiring: "
                     + failure.getMessage());
           }
@@ -97,12 +98,13 @@ final class SourceBackupPin {
         });
   }
 
+  /** Writes or removes the pin in the background, and then calls {@code ended} with the failure, or with null on success. */
   private void change(
       RestoreState restore,
       BiConsumer<BackupExpiryConstraints, UUID> change,
-      Consumer<RuntimeException> ended) {
-    UUID own = port.image().clusterId();
-    Consumer<RuntimeException> next =
+      Consumer<@Nullable RuntimeException> ended) {
+    UUID own = port.image().requireClusterId();
+    Consumer<@Nullable RuntimeException> next =
         failure -> {
           busy = false;
           ended.accept(failure);

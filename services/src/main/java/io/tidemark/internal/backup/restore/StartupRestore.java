@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
+import org.jspecify.annotations.Nullable;
 import static java.util.stream.Collectors.joining;
 
 import io.tidemark.internal.backup.context.BackupPort;
@@ -38,9 +39,9 @@ public final class StartupRestore {
   private boolean choosing;
 
   /** The restore task that has been chosen but has not started yet, or null. */
-  private BackupTask task;
+  private @Nullable BackupTask task;
 
-  private String problem;
+  private @Nullable String problem;
 
   public StartupRestore(BackupPort port, RestoreOrchestrator restores, BackupSettings settings) {
     this.port = port;
@@ -48,6 +49,7 @@ public final class StartupRestore {
     this.settings = settings;
   }
 
+  /** Chooses and submits the restore task if the cluster is waiting for a restore, and reports the problems of a running restore. */
   public void step() {
     BackupsImage backups = port.image().backups();
     if (!backups.isClosed() || backups.restore().running()) {
@@ -64,6 +66,11 @@ public final class StartupRestore {
     }
   }
 
+  /**
+   * Checks that the nodes' restore settings agree, and then determines in the background whose backups to restore.
+   *
+   * @param orders the restore settings by broker ID
+   */
   private void choose(Map<Integer, RestoreOrder> orders) {
     attempts++;
     RestoreOrder order = orders.values().iterator().next();
@@ -124,12 +131,12 @@ public final class StartupRestore {
    * Shows the problem in the cluster's status, or clears it if null. During a restore, only the
    * first of consecutive problems is logged, because each poll may report a different one.
    */
-  private void report(String reason) {
+  private void report(@Nullable String reason) {
     if (Objects.equals(reason, problem)) {
       return;
     }
     if (reason != null && (problem == null || restores.isIdle())) {
-      port.report(true, "The restore cannot continue, and the controller retries: " + reason);
+      port.logWarning( "The restore cannot continue, and the controller retries: " + reason);
     }
     problem = reason;
     port.setFailure(FAILURE_LABEL, reason);

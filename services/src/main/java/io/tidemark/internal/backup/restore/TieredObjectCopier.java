@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ObjectRewrite;
 import io.tidemark.internal.archive.format.ObjectName;
@@ -31,6 +32,7 @@ final class TieredObjectCopier {
 
   private static final int AT_ONCE = 4;
 
+  /** A blocking operation for one topic, which returns the further operations that it has found necessary. */
   private record Work(UUID topicId, Function<BackupCatalogProvider, List<Work>> run) {}
 
   private final BackupPort port;
@@ -42,15 +44,15 @@ final class TieredObjectCopier {
   private final Map<UUID, Integer> unfinished = new HashMap<>();
 
   private int running;
-  private RuntimeException failure;
+  private @Nullable RuntimeException failure;
 
   TieredObjectCopier(BackupPort port, RestoreState restore) {
     this.port = port;
     this.restore = restore;
-    this.ownClusterId = port.image().clusterId();
+    this.ownClusterId = port.image().requireClusterId();
   }
 
-  /** Starts or continues the topic's copies, and returns whether all are done. */
+  /** Starts or continues copying the topic's objects, and returns whether all have been copied. */
   boolean haveCopied(TopicImage topic) {
     if (unfinished.putIfAbsent(topic.id(), topic.partitions()) == null) {
       for (int i = 0; i < topic.partitions(); i++) {
@@ -62,6 +64,7 @@ final class TieredObjectCopier {
     return unfinished.get(topic.id()) == 0;
   }
 
+  /** Returns a copy operation for each of the partition's tiered objects that matches the filter and has not been copied yet. This method blocks. */
   private List<Work> copiesOf(
       PartitionId id, Predicate<ObjectName> wanted, BackupCatalogProvider catalogs) {
     Set<ObjectName> copied =
@@ -73,6 +76,7 @@ final class TieredObjectCopier {
             .toList();
   }
 
+  /** Copies one object. If a merge has replaced it, returns the operations that copy its replacements instead. This method blocks. */
   private List<Work> copy(PartitionId id, ObjectName name, BackupCatalogProvider catalogs) {
     PartitionFolder from = catalogs.at(restore.url()).folder(restore.backup().clusterId(), id);
     PartitionFolder to = catalogs.at("").folder(ownClusterId, id);
@@ -126,7 +130,7 @@ final class TieredObjectCopier {
   }
 
   /** Returns the last failure's message if an object was missing or corrupt, and otherwise null. */
-  String lost() {
+  @Nullable String lost() {
     return failure instanceof ObjectStoreException it && it.isLost() ? it.getMessage() : null;
   }
 }

@@ -43,6 +43,7 @@ class ManifestCaptureAttemptTest extends QuietPort {
   private String failure;
 
   ManifestCaptureAttemptTest() {
+    apply(new MetadataRecord.ClusterNamed(new UUID(7, 7)));
     apply(new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()));
     lead(0, 0);
     lead(1, 0);
