@@ -16,7 +16,7 @@ import java.util.Set;
 final class ClassicAssignorSelection {
   private ClassicAssignorSelection() {}
 
-  /** The favourite of most members among the assignors that all support; empty without members. */
+  /** Returns the assignor that most members prefer among those that all support, or an empty string if there are no members. */
   static String vote(List<ClassicMembership> members) {
     Set<String> common = common(members);
     Map<String, Integer> votes = new LinkedHashMap<>();
@@ -27,7 +27,7 @@ final class ClassicAssignorSelection {
     return votes.keySet().stream().max(Comparator.comparing(votes::get)).orElse("");
   }
 
-  /** The assignors that all support. */
+  /** Returns the names of the assignors that all members support. */
   static Set<String> common(List<ClassicMembership> members) {
     Set<String> common = new HashSet<>(members.isEmpty() ? List.of() : names(members.get(0)));
     members.forEach(it -> common.retainAll(names(it)));

@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.ClassicState;
@@ -47,12 +49,13 @@ final class ClassicGroup {
      */
     void changed();
 
+    /** Returns whether the coordinator must compute the assignments, because some members use another protocol. */
     boolean coordinatorAssigns();
 
-    /** The coordinator's assignments by member ID, after all members have joined. */
+    /** Computes the coordinator's assignments by member ID, after all members have joined. */
     Map<String, ByteBuffer> assign();
 
-    /** Whether the coordinator's assignments differ from those of this generation. */
+    /** Returns whether the coordinator's assignments differ from those of this generation. */
     boolean needsRebalance();
   }
 
@@ -64,6 +67,7 @@ final class ClassicGroup {
 
   private GroupState state = GroupState.EMPTY;
   private int generation;
+  /** Whether the coordinator, rather than the group leader, has computed this generation's assignments. */
   private boolean byCoordinator;
   private String protocolType = "";
   private String protocol = "";
@@ -84,21 +88,22 @@ final class ClassicGroup {
   }
 
   int membershipBytes() {
-    return members.stream().mapToInt(it -> it.membership.estimatedBytes()).sum();
+    return members.stream().mapToInt(it -> it.membership().estimatedBytes()).sum();
   }
 
   /** Returns the estimated size of a member's subscription, or 0 if the member is unknown. */
   int bytesOf(String memberId) {
     ClassicMember member = find(memberId);
-    return member == null ? 0 : member.membership.estimatedBytes();
+    return member == null ? 0 : member.membership().estimatedBytes();
   }
 
   long assignmentBytes() {
-    return members.stream().mapToLong(it -> it.assignment.remaining()).sum();
+    return members.stream().mapToLong(it -> it.assignment().remaining()).sum();
   }
 
+  /** Returns whether all members can use assignments that the coordinator has computed. */
   boolean acceptsAnyAssignor() {
-    return members.stream().allMatch(it -> it.membership.acceptsAnyAssignor(protocolType));
+    return members.stream().allMatch(it -> it.membership().acceptsAnyAssignor(protocolType));
   }
 
   GroupState state() {
@@ -115,18 +120,18 @@ final class ClassicGroup {
 
   List<ClassicMembership.Assigned> members() {
     return members.stream()
-        .map(it -> new ClassicMembership.Assigned(it.membership, it.assignment))
+        .map(it -> new ClassicMembership.Assigned(it.membership(), it.assignment()))
         .toList();
   }
 
   /** Returns all members except the one with this member ID or the same static instance ID. */
   List<ClassicMembership> othersThan(String memberId) {
     ClassicMember same = find(memberId);
-    return members.stream().filter(it -> it != same).map(it -> it.membership).toList();
+    return members.stream().filter(it -> it != same).map(ClassicMember::membership).toList();
   }
 
-  /** The member with this ID, or with its instance ID; null for none. */
-  private ClassicMember find(String memberId) {
+  /** Returns the member that has this member ID or the same static instance ID, or null if there is none. */
+  private @Nullable ClassicMember find(String memberId) {
     String lasting = ClassicMemberIds.lasting(memberId);
     return members.stream()
         .filter(it -> ClassicMemberIds.lasting(it.id()).equals(lasting))
@@ -134,7 +139,14 @@ final class ClassicGroup {
         .orElse(null);
   }
 
-  private Failed rejectUnknownMember(String memberId) {
+  /** Returns a member whose ID has already been validated. */
+private ClassicMember requireMember(String memberId) {
+ClassicMember member = find(memberId);
+if (member == null) { throw new IllegalStateException("group '%s' has no member '%s'".formatted(groupId, memberId)); }
+return member; }
+
+/** Returns a rejection if the member is unknown or another process has taken over its static instance ID, and otherwise null. */
+private @Nullable Failed rejectUnknownMember(String memberId) {
     ClassicMember member = find(memberId);
     if (member == null) {
       return UNKNOWN;
@@ -143,7 +155,7 @@ final class ClassicGroup {
   }
 
   /** Returns a rejection, or null if the member is known and has the current generation. */
-  Failed refuseOutdated(String memberId, int claimedGeneration) {
+  @Nullable Failed refuseOutdated(String memberId, int claimedGeneration) {
     Failed unknownMember = rejectUnknownMember(memberId);
     if (unknownMember != null) {
       return unknownMember;
@@ -161,15 +173,16 @@ final class ClassicGroup {
    * Renews a member's session. Returns an error if the member is outdated or must rejoin, and
    * otherwise null.
    */
-  Failed heartbeat(String memberId, int claimedGeneration, long now) {
+  @Nullable Failed heartbeat(String memberId, int claimedGeneration, long now) {
     Failed refusal = refuseOutdated(memberId, claimedGeneration);
     if (refusal != null) {
       return refusal;
     }
-    find(memberId).recordHeartbeat(now);
+    requireMember(memberId).recordHeartbeat(now);
     return state == GroupState.PREPARING_REBALANCE ? ClassicMember.REJOIN : null;
   }
 
+  /** Adds or updates a member. If that requires a rebalance, the response waits until all members have joined. */
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
     ClassicMembership joining = request.member();
     Failed unknownMember = rejectUnknownMember(joining.id());
@@ -186,7 +199,7 @@ final class ClassicGroup {
       member.answer(FENCED, now);
       context.changed();
     }
-    member.membership = joining;
+    member.rejoin(joining);
     protocolType = request.protocolType();
     if (keepsGeneration) {
       member.recordHeartbeat(now);
@@ -210,13 +223,14 @@ final class ClassicGroup {
     }
     boolean isAssigned = state == GroupState.STABLE && !leads(member);
     return (isAssigned || state == GroupState.COMPLETING_REBALANCE)
-        && member.membership.protocols().equals(request.member().protocols());
+        && member.membership().protocols().equals(request.member().protocols());
   }
 
   private boolean leads(ClassicMember member) {
     return !byCoordinator && member == members.get(0);
   }
 
+  /** Starts a rebalance unless members are already joining one, and tells the members that await a response to join again. */
   private void prepareRebalance(long now) {
     if (state != GroupState.PREPARING_REBALANCE) {
       enter(GroupState.PREPARING_REBALANCE, now);
@@ -224,21 +238,23 @@ final class ClassicGroup {
     }
   }
 
+  /** Changes the group's state, restarts the rebalance timeout, and queues a write of the group's record. */
   private void enter(GroupState next, long now) {
     state = next;
     int maxRebalanceTimeoutMs =
-        members.stream().mapToInt(it -> it.membership.rebalanceTimeoutMs()).max().orElse(0);
-    rebalanceDeadline = now + maxRebalanceTimeoutMs * ClassicMember.NANOS_PER_MS;
+        members.stream().mapToInt(it -> it.membership().rebalanceTimeoutMs()).max().orElse(0);
+    rebalanceDeadline = now + MILLISECONDS.toNanos(maxRebalanceTimeoutMs);
     context.changed();
   }
 
+  /** Starts the next generation and responds to the JoinGroup requests, if all members have joined. */
   private void completeJoins(long now) {
     if (!members.stream().allMatch(ClassicMember::isWaiting)) {
       return;
     }
     generation++;
-    protocol = ClassicAssignorSelection.vote(members.stream().map(it -> it.membership).toList());
-    members.forEach(it -> it.hasSynced = false);
+    protocol = ClassicAssignorSelection.vote(members.stream().map(ClassicMember::membership).toList());
+    members.forEach(ClassicMember::startGeneration);
     byCoordinator = context.coordinatorAssigns();
     if (byCoordinator) {
       assign(context.assign());
@@ -251,14 +267,15 @@ final class ClassicGroup {
   private void assign(Map<String, ByteBuffer> assignments) {
     members.forEach(
         member ->
-            member.assignment = assignments.getOrDefault(member.id(), ClassicMember.NO_ASSIGNMENT));
+            member.assign(assignments.getOrDefault(member.id(), ClassicMember.NO_ASSIGNMENT)));
   }
 
+  /** Creates a member's JoinGroup response. Only the group leader's response lists the members and their subscriptions. */
   private Joined joined(ClassicMember member) {
     boolean leads = leads(member);
     Map<String, ByteBuffer> all = new LinkedHashMap<>();
     if (leads) {
-      members.forEach(it -> all.put(it.id(), it.membership.metadata(protocol).orElseThrow()));
+      members.forEach(it -> all.put(it.id(), it.membership().metadata(protocol).orElseThrow()));
     }
     return new Joined(
         ErrorCode.NONE,
@@ -269,6 +286,7 @@ final class ClassicGroup {
         leads && state == GroupState.STABLE);
   }
 
+  /** Responds to a SyncGroup request with the member's assignment, as soon as the group leader or the coordinator has provided it. */
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
     if (state == GroupState.COMPLETING_REBALANCE && context.coordinatorAssigns()) {
       // A member of another protocol has just joined. Rebalance again, because the group leader's
@@ -280,29 +298,30 @@ final class ClassicGroup {
       answer.accept(refusal);
       return;
     }
-    ClassicMember member = find(request.memberId());
+    ClassicMember member = requireMember(request.memberId());
     member.await(answer, now);
-    member.hasSynced = true;
+    member.recordSync();
     if (state == GroupState.COMPLETING_REBALANCE && leads(member)) {
       assign(request.assignments());
       enter(GroupState.STABLE, now);
     }
     if (state == GroupState.STABLE) {
-      members.forEach(it -> it.answer(new Synced(ErrorCode.NONE, it.assignment), now));
+      members.forEach(it -> it.answer(new Synced(ErrorCode.NONE, it.assignment()), now));
     }
   }
 
   /** Removes a member. An operator may identify a static member by its instance ID alone. */
   GroupResponse leave(String memberId, long now) {
     Failed unknownMember = rejectUnknownMember(memberId);
-    if (unknownMember == UNKNOWN
-        || (unknownMember == FENCED && !ClassicMemberIds.isInstance(memberId))) {
+    boolean matchesByInstanceId = unknownMember == FENCED && ClassicMemberIds.isInstance(memberId);
+if (unknownMember != null && !matchesByInstanceId) {
       return unknownMember;
     }
-    remove(List.of(find(memberId)), now);
+    remove(List.of(requireMember(memberId)), now);
     return new Done(ErrorCode.NONE);
   }
 
+  /** Removes the members whose session or rebalance timeout has elapsed, and starts a rebalance if the assignments are outdated. */
   void timePassed(long now) {
     boolean isOverdue = rebalanceDeadline <= now;
     List<ClassicMember> gone =
@@ -314,8 +333,9 @@ final class ClassicGroup {
     }
   }
 
+  /** Returns whether the current rebalance phase is still waiting for this member's JoinGroup or SyncGroup request. */
   private boolean isAwaited(ClassicMember member) {
-    return state == GroupState.PREPARING_REBALANCE ? !member.isWaiting() : !member.hasSynced;
+    return state == GroupState.PREPARING_REBALANCE ? !member.isWaiting() : !member.hasSynced();
   }
 
   /**
@@ -324,7 +344,7 @@ final class ClassicGroup {
    */
   private boolean isAssignmentOutdated() {
     return state == GroupState.STABLE
-        && members.stream().allMatch(it -> it.hasSynced)
+        && members.stream().allMatch(ClassicMember::hasSynced)
         && (context.coordinatorAssigns() ? context.needsRebalance() : byCoordinator);
   }
 
@@ -353,7 +373,7 @@ final class ClassicGroup {
     }
   }
 
-  /** Starts the sessions, and the rebalance that the last coordinator did not finish. */
+  /** Starts the members' sessions after a failover, and restarts a rebalance that the previous coordinator did not finish. */
   void loaded(long now) {
     members.forEach(it -> it.recordHeartbeat(now));
     if (state == GroupState.PREPARING_REBALANCE) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.ClassicMembership;
 import io.tidemark.internal.protocol.group.GroupRequest.JoinGroup;
@@ -22,7 +23,7 @@ final class ClassicGroupAdmission {
   private ClassicGroupAdmission() {}
 
   /** Returns a rejection, or null if the member may join the group. */
-  static Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
+  static @Nullable Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
     ClassicMembership joining = request.member();
     String session =
         GroupRequestRules.faultOfSession(
@@ -35,12 +36,12 @@ final class ClassicGroupAdmission {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
     }
     List<ClassicMembership> all =
-        new ArrayList<>(group.classic == null ? List.of() : group.classic.othersThan(joining.id()));
+        new ArrayList<>(group.classic() == null ? List.of() : group.classic().othersThan(joining.id()));
     all.add(joining);
     List<Group.Member> others =
         group.members.values().stream().filter(it -> !it.isProxy()).toList();
     boolean fits =
-        (!group.hasClassicMembers() || group.classic.protocolType().equals(request.protocolType()))
+        (!group.hasClassicMembers() || group.protocolType().equals(request.protocolType()))
             && (others.isEmpty() || joining.acceptsAnyAssignor(request.protocolType()));
     if (!fits || ClassicAssignorSelection.common(all).isEmpty()) {
       return inconsistent(group);
@@ -57,7 +58,8 @@ final class ClassicGroupAdmission {
             + others.stream().mapToLong(Group.Member::estimatedBytes).sum());
   }
 
-  private static String faultOf(JoinGroup request) {
+  /** Returns an error message if the request has too many protocols or overlong protocol names, and otherwise null. */
+  private static @Nullable String faultOf(JoinGroup request) {
     List<ClassicMembership.Protocol> protocols = request.member().protocols();
     if (request.protocolType().length() > MAX_NAME_LENGTH
         || protocols.size() > MAX_PROTOCOLS
@@ -69,7 +71,7 @@ final class ClassicGroupAdmission {
   }
 
   /** Returns a rejection, or null if the assignments are within the size limits. */
-  static Failed refuse(SyncGroup request, GroupSettings settings) {
+  static @Nullable Failed refuse(SyncGroup request, GroupSettings settings) {
     var sizes =
         request.assignments().values().stream().mapToInt(ByteBuffer::remaining).summaryStatistics();
     return settings.refuseSize("assignment", sizes.getMax(), sizes.getSum());

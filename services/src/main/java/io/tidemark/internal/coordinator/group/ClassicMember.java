@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.ClassicMembership;
 import io.tidemark.internal.protocol.group.ConsumerProtocol;
@@ -20,18 +22,18 @@ final class ClassicMember {
   static final Failed REJOIN =
       new Failed(ErrorCode.REBALANCE_IN_PROGRESS, "the group is rebalancing; join again");
   static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
-  static final long NANOS_PER_MS = 1_000_000;
+  
 
-  ClassicMembership membership;
-  ByteBuffer assignment;
+  private ClassicMembership membership;
+  private ByteBuffer assignment;
 
   /**
    * Whether the member has sent SyncGroup in the current generation. This is not stored in the log.
    */
-  boolean hasSynced = true;
+  private boolean hasSynced = true;
 
   /** The callback of the member's unanswered JoinGroup or SyncGroup request, or null. */
-  private Consumer<GroupResponse> waiting;
+  private @Nullable Consumer<GroupResponse> waiting;
 
   private long deadline;
 
@@ -43,6 +45,22 @@ final class ClassicMember {
   String id() {
     return membership.id();
   }
+
+ClassicMembership membership() { return membership; }
+
+ByteBuffer assignment() { return assignment; }
+
+boolean hasSynced() { return hasSynced; }
+
+/** Adopts the member ID, timeouts and subscription of a new JoinGroup request. */
+void rejoin(ClassicMembership newMembership) { membership = newMembership; }
+
+/** Records that a generation has begun, for which the member has yet to send SyncGroup. */
+void startGeneration() { hasSynced = false; }
+
+void recordSync() { hasSynced = true; }
+
+void assign(ByteBuffer newAssignment) { assignment = newAssignment; }
 
   /**
    * Returns whether this static member can keep its assignment after a restart, without a
@@ -65,7 +83,7 @@ final class ClassicMember {
   }
 
   void recordHeartbeat(long now) {
-    deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS;
+    deadline = now + MILLISECONDS.toNanos(membership.sessionTimeoutMs());
   }
 
   /**
@@ -80,17 +98,18 @@ final class ClassicMember {
     return waiting != null;
   }
 
+  /** Keeps the callback of a JoinGroup or SyncGroup request for a later response. An earlier pending request is told to rejoin. */
   void await(Consumer<GroupResponse> answer, long now) {
     answer(REJOIN, now);
     waiting = answer;
   }
 
   /**
-   * Answers the member's pending JoinGroup or SyncGroup request, if any, and then renews its
+   * Responds to the member's pending JoinGroup or SyncGroup request, if any, and then renews its
    * session.
    */
   void answer(GroupResponse response, long now) {
-    if (isWaiting()) {
+    if (waiting != null) {
       waiting.accept(response);
       waiting = null;
       recordHeartbeat(now);

@@ -79,19 +79,20 @@ final class ClassicProtocolHandler {
   void load(GroupChanged record) {
     Group group = groups.find(record.groupId());
     for (GroupRecord.ClassicState stored : record.classic()) {
-      group.classic = of(group);
-      group.classic.restore(stored);
+      ClassicGroup classic = of(group); group.attachClassic(classic); classic.restore(stored);
       groups.mixed(group).restoreTopics();
     }
     if (group.hasMembers()) {
-      group.idleSinceMs = -1;
+      group.markActive();
     }
   }
 
+  /** Returns the group's classic protocol state or, if it has none, an empty state that is not attached to the group. */
   private ClassicGroup of(Group group) {
-    return group.classic != null ? group.classic : new ClassicGroup(group.id, new Context(group));
+    return group.classic() != null ? group.classic() : new ClassicGroup(group.id, new Context(group));
   }
 
+  /** Remembers a member ID with which a client is about to join, and forgets the oldest reservation if there are too many. */
   GroupResponse reserve(ReserveMemberId request) {
     reserved.add(request.memberId());
     if (reserved.size() > MAX_RESERVED_IDS) {
@@ -100,13 +101,14 @@ final class ClassicProtocolHandler {
     return new Done(ErrorCode.NONE);
   }
 
+  /** Checks a JoinGroup request against the limits and the members of other protocols, and passes it to the group, which is created if necessary. */
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
     Group group = groups.find(request.groupId());
     String id = request.member().id();
     boolean isNew = reserved.remove(id) || request.isNew();
     Group.Member ofInstance = group.consumerOf(ClassicMemberIds.instanceOf(id));
     Failed refusal =
-        ofInstance != null && !(isNew && ofInstance.consumer.isAway())
+        ofInstance != null && !(isNew && ofInstance.requireConsumer().isAway())
             ? ClassicGroup.FENCED
             : ClassicGroupAdmission.refuse(request, group, settings);
     if (refusal == null && group.coordinatorAssigns()) {
@@ -114,7 +116,7 @@ final class ClassicProtocolHandler {
           groups.refuseSize(group, 0, 0, request.member().subscription().orElseThrow().topics());
     }
     if (refusal == null) {
-      long before = group.classic == null ? 0 : group.classic.bytesOf(id);
+      long before = group.classic() == null ? 0 : group.classic().bytesOf(id);
       refusal = groups.reserve(request.member().estimatedBytes() - before);
     }
     if (refusal == null && isNew) {
@@ -130,14 +132,15 @@ final class ClassicProtocolHandler {
       groups.remove(group, List.of(ofInstance));
     }
     if (isNew) {
-      group.classic = of(group);
-      group.idleSinceMs = -1;
+      group.attachClassic(of(group));
+      group.markActive();
     }
     of(group)
         .join(
             new JoinGroup(group.id, isNew, request.protocolType(), request.member()), answer, now);
   }
 
+  /** Checks the size of the assignments in a SyncGroup request, and passes the request to the group. */
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
     Failed refusal = ClassicGroupAdmission.refuse(request, settings);
     if (refusal == null) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.PartitionId;
@@ -23,15 +25,15 @@ import java.util.stream.Stream;
  * records were read.
  */
 final class ConsumerProtocolMember {
-  private static final long NANOS_PER_MS = 1_000_000;
+  
 
-  ConsumerMembership membership;
+  private ConsumerMembership membership;
 
   /** The topics that match the consumer's subscription pattern. */
-  List<String> matched = List.of();
+  private List<String> matched = List.of();
 
   /** The metadata offset at which the pattern was last matched; −1 if it must be matched again. */
-  long matchedAt = -1;
+  private long matchedAt = -1;
 
   private int epoch;
 
@@ -50,7 +52,7 @@ final class ConsumerProtocolMember {
    */
   private final Map<PartitionId, Integer> since = new HashMap<>();
 
-  private long revokeBy = Long.MAX_VALUE;
+  private long revokeBy = NEVER;
 
   ConsumerProtocolMember(ConsumerMembership membership) {
     this.membership = membership;
@@ -72,6 +74,7 @@ final class ConsumerProtocolMember {
     }
   }
 
+  /** Returns the state to store in the log, whose epochs are listed in the order of the given partitions. */
   GroupRecord.ConsumerState record(List<PartitionId> held) {
     List<Integer> firstEpochs =
         held.stream()
@@ -80,7 +83,28 @@ final class ConsumerProtocolMember {
     return new GroupRecord.ConsumerState(membership, matched, epoch, previousEpoch, firstEpochs);
   }
 
-  List<String> topics() {
+  ConsumerMembership membership() { return membership; }
+
+List<String> matchedTopics() { return matched; }
+
+/** Returns the metadata offset at which the subscription pattern was last matched, or −1 if it must be matched again. */
+long matchedAtOffset() { return matchedAt; }
+
+/** Replaces the subscription, whose pattern must then be matched again. */
+void subscribe(ConsumerMembership newMembership, List<String> newMatchedTopics) { membership = newMembership; matched = newMatchedTopics; invalidatePatternMatch(); }
+
+/** Copies the matched topics of the member that this one replaces, if both have the same subscription pattern. */
+void inheritMatchedTopics(ConsumerProtocolMember predecessor) {
+if (predecessor.membership.requirePattern().equals(membership.pattern())) { matched = predecessor.matched; } }
+
+/** Records that the subscription pattern was matched against the topics at this metadata offset. */
+void recordPatternMatch(long metadataOffset) { matchedAt = metadataOffset; }
+
+/** Records that the subscription pattern must be matched against the topics again. */
+void invalidatePatternMatch() { matchedAt = -1; }
+
+/** Returns the topics to which the consumer subscribes by name or by pattern, in sorted order. */
+List<String> topics() {
     return Stream.concat(membership.requireTopics().stream(), matched.stream())
         .distinct()
         .sorted()
@@ -99,10 +123,12 @@ final class ConsumerProtocolMember {
     return assigned;
   }
 
+  /** Returns whether the partition was assigned to the consumer, and the consumer has not revoked it yet. */
   boolean mayRead(PartitionId partition) {
     return since.containsKey(partition);
   }
 
+  /** Returns whether a heartbeat may carry this member epoch: the current one, or the previous one after a lost response. */
   boolean hasEpoch(int claimed) {
     return !isAway() && (claimed == epoch || claimed == previousEpoch);
   }
@@ -115,7 +141,7 @@ final class ConsumerProtocolMember {
     epoch = ConsumerHeartbeat.LEAVE_STATIC;
     assigned = new HashSet<>();
     since.clear();
-    revokeBy = Long.MAX_VALUE;
+    revokeBy = NEVER;
   }
 
   boolean isAway() {
@@ -130,6 +156,7 @@ final class ConsumerProtocolMember {
     return since.keySet().removeIf(it -> !assigned.contains(it) && !owned.contains(it));
   }
 
+  /** Starts a new member epoch with the given assignment. The consumer must revoke its other partitions within the rebalance timeout. */
   void advance(int newEpoch, Set<PartitionId> assignment, long now) {
     previousEpoch = epoch;
     epoch = newEpoch;
@@ -143,10 +170,7 @@ final class ConsumerProtocolMember {
    * it.
    */
   void awaitRevocation(long now) {
-    revokeBy =
-        since.size() == assigned.size()
-            ? Long.MAX_VALUE
-            : Math.min(revokeBy, now + membership.rebalanceTimeoutMs() * NANOS_PER_MS);
+    if (since.size() == assigned.size()) { revokeBy = NEVER; } else { revokeBy = Math.min(revokeBy, now + MILLISECONDS.toNanos(membership.rebalanceTimeoutMs())); }
   }
 
   boolean isOverdue(long now) {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
@@ -38,7 +41,7 @@ final class Group {
 
   static final String RANGE = "range";
 
-  private static final long NANOS_PER_MS = 1_000_000;
+  
 
   /**
    * A member whose partitions the coordinator assigns: a native consumer (Tidemark's own client), a
@@ -50,36 +53,39 @@ final class Group {
 
     final String id;
 
-    /** See {@link GroupRecord.Member#joined}. */
+    /** The coordinator's last assignment version when a native member joined. A request with no higher version comes from an earlier membership. */
     final long joined;
 
-    List<String> topics;
-    int sessionTimeoutMs;
+    private List<String> topics; private int sessionTimeoutMs;
 
     /** The partitions that this member owns or has yet to revoke. No other member may get them. */
     final Set<PartitionId> held = new HashSet<>();
 
     /** The partitions that this member will own when the rebalance is complete. */
-    Set<PartitionId> target = Set.of();
+    private Set<PartitionId> target = Set.of();
 
     /**
      * The assignment that is sent to the member with {@link #version}; null before the first
      * assignment.
      */
-    private Set<PartitionId> sentAssignment;
+    private @Nullable Set<PartitionId> sentAssignment;
 
     /** The member's KIP-848 state; null if it uses another protocol. */
-    ConsumerProtocolMember consumer;
+    private @Nullable ConsumerProtocolMember consumer;
 
     /**
      * For a proxy, the classic consumer's assignment in the current generation; null until first
      * needed.
      */
-    Set<PartitionId> ofGeneration;
+    private @Nullable Set<PartitionId> ofGeneration;
 
-    long version;
-    long commitSequence;
-    long deadline;
+    /** The version of the member's assignment, which increases whenever the coordinator changes the assignment. */
+private long version;
+
+/** The sequence number of a native member's last accepted offset commit. */
+private long commitSequence;
+
+private long deadline;
 
     /** The cached size, or −1. It is cached because every join sums the sizes of all members. */
     private int bytes = -1;
@@ -91,15 +97,44 @@ final class Group {
       this.sessionTimeoutMs = sessionTimeoutMs;
     }
 
-    void subscribe(List<String> newTopics) {
+    List<String> topics() { return topics; }
+
+/** Returns the partitions that the member will own when the rebalance is complete. */
+Set<PartitionId> target() { return target; }
+
+long assignmentVersion() { return version; }
+
+/** Returns the member's KIP-848 state, or null if it uses another protocol. */
+@Nullable ConsumerProtocolMember consumer() { return consumer; }
+
+/** Returns the KIP-848 state of a member that is known to use that protocol. */
+ConsumerProtocolMember requireConsumer() {
+if (consumer == null) { throw new IllegalStateException("member '%s' does not use the consumer protocol".formatted(id)); }
+return consumer; }
+
+/** Replaces the state of a KIP-848 consumer that has joined again with the same subscription. */
+void rejoin(ConsumerProtocolMember newConsumer, int newSessionTimeoutMs) { consumer = newConsumer; sessionTimeoutMs = newSessionTimeoutMs; }
+
+/** Returns the assignment that this proxy's classic consumer has in the current generation, or null if it has not been recorded. */
+@Nullable Set<PartitionId> classicAssignment() { return ofGeneration; }
+
+void recordClassicAssignment(Set<PartitionId> partitions) { ofGeneration = partitions; }
+
+/** Records the sequence number of an offset commit. Returns false if this commit or a later one was already accepted. */
+boolean tryAdvanceCommitSequence(long sequence) {
+if (sequence <= commitSequence) { return false; }
+commitSequence = sequence; return true; }
+
+void subscribe(List<String> newTopics) {
       topics = newTopics;
       bytes = -1;
     }
 
     void recordHeartbeat(long now) {
-      deadline = now + sessionTimeoutMs * NANOS_PER_MS;
+      deadline = now + MILLISECONDS.toNanos(sessionTimeoutMs);
     }
 
+    /** Returns whether the member holds exactly its target assignment. */
     boolean isSettled() {
       return held.equals(target);
     }
@@ -108,6 +143,7 @@ final class Group {
       return id.startsWith(PROXY);
     }
 
+    /** Returns whether the member uses Tidemark's own client. */
     boolean isNative() {
       return consumer == null && !isProxy();
     }
@@ -122,7 +158,8 @@ final class Group {
 
     /** Returns the partitions that the member holds and does not have to revoke. */
     Set<PartitionId> assignment() {
-      return sentAssignment;
+      if (sentAssignment == null) { throw new IllegalStateException("member '%s' must get an assignment when it joins or is loaded".formatted(id)); }
+return sentAssignment;
     }
 
     /**
@@ -152,25 +189,24 @@ final class Group {
   final String id;
 
   /** Counts the changes of {@link #members} and their topics. */
-  int generation;
+  private int generation;
 
   /** The highest member epoch assigned to a KIP-848 consumer so far. No epoch is assigned twice. */
-  int memberEpoch;
+  private int memberEpoch;
 
-  /**
-   * See {@link GroupRecord.GroupIdle}; −1 while the group has members, or before the first check.
-   */
-  long idleSinceMs = -1;
+  /** The wall-clock time from which the retention of an unused group counts; −1 while the group has members, or until it is next found idle. */
+  private long idleSinceMs = -1;
 
   /**
    * The state of Kafka's classic protocol; null unless the group's current or most recent members
    * use it.
    */
-  ClassicGroup classic;
+  private @Nullable ClassicGroup classic;
 
   final Map<String, Member> members = new TreeMap<>();
   final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
   final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
+  /** The ID of the member that holds each partition. */
   private final Map<PartitionId, String> holders = new HashMap<>();
   private final Map<UUID, String> topicNames = new HashMap<>();
 
@@ -178,25 +214,49 @@ final class Group {
     this.id = id;
   }
 
-  Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
+  int generation() { return generation; }
+
+void incrementGeneration() { generation++; }
+
+/** Allocates a member epoch that no KIP-848 consumer of this group has had before. */
+int nextMemberEpoch() { return ++memberEpoch; }
+
+/** Returns the wall-clock time since which the group has been unused, or −1 if it is not marked as idle. */
+long idleSinceMs() { return idleSinceMs; }
+
+/** Starts the retention period after which an unused group expires. */
+void markIdle(long wallClockMs) { idleSinceMs = wallClockMs; }
+
+/** Cancels the retention period, because the group has members or new offsets. */
+void markActive() { idleSinceMs = -1; }
+
+/** Returns the state of Kafka's classic protocol, or null unless the group's current or most recent members use it. */
+@Nullable ClassicGroup classic() { return classic; }
+
+/** Sets the state of Kafka's classic protocol, when a member of that protocol joins or is loaded. */
+void attachClassic(ClassicGroup classicGroup) { classic = classicGroup; }
+
+/** Adds a member whose partitions the coordinator assigns. It holds no partitions yet. */
+Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
     Member member = new Member(memberId, joined, topics, sessionTimeoutMs);
     members.put(memberId, member);
     if (!hasClassicMembers()) {
       classic = null;
     }
-    idleSinceMs = -1;
-    return member;
+    markActive(); return member;
   }
 
   /**
+   * Adds a consumer that uses KIP-848.
+   *
    * @param before the member that the new consumer replaces and whose partitions it inherits, or
    *     null
    */
-  Member addConsumer(ConsumerProtocolMember consumer, int sessionTimeoutMs, Member before) {
+  Member addConsumer(ConsumerProtocolMember consumer, int sessionTimeoutMs, @Nullable Member before) {
     if (before != null) {
       remove(before);
     }
-    Member member = add(consumer.membership.id(), 0, consumer.topics(), sessionTimeoutMs);
+    Member member = add(consumer.membership().id(), 0, consumer.topics(), sessionTimeoutMs);
     member.consumer = consumer;
     assignFreePartitions(member, before == null ? Set.of() : before.held);
     return member;
@@ -211,14 +271,10 @@ final class Group {
     }
   }
 
-  /** The static consumer of KIP-848 with this instance ID; null for none, or without an ID. */
-  Member consumerOf(String instanceId) {
-    return instanceId == null || instanceId.isEmpty()
-        ? null
-        : members.values().stream()
-            .filter(it -> it.consumer != null)
-            .filter(it -> it.consumer.membership.instanceId().equals(instanceId))
-            .findAny()
+  /** Returns the KIP-848 consumer with this static instance ID, or null if there is none or the ID is null or empty. */
+  @Nullable Member consumerOf(@Nullable String instanceId) {
+if (instanceId == null || instanceId.isEmpty()) { return null; }
+return members.values().stream().filter(it -> it.consumer != null && it.consumer.membership().instanceId().equals(instanceId)).findAny()
             .orElse(null);
   }
 
@@ -254,6 +310,7 @@ final class Group {
         classic == null ? List.of() : List.of(classic.record()));
   }
 
+  /** Creates the next log record of the group's transactional offsets: those that are pending, and those that were committed since the last such record. */
   GroupRecord pendingRecord(int epoch) {
     return pending.record(epoch, id, offsets);
   }
@@ -280,7 +337,7 @@ final class Group {
   }
 
   GroupState state() {
-    if (hasClassicMembers() && classic.state() != GroupState.STABLE) {
+    if (classic != null && classic.size() > 0 && classic.state() != GroupState.STABLE) {
       return classic.state();
     }
     if (!hasMembers()) {
@@ -302,14 +359,12 @@ final class Group {
   }
 
   /**
-   * The coordinator's assignor. It is "range", unless all members are KIP-848 consumers and none of
+   * Returns the name of the coordinator's assignor. It is "range", unless all members are KIP-848 consumers and none of
    * them has asked for "range".
    */
-  String assignor() {
-    return members.values().stream()
-            .allMatch(it -> it.consumer != null && !it.consumer.membership.requireAssignor().equals(RANGE))
-        ? UNIFORM
-        : RANGE;
+  String assignor() { boolean allAcceptUniform = members.values().stream()
+            .allMatch(it -> it.consumer != null && !it.consumer.membership().requireAssignor().equals(RANGE))
+        ; return allAcceptUniform ? UNIFORM : RANGE;
   }
 
   /**
@@ -321,7 +376,7 @@ final class Group {
     return hasConsumers || (members.isEmpty() && classic == null) ? memberEpoch : 0;
   }
 
-  /** The topics of all members, as far as the coordinator can read their subscriptions. */
+  /** Returns the topics of all members, as far as the coordinator can read their subscriptions. */
   Set<String> subscribedTopics() {
     Set<String> all = new HashSet<>();
     members.values().forEach(it -> all.addAll(it.topics));
@@ -342,7 +397,7 @@ final class Group {
     return hadMembers() || !offsets.isEmpty() || !pending.isEmpty();
   }
 
-  /** Size of all members' IDs and subscriptions in bytes. */
+  /** Returns the estimated size of all members' IDs and subscriptions in bytes. */
   int membershipBytes() {
     return members.values().stream().mapToInt(Member::estimatedBytes).sum()
         + (classic == null ? 0 : classic.membershipBytes());
@@ -359,27 +414,26 @@ final class Group {
     List<String> last = List.of();
     for (Member member : members.values()) {
       // Share one instance among equal subscriptions, so that later comparisons are fast.
-      last = last.equals(member.topics) ? last : distinct.computeIfAbsent(member.topics, it -> it);
+      if (!last.equals(member.topics)) { last = distinct.computeIfAbsent(member.topics, it -> it); }
       member.topics = last;
       subscriptions.put(member.id, member.topics);
     }
     topicNames.clear();
-    distinct.keySet().stream()
-        .flatMap(List::stream)
-        .filter(topics::containsKey)
-        .forEach(name -> topicNames.put(topics.get(name).id(), name));
+    for (List<String> subscription : distinct.keySet()) { for (String name : subscription) {
+TopicIdAndPartitionCount topic = topics.get(name);
+if (topic != null) { topicNames.put(topic.id(), name); } } }
     Map<String, Set<PartitionId>> plan =
         PartitionAssignor.assign(subscriptions, topics, holders, assignor().equals(RANGE));
-    members.values().forEach(member -> member.target = plan.get(member.id));
+    for (Member member : members.values()) { member.target = requireNonNull(plan.get(member.id), "the assignor covers every member"); }
   }
 
-  /** Removes the partitions that a member no longer reads. */
+  /** Frees the member's partitions other than those that it still holds, and returns whether there were any. */
   boolean releasePartitions(Member member, Collection<PartitionId> stillHeld) {
     Set<PartitionId> gone = new HashSet<>(member.held);
     stillHeld.forEach(gone::remove);
     for (PartitionId partition : gone) {
       member.held.remove(partition);
-      member.sentAssignment.remove(partition);
+      member.assignment().remove(partition);
       holders.remove(partition);
     }
     return !gone.isEmpty();
@@ -394,7 +448,7 @@ final class Group {
   boolean settle(LongSupplier versions) {
     boolean given = false;
     for (Member member : members.values()) {
-      given |= member.consumer != null && !member.isSettled() && releaseUnread(member);
+      if (member.consumer != null && !member.isSettled()) { given |= releaseUnread(member); }
     }
     // A partition with offsets in an open transaction gets no new owner, because the transaction's
     // outcome decides where that owner starts reading.
@@ -419,37 +473,37 @@ final class Group {
     return given;
   }
 
-  /** Releases the partitions that must move, and that the consumer has revoked or never got. */
+  /** Frees the partitions that must move to another member, and that this KIP-848 consumer has revoked or was never sent. Returns whether there were any. */
   private boolean releaseUnread(Member member) {
     List<PartitionId> unread =
         member.held.stream()
-            .filter(it -> !member.target.contains(it) && !member.consumer.mayRead(it))
+            .filter(it -> !member.target.contains(it) && !member.requireConsumer().mayRead(it))
             .toList();
     unread.forEach(member.held::remove);
     unread.forEach(holders::remove);
     return !unread.isEmpty();
   }
 
-  /** Whether an open transaction has offsets in a partition that the member would start to read. */
+  /** Returns whether an open transaction has offsets in a partition that the member would start to read. */
   boolean startIsPending(Member member, List<PartitionId> reading) {
     Set<PartitionId> unstable = pending.partitions();
     reading.forEach(unstable::remove);
     return unstable.stream().anyMatch(member.assignment()::contains);
   }
 
-  /** The partitions that a member may read, each with the group's committed position. */
+  /** Returns the partitions that a member may read, each with the group's committed offset. */
   List<AssignedPartition> assignment(Member member) {
     List<AssignedPartition> all = new ArrayList<>();
     Set<PartitionId> inOrder =
         new TreeSet<>(
             Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
-    inOrder.addAll(member.sentAssignment);
+    inOrder.addAll(member.assignment());
     for (PartitionId partition : inOrder) {
       CommittedOffset at = offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
       all.add(
           new AssignedPartition(
               partition,
-              topicNames.get(partition.topicId()),
+              requireNonNull(topicNames.get(partition.topicId()), "only partitions of existing topics are assigned"),
               Math.max(-1, at.offset()),
               at.leaderEpoch()));
     }

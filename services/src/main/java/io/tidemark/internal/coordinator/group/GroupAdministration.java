@@ -41,26 +41,27 @@ final class GroupAdministration {
     if (!group.exists()) {
       return notFound(group);
     }
-    String leadersAssignor = group.classic == null ? "" : group.classic.protocol();
+    String leadersAssignor = group.classic() == null ? "" : group.classic().protocol();
     return new GroupDescribed(
         ErrorCode.NONE,
         group.state(),
         group.protocolType(),
         group.coordinatorAssigns() ? group.assignor() : leadersAssignor,
         GroupListing.membersOf(group, groups.topics()),
-        group.classic == null ? List.of() : group.classic.members(),
+        group.classic() == null ? List.of() : group.classic().members(),
         group.members.values().stream()
-            .filter(it -> it.consumer != null)
+            .filter(it -> it.consumer() != null)
             .map(
                 member ->
                     new DescribedConsumer(
-                        member.consumer.membership,
-                        member.consumer.epoch(),
-                        List.copyOf(member.target)))
+                        member.requireConsumer().membership(),
+                        member.requireConsumer().epoch(),
+                        List.copyOf(member.target())))
             .toList(),
         group.consumerEpoch());
   }
 
+  /** Deletes a group and its offsets, unless it has members or open transactions, or stores the progress of an outbox. */
   GroupResponse delete(String groupId) {
     Group group = groups.find(groupId);
     if (!group.exists()) {

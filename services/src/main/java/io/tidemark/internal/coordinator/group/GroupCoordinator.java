@@ -55,6 +55,8 @@ public final class GroupCoordinator
   }
 
   /**
+   * Creates the coordinator for one partition of the groups topic.
+   *
    * @param epoch the partition's leader epoch
    */
   public static Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
@@ -150,7 +152,7 @@ public final class GroupCoordinator
   @Override
   public void nodeFenced(NodeTag node) {
     for (String id : groups.ids()) {
-      Group group = groups.get(id);
+      Group group = groups.requireGroup(id);
       List<Group.Member> gone =
           group.members.values().stream()
               .filter(it -> it.isNative() && node.isTagOf(it.id))
@@ -163,7 +165,7 @@ public final class GroupCoordinator
 
   @Override
   public void restoreChanged(TopicRestoreState restore) {
-    groups.expires = !restore.kept();
+    groups.setExpiryEnabled(!restore.kept());
   }
 
   @Override

@@ -43,7 +43,7 @@ public record GroupCoordinatorKind(GroupSettings settings)
       to.accept(
           new GroupRequest.WriteMarker(marker),
           done ->
-              answer.accept(new ProduceResponse(done.error(), -1, -1, CurrentLeader.UNKNOWN, "")));
+              answer.accept(new ProduceResponse(done.error(), /* baseOffset= */ -1, /* logStartOffset= */ -1, CurrentLeader.UNKNOWN, /* message= */ "")));
       return true;
     }
     return false;

@@ -24,10 +24,12 @@ final class GroupListing {
    */
   static final int PAGE_ENTRIES = 1_000;
 
+  /** A long group ID counts as one more entry per this many characters. */
   private static final int ENTRY_BYTES = 64;
 
   private GroupListing() {}
 
+  /** Lists as many of the given groups as fit into one page. The response says whether more groups remain. */
   static GroupsListed firstPage(
       Collection<Group> groups, Map<String, TopicIdAndPartitionCount> topics) {
     List<ListedGroup> page = new ArrayList<>();
@@ -38,13 +40,7 @@ final class GroupListing {
         ListedGroup listed = describe(group, topics);
         page.add(listed);
         // The empty ID asks for the first page, so no page may end with that group.
-        entries +=
-            group.id.isEmpty()
-                ? 0
-                : 1
-                    + group.id.length() / ENTRY_BYTES
-                    + listed.members().size()
-                    + group.offsets.size();
+        if (!group.id.isEmpty()) { entries += 1 + group.id.length() / ENTRY_BYTES + listed.members().size() + group.offsets.size(); }
       }
     }
     return new GroupsListed(ErrorCode.NONE, page, rest.hasNext());
@@ -72,10 +68,10 @@ final class GroupListing {
     group.members.values().stream()
         .filter(it -> !it.isProxy())
         .forEach(it -> all.add(new ListedMember(it.id, List.copyOf(it.held))));
-    if (group.classic != null) {
+    if (group.classic() != null) {
       boolean isReadable = group.protocolType().equals(ConsumerProtocol.TYPE);
       MixedProtocolGroup mixed = new MixedProtocolGroup(group, topics);
-      for (var each : group.classic.members()) {
+      for (var each : group.classic().members()) {
         all.add(
             new ListedMember(
                 each.member().id(),

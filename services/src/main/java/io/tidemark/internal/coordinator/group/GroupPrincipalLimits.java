@@ -40,7 +40,9 @@ final class GroupPrincipalLimits {
   }
 
   /**
-   * @param execute answers the client's request
+   * Rejects a request for an unknown group if its principal may create no more groups. Otherwise executes the request, and records the principal as the owner of a group that it creates.
+   *
+   * @param execute handles the request and responds to the client
    */
   void on(GroupRequest.WithPrincipal signed, Consumer<GroupResponse> answer, Runnable execute) {
     String id = signed.groupId();
@@ -84,6 +86,7 @@ final class GroupPrincipalLimits {
     return all;
   }
 
+  /** Returns how close the principal with the most groups is to its limit, from 0 to 1. */
   double usedRatio() {
     return limits.usedRatio(groups.ids().size(), maxGroups);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
@@ -46,8 +48,9 @@ import java.util.stream.Collectors;
  */
 final class GroupRegistry {
   /** How long a group without members and offsets is kept, as in Kafka. */
-  private static final long EMPTY_RETENTION_MS = 600_000;
+  private static final long EMPTY_RETENTION_MS = MINUTES.toMillis(10);
 
+  /** The estimated heap size of a group without members and offsets. */
   private static final int GROUP_BYTES = 1 << 10;
 
   /** The estimated heap size of members and offsets, as a multiple of their size in the log. */
@@ -58,6 +61,7 @@ final class GroupRegistry {
   private final CoordinatorLog<GroupRecord> log;
   private final MemberRecordWriter members;
   private final TreeMap<String, Group> groups = new TreeMap<>();
+  /** The IDs of the groups for which a membership record is queued but not yet written. */
   private final Set<String> queued = new HashSet<>();
   private Map<String, TopicIdAndPartitionCount> topics = Map.of();
   private int partitionsOfAllTopics;
@@ -66,12 +70,14 @@ final class GroupRegistry {
   /**
    * Whether unused groups expire. False between a restore and the operator's confirmation of it.
    */
-  boolean expires = true;
+  private boolean expires = true;
 
   /** All assignment versions that this coordinator issues are above this value. */
   private long versionsFrom;
 
   /**
+   * Creates an empty registry for the coordinator with this leader epoch.
+   *
    * @param log receives the records to write; each record is created when it is written
    */
   GroupRegistry(int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
@@ -96,7 +102,7 @@ final class GroupRegistry {
   void load(GroupIdle record) {
     Group group = groups.computeIfAbsent(record.groupId(), Group::new);
     // Members may have joined before this record was written.
-    group.idleSinceMs = group.hasMembers() ? -1 : record.sinceMs();
+    if (group.hasMembers()) { group.markActive(); } else { group.markIdle(record.sinceMs()); }
   }
 
   void load(GroupExpired record) {
@@ -105,23 +111,27 @@ final class GroupRegistry {
 
   private static void put(Group group, List<CommittedOffset> offsets) {
     offsets.forEach(offset -> group.offsets.put(offset.partition(), offset));
-    group.idleSinceMs = -1;
+    group.markActive();
   }
 
-  /** Gives all members a full session, because the time of their last heartbeat is unknown. */
+  /**
+   * Computes the assignments and starts the sessions after the log has been replayed. All members get a full session, because the time of their last heartbeat is unknown.
+   *
+   * @param newVersionsFrom a value above all assignment versions of earlier coordinators
+   */
   void loaded(long newVersionsFrom, long now) {
     versionsFrom = newVersionsFrom;
     lastVersion = newVersionsFrom;
     for (Group group : groups.values()) {
       for (Group.Member member : group.members.values()) {
         member.recordHeartbeat(now);
-        if (member.consumer != null) {
-          member.consumer.awaitRevocation(now);
+        if (member.consumer() != null) {
+          member.consumer().awaitRevocation(now);
         }
       }
       plan(group);
-      if (group.classic != null) {
-        group.classic.loaded(now);
+      if (group.classic() != null) {
+        group.classic().loaded(now);
       }
     }
   }
@@ -138,6 +148,7 @@ final class GroupRegistry {
             .sum();
   }
 
+  /** Returns the used fraction of each limit. For a limit that applies per group, the largest group counts. */
   Map<CapacityLimit, Double> usedRatios(double ofGroups) {
     return Map.of(
         CapacityLimit.GROUPS,
@@ -157,6 +168,7 @@ final class GroupRegistry {
     return (double) groups.values().stream().mapToLong(size).max().orElse(0);
   }
 
+  /** Returns the fixed overhead of a group, in the unit of {@link #reserve}: bytes in the log. */
   private static long emptyBytes(Group group) {
     return (long) GROUP_BYTES / HEAP_RATIO + group.id.length();
   }
@@ -165,15 +177,19 @@ final class GroupRegistry {
    * Reserves heap for a group whose records grow by this many bytes. Returns the rejection, or null
    * on success.
    */
-  Failed reserve(long bytes) {
+  @Nullable Failed reserve(long bytes) {
     String refusal = log.reserve(HEAP_RATIO * bytes);
     return refusal == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, refusal);
   }
 
-  Set<String> ids() {
+  /** Enables or suspends the expiry of unused groups. */
+void setExpiryEnabled(boolean enabled) { expires = enabled; }
+
+Set<String> ids() {
     return groups.keySet();
   }
 
+  /** Handles a request to list groups or to commit or fetch offsets, or a native consumer's heartbeat or departure. */
   GroupResponse on(GroupRequest request, long now) {
     String id = request.groupId();
     if (request instanceof GroupRequest.ListGroups list) {
@@ -198,6 +214,7 @@ final class GroupRegistry {
     throw new IllegalArgumentException("unknown request " + request);
   }
 
+  /** Handles a native consumer's heartbeat: adds the member if it is joining, renews its session, applies a new subscription or frees revoked partitions, and returns its assignment. */
   private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
     String fault = GroupRequestRules.faultOf(heartbeat);
     if (fault != null) {
@@ -222,13 +239,14 @@ final class GroupRegistry {
     }
     boolean joins = heartbeat.generation() == Heartbeat.JOIN;
     if (!joins && heartbeat.version() <= member.joined) {
+// The heartbeat comes from an earlier membership with the same member ID.
       return OffsetCommitFencing.unknown(group.id, member.id);
     }
     member.recordHeartbeat(now);
-    if (!joins && heartbeat.generation() != group.generation) {
+    if (!joins && heartbeat.generation() != group.generation()) {
       return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat);
     }
-    if (!member.topics.equals(subscribedTopics(heartbeat))) {
+    if (!member.topics().equals(subscribedTopics(heartbeat))) {
       Failed refusal =
           refuseSize(group, member.estimatedBytes(), bytesOf(heartbeat), heartbeat.topics());
       if (refusal != null) {
@@ -236,7 +254,7 @@ final class GroupRegistry {
       }
       member.subscribe(subscribedTopics(heartbeat));
       newGeneration(group);
-    } else if (heartbeat.version() == member.version
+    } else if (heartbeat.version() == member.assignmentVersion()
         && group.releasePartitions(member, heartbeat.held())) {
       settle(group);
       changed(group);
@@ -248,12 +266,13 @@ final class GroupRegistry {
     return List.copyOf(new TreeSet<>(heartbeat.topics()));
   }
 
+  /** Creates the response to a native consumer's heartbeat, which omits the assignment if the consumer already has its version. */
   private static GroupResponse assigned(
       ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
     long knownVersion = heartbeat.version();
     // Withhold the assignment while a transaction may still change its start offsets. After a
     // failover, the log may contain a partition's new owner but not yet the transaction's outcome.
-    if (knownVersion != member.version && group.startIsPending(member, heartbeat.held())) {
+    if (knownVersion != member.assignmentVersion() && group.startIsPending(member, heartbeat.held())) {
       return new Failed(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "an open transaction may still change where member '%s' starts; try again"
@@ -261,9 +280,9 @@ final class GroupRegistry {
     }
     return new Assigned(
         error,
-        group.generation,
-        member.version,
-        knownVersion == member.version ? null : group.assignment(member),
+        group.generation(),
+        member.assignmentVersion(),
+        knownVersion == member.assignmentVersion() ? null : group.assignment(member),
         member.isSettled());
   }
 
@@ -275,19 +294,20 @@ final class GroupRegistry {
    * Checks whether a new member may join and have the coordinator assign its partitions, and
    * registers the group if necessary. Returns a rejection, or null on success.
    */
-  Failed admit(Group group, String memberId, int bytes, List<String> wanted) {
+  @Nullable Failed admit(Group group, String memberId, int bytes, List<String> wanted) {
     if (memberId.startsWith(Group.Member.PROXY)) {
       return new Failed(
           ErrorCode.INVALID_REQUEST, "a member id must not begin with " + Group.Member.PROXY);
     }
-    if (group.classic != null && !group.classic.acceptsAnyAssignor()) {
+    if (group.classic() != null && !group.classic().acceptsAnyAssignor()) {
       return ClassicGroupAdmission.inconsistent(group);
     }
     if (group.size() >= settings.maxMembers()) {
       return full("group '%s' already has %s members".formatted(group.id, group.size()));
     }
     Failed refusal = refuseSize(group, 0, bytes, wanted);
-    return refusal != null ? refusal : keep(group);
+    if (refusal != null) { return refusal; }
+return keep(group);
   }
 
   /**
@@ -295,19 +315,18 @@ final class GroupRegistry {
    * {@code before} to {@code after} bytes, and reserves the heap. Returns a rejection, or null on
    * success.
    */
-  Failed refuseSize(Group group, int before, int after, List<String> wanted) {
+  @Nullable Failed refuseSize(Group group, int before, int after, List<String> wanted) {
     Failed refusal =
         settings.refuseSize("subscription", after, (long) group.membershipBytes() - before + after);
-    refusal = refusal == null ? reserve((long) after - before) : refusal;
+    if (refusal == null) { refusal = reserve((long) after - before); }
     if (refusal != null || partitionsOfAllTopics <= settings.maxPartitions()) {
       return refusal;
     }
     Set<String> all = group.subscribedTopics();
     all.addAll(wanted);
     int partitions = partitionsOf(all);
-    return partitions <= settings.maxPartitions()
-        ? null
-        : full(
+    if (partitions <= settings.maxPartitions()) { return null; }
+return full(
             "group '%s' would read %s partitions, and its record holds %s with this frame size"
                 .formatted(group.id, partitions, settings.maxPartitions()));
   }
@@ -320,13 +339,13 @@ final class GroupRegistry {
         .sum();
   }
 
-  private Failed refuseToTake(Group group) {
+  /** Checks the limit on the number of groups and reserves heap, unless the group is already registered. Returns a rejection, or null on success. */
+  private @Nullable Failed refuseToTake(Group group) {
     if (groups.containsKey(group.id)) {
       return null;
     }
-    return groups.size() < settings.maxGroups()
-        ? reserve(emptyBytes(group))
-        : full(
+    if (groups.size() < settings.maxGroups()) { return reserve(emptyBytes(group)); }
+return full(
             "the coordinator of group '%s' already has %s groups"
                 .formatted(group.id, groups.size()));
   }
@@ -335,29 +354,24 @@ final class GroupRegistry {
     return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, what + "; the maximum is reached");
   }
 
+  /** Commits offsets outside a transaction. For a native or classic member, the commit also counts as a heartbeat. */
   private GroupResponse commit(Group group, CommitOffsets commit, long now) {
     String fault = GroupRequestRules.faultOf(commit);
     if (fault != null) {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
     }
     Group.Member member = group.members.get(commit.memberId());
-    boolean isNative = member != null && member.isNative();
-    if (isNative) {
+    if (member != null && member.isNative()) {
       member.recordHeartbeat(now);
-    } else if (group.classic != null) {
-      group.classic.heartbeat(commit.memberId(), commit.generation(), now);
+    } else if (group.classic() != null) {
+      group.classic().heartbeat(commit.memberId(), commit.generation(), now);
     }
-    Failed refusal = admit(group, commit, false);
+    Failed refusal = admit(group, commit, /* inTransaction= */ false);
     if (refusal != null) {
       return refusal;
     }
-    if (isNative) {
-      // A delayed or repeated commit must not overwrite the offsets of a later one.
-      if (commit.sequence() <= member.commitSequence) {
-        return new Done(ErrorCode.NONE);
-      }
-      member.commitSequence = commit.sequence();
-    }
+    // A delayed or repeated commit must not overwrite the offsets of a later one.
+if (member != null && member.isNative() && !member.tryAdvanceCommitSequence(commit.sequence())) { return new Done(ErrorCode.NONE); }
 
     if (commit.beginsTopic() && hasBegun(group, commit.offsets())) {
       return new Done(ErrorCode.NONE);
@@ -371,29 +385,36 @@ final class GroupRegistry {
     return new Done(ErrorCode.NONE);
   }
 
+  /** Returns whether the group already has a committed offset in any topic of the given offsets. */
   private static boolean hasBegun(Group group, List<CommittedOffset> first) {
     Set<UUID> ids = first.stream().map(it -> it.partition().topicId()).collect(Collectors.toSet());
     return group.offsets.values().stream()
         .anyMatch(it -> it.offset() >= 0 && ids.contains(it.partition().topicId()));
   }
 
-  /** Null for an unknown group. */
-  Group get(String id) {
+  /** Returns the group with this ID, or null if it is not registered. */
+  @Nullable Group get(String id) {
     return groups.get(id);
   }
+
+/** Returns a group that is known to be registered. */
+Group requireGroup(String id) {
+Group group = groups.get(id);
+if (group == null) { throw new IllegalStateException("group '%s' is not registered".formatted(id)); }
+return group; }
 
   /**
    * Checks whether the offsets may be added to a transaction, and registers the group if necessary.
    * Returns a rejection, or null on success.
    */
-  Failed admitInTransaction(CommitOffsets commit) {
+  @Nullable Failed admitInTransaction(CommitOffsets commit) {
     String fault = GroupRequestRules.faultOf(commit);
-    return fault == null
-        ? admit(find(commit.groupId()), commit, true)
-        : new Failed(ErrorCode.INVALID_REQUEST, fault);
+    if (fault != null) { return new Failed(ErrorCode.INVALID_REQUEST, fault); }
+return admit(find(commit.groupId()), commit, /* inTransaction= */ true);
   }
 
-  private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
+  /** Checks an offset commit against the sender's membership and the size limits, reserves the heap, and registers the group if necessary. Returns a rejection, or null on success. */
+  private @Nullable Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
     Failed refusal = OffsetCommitFencing.refuse(group, commit, inTransaction, versionsFrom);
     if (refusal == null && !makeRoom(group, commit.offsets())) {
       return new Failed(
@@ -406,7 +427,8 @@ final class GroupRegistry {
           reserve(
               (long) group.offsetBytesWith(commit.offsets()) - group.offsetBytesWith(List.of()));
     }
-    return refusal == null ? keep(group) : refusal;
+    if (refusal != null) { return refusal; }
+return keep(group);
   }
 
   /**
@@ -436,8 +458,8 @@ final class GroupRegistry {
     return groups.getOrDefault(id, new Group(id));
   }
 
-  /** Adds the group if it is new. Returns the refusal, or null. */
-  Failed keep(Group group) {
+  /** Registers the group if it is new. Returns a rejection if there is no room for it, and otherwise null. */
+  @Nullable Failed keep(Group group) {
     Failed refusal = refuseToTake(group);
     if (refusal == null) {
       groups.put(group.id, group);
@@ -462,6 +484,8 @@ final class GroupRegistry {
   }
 
   /**
+   * Queues a write of the group's transactional offsets after they have changed, and assigns the partitions that a transaction no longer blocks.
+   *
    * @param committed offsets whose transaction has just committed
    */
   void pendingChanged(Group group, List<CommittedOffset> committed) {
@@ -501,6 +525,8 @@ final class GroupRegistry {
   }
 
   /**
+   * Stores the current topics, and rebalances the groups that subscribe to a topic that was created, deleted or expanded.
+   *
    * @param loaded whether all groups have been read from the log
    */
   void topicsChanged(Map<String, TopicIdAndPartitionCount> newer, boolean loaded) {
@@ -513,7 +539,7 @@ final class GroupRegistry {
     for (Group group : groups.values()) {
       boolean concerned =
           group.members.values().stream()
-              .flatMap(member -> member.topics.stream())
+              .flatMap(member -> member.topics().stream())
               .anyMatch(topic -> !Objects.equals(before.get(topic), newer.get(topic)));
       if (concerned) {
         newGeneration(group);
@@ -522,7 +548,9 @@ final class GroupRegistry {
   }
 
   /**
-   * @param timeMs milliseconds since the epoch
+   * Removes the members that have timed out, and the groups that have been unused for longer than their retention.
+   *
+   * @param timeMs the wall-clock time in milliseconds since 1970; −1 while it is unknown
    */
   void timePassed(long now, long timeMs) {
     for (Group group : groups.values()) {
@@ -531,8 +559,8 @@ final class GroupRegistry {
       if (!expired.isEmpty()) {
         remove(group, expired);
       }
-      if (group.classic != null) {
-        group.classic.timePassed(now);
+      if (group.classic() != null) {
+        group.classic().timePassed(now);
       }
     }
     groups
@@ -548,13 +576,13 @@ final class GroupRegistry {
   }
 
   /**
-   * Returns whether the group has expired. When an idle group is first seen, the time is written to
+   * Queues the deletion record of an unused group whose retention has elapsed, and returns whether it did. When an idle group is first seen, the time is written to
    * the log, so that a failover does not start the period again.
    */
   private boolean isExpired(Group group, long timeMs) {
-    if (group.idleSinceMs < 0) {
+    if (group.idleSinceMs() < 0) {
       GroupIdle idle = new GroupIdle(epoch, group.id, timeMs);
-      group.idleSinceMs = timeMs;
+      group.markIdle(timeMs);
       log.append(() -> idle);
     }
     long retentionMs =
@@ -563,7 +591,7 @@ final class GroupRegistry {
             : settings.offsetsRetentionMs();
     // Do not expire a group that has a queued record, which could recreate the group on replay.
     boolean expired =
-        expires && timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
+        expires && timeMs - group.idleSinceMs() >= retentionMs && !queued.contains(group.id);
     if (expired) {
       deleted(group);
     }
@@ -574,12 +602,14 @@ final class GroupRegistry {
     return topics;
   }
 
+  /** Returns a view of the group that lets its classic consumers take part in the coordinator's assignment. */
   MixedProtocolGroup mixed(Group group) {
     return new MixedProtocolGroup(group, topics);
   }
 
+  /** Increments the group's generation and recomputes its assignment, after its members or their topics have changed. */
   void newGeneration(Group group) {
-    group.generation++;
+    group.incrementGeneration();
     mixed(group).membersChanged();
     changed(group);
     plan(group);
@@ -590,12 +620,14 @@ final class GroupRegistry {
     settle(group);
   }
 
+  /** Moves free partitions to their target members, and queues a write of the group if any partition was assigned or released. */
   void settle(Group group) {
     if (group.settle(() -> ++lastVersion)) {
       changed(group);
     }
   }
 
+  /** Queues a write of the group's members and assignments, unless one is already queued. */
   void changed(Group group) {
     if (queued.add(group.id)) {
       log.appendAll(
@@ -633,8 +665,8 @@ final class GroupRegistry {
       members.forget(groupId);
       all.addAll(members.recordsOf(group.record(epoch)));
     }
-    if (group.idleSinceMs >= 0) {
-      all.add(new GroupIdle(epoch, groupId, group.idleSinceMs));
+    if (group.idleSinceMs() >= 0) {
+      all.add(new GroupIdle(epoch, groupId, group.idleSinceMs()));
     }
     return all;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.DAYS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorSettings;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
@@ -25,7 +27,7 @@ public record GroupSettings(
     CoordinatorSettings log,
     long offsetsRetentionMs) {
 
-  private static final long SEVEN_DAYS_MS = 7 * 24 * 3_600_000L;
+  private static final long SEVEN_DAYS_MS = DAYS.toMillis(7);
 
   /**
    * The limit for all subscriptions of a group, which a classic group leader receives in one
@@ -33,9 +35,9 @@ public record GroupSettings(
    */
   static final int MAX_GROUP_BYTES = 30 << 20;
 
-  /** With these limits, a member with 10,000 partitions fits into one batch. */
+  /** The default limits, with which a member with 10,000 partitions fits into one batch. */
   public static final GroupSettings DEFAULT =
-      new GroupSettings(10_000, 1_000, 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
+      new GroupSettings(/* maxGroups= */ 10_000, /* maxMembers= */ 1_000, /* maxMemberBytes= */ 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
 
   /**
    * Returns the size limit for a group's committed offsets, and separately for its pending offsets,
@@ -57,10 +59,9 @@ public record GroupSettings(
    * Returns a rejection if the member's size or the group's total size exceeds its limit, and
    * otherwise null.
    */
-  GroupResponse.Failed refuseSize(String what, int ofMember, long ofGroup) {
-    return ofMember <= maxMemberBytes && ofGroup <= MAX_GROUP_BYTES
-        ? null
-        : new GroupResponse.Failed(
+  GroupResponse.@Nullable Failed refuseSize(String what, int ofMember, long ofGroup) {
+    if (ofMember <= maxMemberBytes && ofGroup <= MAX_GROUP_BYTES) { return null; }
+return new GroupResponse.Failed(
             ErrorCode.GROUP_MAX_SIZE_REACHED,
             "a member's %s would need %s bytes of %s, and those of its group %s of %s; divide the topics among several groups"
                 .formatted(what, ofMember, maxMemberBytes, ofGroup, MAX_GROUP_BYTES));

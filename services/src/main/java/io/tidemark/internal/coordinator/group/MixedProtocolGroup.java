@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.ClassicMemberIds;
@@ -42,16 +43,22 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
   }
 
   private List<ClassicMembership.Assigned> consumers() {
-    return group.classic == null ? List.of() : group.classic.members();
+    return group.classic() == null ? List.of() : group.classic().members();
   }
 
   private List<Group.Member> proxies() {
     return group.members.values().stream().filter(Group.Member::isProxy).toList();
   }
 
-  private Group.Member proxyOf(ClassicMembership.Assigned consumer) {
+  private Group.@Nullable Member proxyOf(ClassicMembership.Assigned consumer) {
     return group.members.get(proxyId(consumer.member()));
   }
+
+/** Returns a classic consumer's proxy, which {@link #updateProxies} must have created. */
+private Group.Member requireProxy(ClassicMembership.Assigned consumer) {
+Group.Member proxy = proxyOf(consumer);
+if (proxy == null) { throw new IllegalStateException("classic consumer '%s' has no proxy".formatted(consumer.member().id())); }
+return proxy; }
 
   /**
    * Creates the proxies when the first member of another protocol joins, and removes them when the
@@ -62,8 +69,8 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
       proxies().forEach(group::remove);
     } else if (proxies().isEmpty()) {
       updateProxies();
-      consumers().forEach(it -> group.assignFreePartitions(proxyOf(it), assignmentOf(it)));
-      consumers().forEach(it -> group.assignFreePartitions(proxyOf(it), ownedBy(it)));
+      consumers().forEach(it -> group.assignFreePartitions(requireProxy(it), assignmentOf(it)));
+      consumers().forEach(it -> group.assignFreePartitions(requireProxy(it), ownedBy(it)));
     }
   }
 
@@ -80,8 +87,7 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
         proxy = group.add(proxyId(consumer.member()), 0, List.of(), 0);
       }
       List<String> wanted = subscription(consumer.member()).topics();
-      changed |= !gone.remove(proxy) || !wanted.equals(proxy.topics);
-      proxy.topics = wanted;
+      changed |= !gone.remove(proxy) || !wanted.equals(proxy.topics()); proxy.subscribe(wanted);
     }
     gone.forEach(group::remove);
     return changed || !gone.isEmpty();
@@ -92,11 +98,9 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
    * does not store them twice.
    */
   void restoreTopics() {
-    forEachWithProxy(it -> proxyOf(it).topics = subscription(it.member()).topics());
-  }
-
-  private void forEachWithProxy(Consumer<ClassicMembership.Assigned> action) {
-    consumers().stream().filter(it -> proxyOf(it) != null).forEach(action);
+    for (ClassicMembership.Assigned consumer : consumers()) {
+Group.Member proxy = proxyOf(consumer);
+if (proxy != null) { proxy.subscribe(subscription(consumer.member()).topics()); } }
   }
 
   /**
@@ -105,19 +109,17 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
    */
   void release() {
     for (ClassicMembership.Assigned consumer : consumers()) {
-      Group.Member proxy = proxyOf(consumer);
-      Set<PartitionId> kept = ownedBy(consumer);
-      kept.addAll(proxy.target);
+      Group.Member proxy = requireProxy(consumer); Set<PartitionId> kept = ownedBy(consumer);
+      kept.addAll(proxy.target());
       group.releasePartitions(proxy, kept);
     }
   }
 
-  /** The assignments of the next generation, by member ID. */
+  /** Encodes each proxy's partitions as its consumer's assignment for the next generation, and returns the assignments by member ID. */
   Map<String, ByteBuffer> assign() {
     Map<String, ByteBuffer> all = new HashMap<>();
     for (ClassicMembership.Assigned consumer : consumers()) {
-      Group.Member proxy = proxyOf(consumer);
-      proxy.ofGeneration = new HashSet<>(proxy.assignment());
+      Group.Member proxy = requireProxy(consumer); proxy.recordClassicAssignment(new HashSet<>(proxy.assignment()));
       Map<String, List<Integer>> partitionsByTopic = new TreeMap<>();
       for (AssignedPartition each : group.assignment(proxy)) {
         partitionsByTopic
@@ -129,18 +131,17 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     return all;
   }
 
-  /** Whether a consumer has a partition to get or to release, which takes a rebalance. */
+  /** Returns whether a classic consumer must get or release a partition, which requires a rebalance. */
   boolean needsRebalance() {
     for (ClassicMembership.Assigned consumer : consumers()) {
       Group.Member proxy = proxyOf(consumer);
       if (proxy == null) {
         return true;
       }
-      if (proxy.ofGeneration == null) {
-        proxy.ofGeneration = assignmentOf(consumer);
-      }
-      if (!proxy.ofGeneration.equals(proxy.held)
-          || !proxy.ofGeneration.equals(proxy.assignment())) {
+      Set<PartitionId> assigned = proxy.classicAssignment();
+if (assigned == null) { assigned = assignmentOf(consumer); proxy.recordClassicAssignment(assigned); }
+      if (!assigned.equals(proxy.held)
+          || !assigned.equals(proxy.assignment())) {
         return true;
       }
     }
@@ -151,18 +152,18 @@ record MixedProtocolGroup(Group group, Map<String, TopicIdAndPartitionCount> top
     return existing(ConsumerProtocol.assignment(consumer.assignment()));
   }
 
+  /** Returns the partitions that the consumer reported as still owned when it last joined. */
   private Set<PartitionId> ownedBy(ClassicMembership.Assigned consumer) {
     return existing(subscription(consumer.member()).owned());
   }
 
+  /** Converts topic names and partition numbers to IDs, and omits the partitions that do not exist. */
   private Set<PartitionId> existing(Map<String, List<Integer>> partitionsByTopic) {
     Set<PartitionId> all = new HashSet<>();
     partitionsByTopic.forEach(
         (name, ofTopic) -> {
           TopicIdAndPartitionCount topic = topics.get(name);
-          ofTopic.stream()
-              .filter(it -> topic != null && it >= 0 && it < topic.count())
-              .forEach(it -> all.add(new PartitionId(topic.id(), it)));
+          if (topic != null) { ofTopic.stream().filter(it -> it >= 0 && it < topic.count()).forEach(it -> all.add(new PartitionId(topic.id(), it))); }
         });
     return all;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.protocol.group.ClassicMemberIds;
@@ -22,14 +23,14 @@ final class OffsetCommitFencing {
    * @param versionsFrom all assignment versions that this coordinator has issued are above this
    *     value
    */
-  static Failed refuse(
+  static @Nullable Failed refuse(
       Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
     if (commit.fromKafka()) {
       return refuseAsKafka(group, commit, inTransaction);
     }
     if (commit.memberId().isEmpty()) {
-      return inTransaction || commit.beginsTopic() || !group.hasMembers()
-          ? null
+      boolean isAllowed = inTransaction || commit.beginsTopic() || !group.hasMembers();
+return isAllowed ? null
           : unknown(group.id, "");
     }
     Group.Member member = group.members.get(commit.memberId());
@@ -45,7 +46,8 @@ final class OffsetCommitFencing {
         : refuseOutdated(group, member, commit, versionsFrom);
   }
 
-  private static Failed refuseAsKafka(Group group, CommitOffsets commit, boolean inTransaction) {
+  /** Checks a Kafka client's commit against its generation or member epoch. Returns a rejection, or null if the commit is allowed. */
+  private static @Nullable Failed refuseAsKafka(Group group, CommitOffsets commit, boolean inTransaction) {
     // A commit without a generation comes from a client that assigns its partitions manually, even
     // if it carries a member or instance ID.
     boolean isAnonymous = commit.memberId().isEmpty() && commit.instanceId().isEmpty();
@@ -58,48 +60,49 @@ final class OffsetCommitFencing {
           "group '%s' does not exist; join again".formatted(group.id));
     }
     Group.Member member = group.members.get(commit.memberId());
-    if (member != null && member.consumer != null) {
+    if (member != null && member.consumer() != null) {
       return refuseStale(member, commit, inTransaction);
     }
-    if (group.classic == null) {
+    if (group.classic() == null) {
       return unknown(group.id, commit.memberId());
     }
     boolean namesOtherInstance =
         !commit.instanceId().isEmpty()
             && !commit.instanceId().equals(ClassicMemberIds.instanceOf(commit.memberId()));
     Failed outdated =
-        group.classic.refuseOutdated(
+        group.classic().refuseOutdated(
             namesOtherInstance
                 ? ClassicMemberIds.ofInstance(commit.instanceId())
                 : commit.memberId(),
             commit.generation());
     boolean lacksAssignment =
-        !inTransaction && group.classic.state() == GroupState.COMPLETING_REBALANCE;
+        !inTransaction && group.classic().state() == GroupState.COMPLETING_REBALANCE;
     return outdated == null && lacksAssignment ? ClassicMember.REJOIN : outdated;
   }
 
-  private static Failed refuseStale(
+  /** Checks a KIP-848 consumer's commit against its member epoch. Returns a rejection, or null if the commit is allowed. */
+  private static @Nullable Failed refuseStale(
       Group.Member member, CommitOffsets commit, boolean inTransaction) {
     if (commit.legacy() && !inTransaction) {
       return new Failed(
           ErrorCode.UNSUPPORTED_VERSION,
           "group.protocol=consumer needs OffsetCommit of version 9 or later");
     }
-    return member.consumer.mayCommit(commit.generation(), commit.offsets())
-        ? null
-        : new Failed(
+    if (member.requireConsumer().mayCommit(commit.generation(), commit.offsets())) { return null; }
+return new Failed(
             commit.legacy() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
             "member '%s' has not had these partitions ever since epoch %s; nothing was committed"
                 .formatted(member.id, commit.generation()));
   }
 
-  private static Failed refuseOutdated(
+  /** Checks that a native member has the current generation and an assignment from this coordinator, and holds the partitions. Returns a rejection, or null if the commit is allowed. */
+  private static @Nullable Failed refuseOutdated(
       Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
-    if (commit.generation() != group.generation) {
+    if (commit.generation() != group.generation()) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
           "group '%s' has generation %s, but the commit of member '%s' has %s; nothing was committed"
-              .formatted(group.id, group.generation, member.id, commit.generation()));
+              .formatted(group.id, group.generation(), member.id, commit.generation()));
     }
     if (commit.version() <= versionsFrom) {
       return new Failed(
@@ -110,7 +113,8 @@ final class OffsetCommitFencing {
     return rejectUnassigned(group, member, commit);
   }
 
-  private static Failed rejectUnassigned(Group group, Group.Member member, CommitOffsets commit) {
+  /** Returns a rejection if the commit includes a partition that the member does not hold, and otherwise null. */
+  private static @Nullable Failed rejectUnassigned(Group group, Group.Member member, CommitOffsets commit) {
     for (CommittedOffset offset : commit.offsets()) {
       if (!member.held.contains(offset.partition())) {
         return new Failed(

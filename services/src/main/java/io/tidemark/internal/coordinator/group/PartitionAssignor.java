@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayList;
@@ -35,18 +37,20 @@ final class PartitionAssignor {
   private final class Subscribers {
     private final BitSet members;
     private int least;
+    /** The value of {@link #moves} when the least loaded member was cached. */
     private long leastAt = -1;
 
     Subscribers(BitSet members) {
       this.members = members;
     }
 
+    /** Returns the index of the subscriber that has the fewest partitions. */
     int leastLoaded() {
       if (leastAt != moves) {
         leastAt = moves;
         least = members.nextSetBit(0);
         for (int i = least; i >= 0; i = members.nextSetBit(i + 1)) {
-          least = load[i] < load[least] ? i : least;
+          if (load[i] < load[least]) { least = i; }
         }
       }
       return least;
@@ -70,9 +74,10 @@ final class PartitionAssignor {
    *
    * @param topic the topic's name if it is assigned on its own, and otherwise null
    */
-  private record Key(Subscribers members, int partitions, String topic) {}
+  private record Key(Subscribers members, int partitions, @Nullable String topic) {}
 
   private final List<String> ids;
+  /** The number of partitions that each member has, in the order of {@link #ids}. */
   private final int[] load;
   private long moves;
   private final List<Unit> units = new ArrayList<>();
@@ -87,7 +92,7 @@ final class PartitionAssignor {
     // Handle each run of members with equal subscriptions at once. Hashing the topic list for every
     // member would cost more than the rest of the assignment.
     for (int from = 0, to = 0; from < ids.size(); from = to) {
-      List<String> names = subscriptions.get(ids.get(from));
+      List<String> names = requireNonNull(subscriptions.get(ids.get(from)), "the member IDs are this map's keys");
       while (to < ids.size() && names.equals(subscriptions.get(ids.get(to)))) {
         to++;
       }
@@ -126,6 +131,8 @@ final class PartitionAssignor {
   }
 
   /**
+   * Computes the target assignment, and returns each member's partitions by member ID.
+   *
    * @param subscriptions topics by member ID
    * @param topics the existing topics
    * @param held the current assignment
@@ -139,6 +146,7 @@ final class PartitionAssignor {
     return new PartitionAssignor(subscriptions, topics, together).result(held);
   }
 
+  /** Leaves partitions with their current owners, gives the others to the least loaded subscribers, and then evens out the load. */
   private Map<String, Set<PartitionId>> result(Map<PartitionId, String> held) {
     for (Unit unit : units) {
       unit.partitions.stream()
@@ -155,8 +163,9 @@ final class PartitionAssignor {
     }
     while (balanceLoads()) {}
     Map<String, Set<PartitionId>> assignment = new HashMap<>();
-    ids.forEach(member -> assignment.put(member, new HashSet<>()));
-    units.forEach(unit -> assignment.get(ids.get(unit.owner)).addAll(unit.partitions));
+    List<Set<PartitionId>> byMemberIndex = new ArrayList<>();
+for (String memberId : ids) { Set<PartitionId> partitions = new HashSet<>(); assignment.put(memberId, partitions); byMemberIndex.add(partitions); }
+units.forEach(unit -> byMemberIndex.get(unit.owner).addAll(unit.partitions));
     return assignment;
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.Pending;
 import io.tidemark.internal.protocol.PartitionId;
@@ -50,14 +51,14 @@ final class PendingTransactionalOffsets {
   }
 
   /** Returns the producer's newest entry, or null if it has no open transaction in this group. */
-  Pending of(long producerId) {
+  @Nullable Pending of(long producerId) {
     return entries.stream()
         .filter(entry -> entry.producerId() == producerId)
         .reduce((older, newer) -> newer)
         .orElse(null);
   }
 
-  /** The size of the next record, if these offsets are added. */
+  /** Returns the estimated size that the next log record would have if these offsets were added. */
   int bytesWith(Pending more) {
     return GroupRecord.bytesOf(unwritten.values())
         + entriesWith(more).stream().mapToInt(Pending::estimatedBytes).sum();
@@ -145,6 +146,11 @@ final class PendingTransactionalOffsets {
         pending.offsets().stream().filter(it -> !gone.contains(it.partition())).toList());
   }
 
+  /**
+   * Creates the next log record, with all pending offsets and those that transactions have committed since the previous record.
+   *
+   * @param offsets the group's current committed offsets
+   */
   GroupRecord record(int epoch, String groupId, Map<PartitionId, CommittedOffset> offsets) {
     List<CommittedOffset> committed =
         unwritten.keySet().stream().map(offsets::get).filter(Objects::nonNull).toList();

@@ -1,5 +1,7 @@
 package io.tidemark.internal.coordinator.group;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
@@ -40,9 +42,9 @@ final class TransactionalOffsetCommits {
    * How long offsets may stay pending before a warning is logged. This exceeds the maximum
    * transaction timeout.
    */
-  private static final long HANGING_NANOS = 20 * 60_000_000_000L;
+  private static final long HANGING_NANOS = MINUTES.toNanos(20);
 
-  private static final long CHECK_NANOS = 60_000_000_000L;
+  private static final long CHECK_NANOS = MINUTES.toNanos(1);
 
   private final int epoch;
   private final PartitionId partition;
@@ -62,6 +64,7 @@ final class TransactionalOffsetCommits {
   /** The offsets of one transaction in one group. */
   private record Held(String groupId, long producerId, short producerEpoch, long transaction) {}
 
+  /** When to warn next about each transaction whose offsets are still pending. */
   private Map<Held, Long> reportAt = new HashMap<>();
   private long checkAt = Long.MIN_VALUE;
 
@@ -81,10 +84,11 @@ final class TransactionalOffsetCommits {
   void load(GroupRecord.OffsetsPending record) {
     groups.load(
         new GroupRecord.OffsetsCommitted(record.epoch(), record.groupId(), record.committed()));
-    groups.get(record.groupId()).pending.restore(record.pending());
+    groups.requireGroup(record.groupId()).pending.restore(record.pending());
     withPending.add(record.groupId());
   }
 
+  /** Has the transaction coordinator confirm that the transaction includes the partition that stores the group, and then stores the offsets as pending. */
   void commit(GroupRequest.CommitInTransaction request, Consumer<GroupResponse> answer) {
     long verificationId = nextVerificationId++;
     verifications.put(verificationId, request.producer().producerId());
@@ -92,6 +96,7 @@ final class TransactionalOffsetCommits {
         TransactionRequest.AddPartitions.before(request.producer(), partition),
         response -> {
           if (verifications.remove(verificationId) == null) {
+// A marker has arrived meanwhile, so the confirmed transaction may be over. Verify again.
             commit(request, answer);
           } else if (response instanceof TransactionResponse.Failed failed) {
             answer.accept(
@@ -103,13 +108,14 @@ final class TransactionalOffsetCommits {
         });
   }
 
+  /** Adds the offsets of a verified transaction to the group's pending offsets, unless the member is fenced or a limit is reached. */
   private GroupResponse store(
       GroupRequest.CommitInTransaction request, TransactionResponse.Accepted added) {
     GroupResponse refusal = groups.admitInTransaction(request.commit());
     if (refusal != null) {
       return refusal;
     }
-    Group group = groups.get(request.groupId());
+    Group group = groups.requireGroup(request.groupId());
     TransactionalProducer producer = request.producer();
     Pending more =
         new Pending(
@@ -130,6 +136,7 @@ final class TransactionalOffsetCommits {
     return new GroupResponse.Done(ErrorCode.NONE);
   }
 
+  /** Commits or drops a producer's pending offsets in all groups, as its transaction marker says. Rejects an outdated marker. */
   GroupResponse writeMarker(WriteMarkerRequest request) {
     TransactionMarker marker = request.marker();
     verifications.values().removeIf(producerId -> producerId == marker.producerId());
@@ -141,7 +148,7 @@ final class TransactionalOffsetCommits {
       log.append(() -> new GroupRecord.CoordinatorStarted(epoch));
     }
     for (Group group : concerned) {
-      Pending pending = group.pending.of(marker.producerId());
+      Pending pending = requireNonNull(group.pending.of(marker.producerId()), "the group was selected for this producer's offsets");
       if (marker.coordinatorEpoch() < pending.coordinatorEpoch()) {
         return new GroupResponse.Done(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
       }
@@ -156,12 +163,12 @@ final class TransactionalOffsetCommits {
   }
 
   private List<Group> waiting() {
-    withPending.removeIf(id -> groups.get(id) == null || groups.get(id).pending.isEmpty());
-    return withPending.stream().map(groups::get).toList();
+    withPending.removeIf(id -> { Group group = groups.get(id); return group == null || group.pending.isEmpty(); });
+    return withPending.stream().map(groups::requireGroup).toList();
   }
 
   /**
-   * The open transactions, as a partition's leader describes its own (KIP-664). They have no first
+   * Describes the open transactions, as a partition's leader describes its own (KIP-664). They have no first
    * offset here. Tools select a transaction by that offset, so the producer ID stands in for it.
    */
   GroupResponse describe() {

@@ -1,5 +1,8 @@
 package io.tidemark.internal.coordinator.transaction;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.Coordinator;
 import io.tidemark.internal.coordinator.CoordinatorLog;
@@ -36,13 +39,13 @@ import java.util.function.Consumer;
  */
 public final class TransactionCoordinator
     implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
-  private static final long MAX_WAIT_NANOS = 500_000_000;
+  private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(500);
 
   /**
    * For this long after a node is fenced, a write that was already in flight may still open a
    * transaction, which is then aborted too.
    */
-  private static final long LATE_WRITE_NANOS = 2_000_000_000;
+  private static final long LATE_WRITE_NANOS = SECONDS.toNanos(2);
 
   private record PendingRequest(
       TransactionRequest request, Consumer<TransactionResponse> answer, long deadline) {}
@@ -52,6 +55,7 @@ public final class TransactionCoordinator
   private final TransactionStore store;
   private final TransactionMarkerSender markers;
   private final TransactionRules rules;
+  /** The retries of the requests that cannot be handled yet, by transactional ID. */
   private final Map<String, List<Runnable>> waiting = new TreeMap<>();
 
   /** The next new producer ID; −1 until the controller has given one. */
@@ -80,6 +84,8 @@ public final class TransactionCoordinator
   }
 
   /**
+   * Creates the coordinator for one partition of the transactions topic.
+   *
    * @param epoch the partition's leader epoch
    */
   public static Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
@@ -110,7 +116,7 @@ public final class TransactionCoordinator
         .all()
         .values()
         .forEach(
-            metadata -> metadata.predatesRestore = restore.fences(metadata.current.producerId()));
+            metadata -> metadata.applyRestore(restore));
     store.busy().stream().filter(metadata -> metadata.state().isPrepared()).forEach(markers::send);
   }
 
@@ -137,15 +143,13 @@ public final class TransactionCoordinator
         ErrorCode.NONE, all.stream().map(TransactionMetadata::description).toList());
   }
 
+  /** Applies a request and responds to it. After a retriable error, the request instead waits for another attempt, until its deadline. */
   private void decide(PendingRequest call) {
     String id = call.request().transactionalId();
     TransactionMetadata known = store.all().get(id);
-    TransactionResponse response =
-        wallClockMs >= 0 && hasNextEpoch(known)
-            ? rules.decide(call.request(), known, wallClockMs)
-            : refused(
-                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-                "the transaction coordinator waits for a producer id from the controller");
+    TransactionResponse response;
+if (wallClockMs >= 0 && hasNextEpoch(known)) { response = rules.decide(call.request(), known, wallClockMs); } else {
+response = refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the transaction coordinator waits for a producer id from the controller"); }
     if (response.error().isRetriable() && now < call.deadline()) {
       waiting
           .computeIfAbsent(id, key -> new ArrayList<>())
@@ -156,7 +160,12 @@ public final class TransactionCoordinator
     }
   }
 
-  private boolean hasNextEpoch(TransactionMetadata known) {
+  /**
+   * Returns whether the producer epoch can be bumped now. If that needs a new producer ID and none is in reserve, requests one from the controller and returns false.
+   *
+   * @param known the state of the transactional ID, or null if the ID is new
+   */
+  private boolean hasNextEpoch(@Nullable TransactionMetadata known) {
     if (spareId >= 0 || (known != null && !known.isExhausted())) {
       return true;
     }
@@ -181,12 +190,13 @@ public final class TransactionCoordinator
     return taken;
   }
 
+  /** Completes a transaction whose markers are all written, and retries the requests that were waiting for it. */
   private void complete(TransactionMetadata transaction) {
     transaction.become(
         transaction.state().isDecided(true)
             ? TransactionState.COMPLETE_COMMIT
             : TransactionState.COMPLETE_ABORT);
-    store.changed(transaction, transaction.updatedMs);
+    store.changed(transaction, transaction.updatedMs());
     resume(transaction.id);
   }
 
@@ -208,7 +218,7 @@ public final class TransactionCoordinator
   @Override
   public void nodeFenced(NodeTag node) {
     store.all().values().stream()
-        .filter(metadata -> NodeTag.in(metadata.owner.instance()).equals(node))
+        .filter(metadata -> NodeTag.in(metadata.owner().instance()).equals(node))
         .forEach(metadata -> metadata.abandon(now + LATE_WRITE_NANOS));
   }
 
@@ -224,7 +234,7 @@ public final class TransactionCoordinator
     markers.retry();
     for (TransactionMetadata each : store.busy()) {
       if ((each.isOverdue(wallClockMs) || each.isAbandoned(now)) && hasNextEpoch(each)) {
-        rules.prepare(each, false, false, wallClockMs);
+        rules.prepare(each, /* commit= */ false, /* legacy= */ false, wallClockMs);
       }
     }
     store.expire(wallClockMs);

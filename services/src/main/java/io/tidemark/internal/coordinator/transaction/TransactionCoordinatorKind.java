@@ -48,6 +48,7 @@ public record TransactionCoordinatorKind(CoordinatorSettings settings)
         : Optional.empty();
   }
 
+  /** Wraps a request for the partition of the transactions topic whose coordinator must handle it. */
   private CoordinatorRequest addressed(TransactionRequest body, TopicImage topic) {
     return new CoordinatorRequest(
         new PartitionId(topic.id(), partitionOf(body, topic.partitions())), body);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.transaction;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
@@ -30,9 +31,11 @@ final class TransactionMarkerSender {
    * Topics that are not yet reflected in the partition counts, or null. The counts are updated only
    * when a transaction needs them.
    */
-  private Collection<TopicIdAndPartitionCount> newerTopics;
+  private @Nullable Collection<TopicIdAndPartitionCount> newerTopics;
 
   /**
+   * Creates the sender for the coordinator with this leader epoch.
+   *
    * @param written called when a transaction needs no further markers
    */
   TransactionMarkerSender(
@@ -59,6 +62,7 @@ final class TransactionMarkerSender {
     return id.partition() >= 0 && id.partition() < partitionCounts.getOrDefault(id.topicId(), 0);
   }
 
+  /** Sends a commit or abort marker to each partition of a transaction whose outcome is decided. */
   void send(TransactionMetadata decided) {
     if (decided.partitions.isEmpty()) {
       // No markers are needed, but complete the transaction only at the next tick. Otherwise
@@ -67,16 +71,12 @@ final class TransactionMarkerSender {
       return;
     }
     TransactionMarker marker =
-        new TransactionMarker(
-            decided.marker.producerId(),
-            decided.marker.epoch(),
-            decided.state().isDecided(true),
-            epoch,
-            decided.legacy ? decided.number : TransactionMarker.UNNUMBERED);
+        decided.toMarker(epoch);
     decided.partitions.forEach(
-        id -> send(decided, new WriteMarkerRequest(id, marker, decided.legacy)));
+        id -> send(decided, new WriteMarkerRequest(id, marker, decided.isLegacy())));
   }
 
+  /** Sends one partition's marker, and queues a retry if that fails. The last confirmed marker completes the transaction. */
   private void send(TransactionMetadata decided, WriteMarkerRequest request) {
     log.ask(
         request,
@@ -94,6 +94,7 @@ final class TransactionMarkerSender {
         });
   }
 
+  /** Resends the markers that have failed since the last tick, and completes the transactions that need no markers. */
   void retry() {
     List<Runnable> due = List.copyOf(retries);
     retries.clear();

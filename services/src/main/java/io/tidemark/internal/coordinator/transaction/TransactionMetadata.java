@@ -1,5 +1,10 @@
 package io.tidemark.internal.coordinator.transaction;
 
+import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import org.jspecify.annotations.Nullable;
+import java.util.Collection;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Identity;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Owner;
@@ -27,25 +32,26 @@ final class TransactionMetadata {
   static final short MAX_EPOCH = Short.MAX_VALUE - 1;
 
   final String id;
-  Owner owner;
-  Identity current = Identity.NONE;
+  /** The producer that last took over the ID; null only while the ID's first request is handled. */
+private @Nullable Owner owner;
+  private Identity current = Identity.NONE;
 
   /** The producer ID and epoch before the last epoch bump, which identify the owner's retries. */
-  Identity last = Identity.NONE;
+  private Identity last = Identity.NONE;
 
   /** The producer ID and epoch in the markers of the last commit or abort. */
-  Identity marker = Identity.NONE;
+  private Identity marker = Identity.NONE;
 
   /**
    * Whether the last commit or abort kept the producer epoch, as for clients from before KIP-890.
    */
-  boolean legacy;
+  private boolean legacy;
 
   /**
    * The sequence number of the latest transaction, which distinguishes transactions that share a
    * producer epoch.
    */
-  long number;
+  private long number;
 
   private TransactionState state = TransactionState.EMPTY;
 
@@ -53,15 +59,16 @@ final class TransactionMetadata {
   final Set<PartitionId> partitions = new LinkedHashSet<>();
 
   /** When the last transaction got its first partition, in ms since the epoch. */
-  long startedMs = -1;
+  private long startedMs = -1;
 
-  long updatedMs;
+  /** The wall-clock time of the last change, from which the ID's expiry counts. */
+  private long updatedMs;
 
   /**
    * Whether the current producer ID and epoch were restored from a backup. The producer may have
    * reached higher epochs since, so the next epoch bump needs a new producer ID.
    */
-  boolean predatesRestore;
+  private boolean predatesRestore;
 
   /**
    * The producer ID and epoch at the time when the owner's node was fenced. Only their transaction
@@ -93,7 +100,51 @@ final class TransactionMetadata {
     return state;
   }
 
-  void become(TransactionState next) {
+  /** Returns the producer that most recently took over the transactional ID. */
+Owner owner() {
+if (owner == null) { throw new IllegalStateException("transactional id '%s' must get an owner before it is stored".formatted(id)); }
+return owner; }
+
+/** Returns the current producer ID and epoch. */
+Identity current() { return current; }
+
+/** Returns whether the last commit or abort kept the producer epoch, as for clients from before KIP-890. */
+boolean isLegacy() { return legacy; }
+
+/** Returns the sequence number of this ID's latest transaction. */
+long sequenceNumber() { return number; }
+
+long updatedMs() { return updatedMs; }
+
+/** Records the time of a change, from which the ID's expiry counts. */
+void markUpdated(long wallClockMs) { updatedMs = wallClockMs; }
+
+/** Records whether the current producer ID was issued before the cluster was restored from a backup, and must be replaced. */
+void applyRestore(TopicRestoreState restore) { predatesRestore = restore.fences(current.producerId()); }
+
+/** Gives the transactional ID to a new producer instance. */
+void changeOwner(Owner newOwner) { owner = newOwner;
+// The earlier instance must not learn the new epoch by repeating a request.
+last = Identity.NONE; }
+
+/** Adds partitions to the open transaction, and begins a transaction if none is open. */
+void addPartitions(Collection<PartitionId> added, long wallClockMs) {
+if (state != TransactionState.ONGOING) { startedMs = wallClockMs; number++; }
+become(TransactionState.ONGOING);
+partitions.addAll(added); }
+
+/** Records the decision to commit or abort, and the producer ID and epoch for its markers. */
+void prepareEnd(boolean commit, boolean keepsEpoch) {
+become(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
+legacy = keepsEpoch;
+marker = keepsEpoch ? current : current.next(); }
+
+/** Creates the commit or abort marker of the transaction, whose outcome must be decided. */
+TransactionMarker toMarker(int coordinatorEpoch) {
+return new TransactionMarker(marker.producerId(), marker.epoch(), state.isDecided(true), coordinatorEpoch, legacy ? number : TransactionMarker.UNNUMBERED); }
+
+/** Changes the transaction's state, and throws if the transition is illegal. */
+void become(TransactionState next) {
     if (!state.mayBecome(next)) {
       throw new IllegalStateException(
           "transaction '%s' cannot change from %s to %s".formatted(id, state, next));
@@ -106,13 +157,11 @@ final class TransactionMetadata {
     return current.producerId() < 0 || current.epoch() >= MAX_EPOCH || predatesRestore;
   }
 
+  /** Increments the producer epoch, or switches to a new producer ID with epoch 0 if the current ID cannot be used any more. */
   void nextEpoch(LongSupplier producerIds) {
     int principal = ProducerIds.principalOf(current.producerId());
     last = current;
-    current =
-        isExhausted()
-            ? new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0)
-            : current.next();
+    if (isExhausted()) { current = new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0); } else { current = current.next(); }
     predatesRestore = false;
   }
 
@@ -128,6 +177,7 @@ final class TransactionMetadata {
     return current.equals(Identity.of(producer));
   }
 
+  /** Returns whether the producer has the ID and epoch from before the last epoch bump, as a retry does. */
   boolean isLast(TransactionalProducer producer) {
     return last.producerId() >= 0 && last.equals(Identity.of(producer));
   }
@@ -138,35 +188,32 @@ final class TransactionMetadata {
    */
   void abandon(long until) {
     abandoned = current;
-    abandonedUntil = state == TransactionState.ONGOING ? Long.MAX_VALUE : until;
+    abandonedUntil = state == TransactionState.ONGOING ? NEVER : until;
   }
 
+  /** Returns whether the open transaction must be aborted because its producer's node was fenced. */
   boolean isAbandoned(long now) {
     return state == TransactionState.ONGOING && current.equals(abandoned) && now < abandonedUntil;
   }
 
+  /** Returns whether the open transaction must be aborted because it has timed out or was restored from a backup. */
   boolean isOverdue(long wallClockMs) {
     return state == TransactionState.ONGOING
-        && (predatesRestore || wallClockMs - startedMs >= owner.timeoutMs());
+        && (predatesRestore || wallClockMs - startedMs >= owner().timeoutMs());
   }
 
-  /** The answer to a producer that is not the current one. */
+  /** Creates the error response for a producer whose ID or epoch is not the current one. */
   TransactionResponse fenced(TransactionalProducer producer) {
-    return new TransactionResponse.Failed(
-        ErrorCode.PRODUCER_FENCED,
-        isLast(producer)
-            ? "the transaction of '%s' has already ended, perhaps by its timeout of %s ms, or because its node was fenced"
-                .formatted(id, owner.timeoutMs())
-            : "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
-                .formatted(owner.name(), id, Instant.ofEpochMilli(owner.sinceMs())));
+    if (isLast(producer)) { return new TransactionResponse.Failed(ErrorCode.PRODUCER_FENCED, "the transaction of '%s' has already ended, perhaps by its timeout of %s ms, or because its node was fenced"
+                .formatted(id, owner().timeoutMs())); }
+return new TransactionResponse.Failed(ErrorCode.PRODUCER_FENCED, "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
+                .formatted(owner().name(), id, Instant.ofEpochMilli(owner().sinceMs())));
   }
 
   TransactionRecord record(int epoch) {
     return new TransactionRecord.Changed(
         epoch,
-        id,
-        owner,
-        current,
+        id, owner(), current,
         last,
         marker,
         legacy,
@@ -183,7 +230,7 @@ final class TransactionMetadata {
         current.producerId(),
         current.epoch(),
         state,
-        owner.timeoutMs(),
+        owner().timeoutMs(),
         startedMs,
         List.copyOf(partitions));
   }

@@ -41,7 +41,7 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
    */
   record Confirmed(int epoch) implements TransactionRecord {}
 
-  /** The whole state of an id; {@code TransactionMetadata} explains the fields. */
+  /** The whole state of a transactional ID; {@code TransactionMetadata} explains the fields. */
   record Changed(
       int epoch,
       String id,

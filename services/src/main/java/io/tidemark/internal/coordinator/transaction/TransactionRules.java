@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.transaction;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Identity;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Owner;
@@ -44,12 +45,15 @@ final class TransactionRules {
   }
 
   /**
-   * @param known null for an id that the coordinator does not know
+   * Applies a request to initialize a producer, add partitions or end a transaction, and returns the response.
+   *
+   * @param known the state of the transactional ID, or null if the coordinator does not know the ID
    */
-  TransactionResponse decide(TransactionRequest request, TransactionMetadata known, long nowMs) {
+  TransactionResponse decide(TransactionRequest request, @Nullable TransactionMetadata known, long nowMs) {
     if (request instanceof InitProducer init) {
       TransactionResponse invalid = validate(init, known == null);
-      return invalid != null ? invalid : init(init, known, nowMs);
+      if (invalid != null) { return invalid; }
+return init(init, known, nowMs);
     } else if (known == null) {
       return failed(
           ErrorCode.INVALID_PRODUCER_ID_MAPPING,
@@ -62,7 +66,7 @@ final class TransactionRules {
     throw new IllegalArgumentException("unknown request " + request);
   }
 
-  /** The sender of a request that {@link #decide} takes. */
+  /** Returns the producer that sent a request, which must be of a type that {@link #decide} handles. */
   static TransactionalProducer producerOf(TransactionRequest request) {
     if (request instanceof InitProducer init) {
       return init.producer();
@@ -72,7 +76,8 @@ final class TransactionRules {
         : ((EndTransaction) request).producer();
   }
 
-  private TransactionResponse validate(InitProducer init, boolean isNew) {
+  /** Checks the transaction timeout and, for a new transactional ID, reserves heap and checks the limit on IDs. Returns a rejection, or null on success. */
+  private @Nullable TransactionResponse validate(InitProducer init, boolean isNew) {
 
     if (init.timeoutMs() <= 0 || init.timeoutMs() > InitProducer.MAX_TIMEOUT_MS) {
       return failed(
@@ -81,20 +86,21 @@ final class TransactionRules {
           init.timeoutMs(),
           InitProducer.MAX_TIMEOUT_MS);
     }
-    String full = isNew ? store.reserveId() : null;
+    if (!isNew) { return null; }
+String full = store.reserveId();
     if (full != null) {
       return failed(ErrorCode.INVALID_REQUEST, "%s", full);
     }
-    return isNew && !store.shares().hasRoom(init.principal(), MAX_IDS - store.all().size())
-        ? failed(
+    if (store.shares().hasRoom(init.principal(), MAX_IDS - store.all().size())) { return null; }
+return failed(
             ErrorCode.INVALID_REQUEST,
             "the coordinator already has %s transactional ids of at most %s, and a principal gets half of the room that others leave; use the same ids after a restart",
             store.all().size(),
-            MAX_IDS)
-        : null;
+            MAX_IDS);
   }
 
-  private TransactionResponse init(InitProducer init, TransactionMetadata known, long nowMs) {
+  /** Gives a producer a new epoch, which fences earlier producers with the same transactional ID. If a transaction is open, it is aborted, and the request must be retried. */
+  private TransactionResponse init(InitProducer init, @Nullable TransactionMetadata known, long nowMs) {
     TransactionMetadata transaction =
         known == null ? new TransactionMetadata(init.transactionalId()) : known;
     boolean takesOver = known == null || init.producer().producerId() < 0;
@@ -103,8 +109,8 @@ final class TransactionRules {
     }
     boolean repeats =
         takesOver
-            ? known != null && known.owner.instance().equals(init.instance())
-            : known.isLast(init.producer());
+            ? known != null && known.owner().instance().equals(init.instance())
+            : transaction.isLast(init.producer());
     if (repeats) {
       return accepted(transaction);
     }
@@ -113,7 +119,7 @@ final class TransactionRules {
     }
     boolean aborts = transaction.state() == TransactionState.ONGOING;
     if (aborts) {
-      prepare(transaction, false, false, nowMs);
+      prepare(transaction, /* commit= */ false, /* legacy= */ false, nowMs);
     } else {
       transaction.nextEpoch(producerIds);
       transaction.become(TransactionState.EMPTY);
@@ -121,14 +127,13 @@ final class TransactionRules {
     transaction.handTo(init.principal());
     if (takesOver) {
       String name = init.owner().substring(0, Math.min(init.owner().length(), MAX_OWNER_LENGTH));
-      transaction.owner = new Owner(init.instance(), name, nowMs, init.timeoutMs());
-      // The earlier instance must not learn the new epoch by repeating a request.
-      transaction.last = Identity.NONE;
+      transaction.changeOwner(new Owner(init.instance(), name, nowMs, init.timeoutMs()));
     }
     store.changed(transaction, nowMs);
     return aborts ? concurrent() : accepted(transaction);
   }
 
+  /** Adds partitions to the producer's transaction, which begins if necessary, or only verifies that they belong to it if the request says so. */
   private TransactionResponse add(AddPartitions add, TransactionMetadata transaction, long nowMs) {
     boolean ongoing = transaction.state() == TransactionState.ONGOING;
     if (!transaction.isCurrent(add.producer())) {
@@ -157,16 +162,12 @@ final class TransactionRules {
           "a transaction can write to %s partitions; use smaller transactions, or raise Akka's frame size to 2 MiB",
           maxPartitions);
     }
-    if (!ongoing) {
-      transaction.startedMs = nowMs;
-      transaction.number++;
-    }
-    transaction.become(TransactionState.ONGOING);
-    transaction.partitions.addAll(add.partitions());
+    transaction.addPartitions(add.partitions(), nowMs);
     store.changed(transaction, nowMs);
     return accepted(transaction);
   }
 
+  /** Commits or aborts the producer's open transaction, or recognizes the request as a retry. An abort without an open transaction still bumps the epoch, except for clients from before KIP-890. */
   private TransactionResponse end(EndTransaction end, TransactionMetadata transaction, long nowMs) {
     TransactionalProducer producer = end.producer();
     TransactionState state = transaction.state();
@@ -188,10 +189,11 @@ final class TransactionRules {
       return failed(
           ErrorCode.INVALID_TXN_STATE, "'%s' has no open transaction to commit", transaction.id);
     }
-    prepare(transaction, false, false, nowMs);
+    prepare(transaction, /* commit= */ false, /* legacy= */ false, nowMs);
     return accepted(transaction);
   }
 
+  /** Responds to a request to end a transaction that is no longer open. The request succeeds only if it asks for the outcome that was decided. */
   private TransactionResponse repeated(EndTransaction end, TransactionMetadata transaction) {
     TransactionState state = transaction.state();
     if (state.isDecided(end.commit())) {
@@ -204,13 +206,12 @@ final class TransactionRules {
           transaction.id,
           state);
     }
-    return state.isDecided(false)
-        ? failed(
+    if (state.isDecided(false)) { return failed(
             ErrorCode.TRANSACTION_ABORTABLE,
             "the transaction of '%s' was open for longer than its timeout of %s ms, or its node was fenced",
             transaction.id,
-            transaction.owner.timeoutMs())
-        : transaction.fenced(end.producer());
+            transaction.owner().timeoutMs()); }
+return transaction.fenced(end.producer());
   }
 
   /**
@@ -218,9 +219,7 @@ final class TransactionRules {
    * it also bumps the producer epoch to fence the transaction's delayed writes.
    */
   void prepare(TransactionMetadata transaction, boolean commit, boolean legacy, long nowMs) {
-    transaction.become(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
-    transaction.legacy = legacy;
-    transaction.marker = legacy ? transaction.current : transaction.current.next();
+    transaction.prepareEnd(commit, legacy);
     if (!legacy) {
       transaction.nextEpoch(producerIds);
     }
@@ -231,10 +230,10 @@ final class TransactionRules {
   private TransactionResponse accepted(TransactionMetadata transaction) {
     return new TransactionResponse.Accepted(
         ErrorCode.NONE,
-        transaction.current.producerId(),
-        transaction.current.epoch(),
+        transaction.current().producerId(),
+        transaction.current().epoch(),
         epoch,
-        transaction.number);
+        transaction.sequenceNumber());
   }
 
   private static TransactionResponse concurrent() {

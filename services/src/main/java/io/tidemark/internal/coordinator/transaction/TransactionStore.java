@@ -1,5 +1,8 @@
 package io.tidemark.internal.coordinator.transaction;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.DAYS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.PrincipalLimits;
 import io.tidemark.internal.record.ProducerIds;
@@ -15,8 +18,8 @@ import java.util.TreeMap;
  * seven days expire.
  */
 final class TransactionStore {
-  private static final long EXPIRY_MS = 7 * 24 * 3_600_000L;
-  private static final long EXPIRY_CHECK_MS = 60_000;
+  private static final long EXPIRY_MS = DAYS.toMillis(7);
+  private static final long EXPIRY_CHECK_MS = MINUTES.toMillis(1);
 
   private static final int ID_BYTES = 700;
   private static final int PARTITION_BYTES = 100;
@@ -28,6 +31,7 @@ final class TransactionStore {
   /** The ids with an open or a prepared transaction. */
   private final Map<String, TransactionMetadata> busy = new TreeMap<>();
 
+  /** The transactional IDs for which a record is queued but not yet written. */
   private final Set<String> unwritten = new HashSet<>();
   private final PrincipalLimits shares = new PrincipalLimits();
   private long checkedMs;
@@ -62,7 +66,7 @@ final class TransactionStore {
    * Reserves heap for a new transactional ID. Returns null on success, or the reason for the
    * rejection.
    */
-  String reserveId() {
+  @Nullable String reserveId() {
     return log.reserve(ID_BYTES);
   }
 
@@ -70,19 +74,25 @@ final class TransactionStore {
     return shares;
   }
 
+  /** Returns the transactions that are open or are waiting for their markers. */
   List<TransactionMetadata> busy() {
     return List.copyOf(busy.values());
   }
 
+  /**
+   * Stores a new or changed transactional ID, and queues its record for the log.
+   *
+   * @param wallClockMs the time of the change, or −1 to keep the previous time
+   */
   void changed(TransactionMetadata transaction, long wallClockMs) {
-    transaction.updatedMs = wallClockMs < 0 ? transaction.updatedMs : wallClockMs;
+    if (wallClockMs >= 0) { transaction.markUpdated(wallClockMs); }
     put(transaction);
     write(transaction.id);
   }
 
   private void put(TransactionMetadata transaction) {
     all.put(transaction.id, transaction);
-    shares.put(transaction.id, ProducerIds.principalOf(transaction.current.producerId()));
+    shares.put(transaction.id, ProducerIds.principalOf(transaction.current().producerId()));
     if (transaction.state().isIdle()) {
       busy.remove(transaction.id);
     } else {
@@ -90,10 +100,7 @@ final class TransactionStore {
     }
   }
 
-  /**
-   * Makes the next answer wait for a write. A coordinator that was replaced cannot write, so it
-   * never answers from outdated state.
-   */
+  /** Makes the next response wait for a write. A coordinator that was replaced cannot write, so it never responds from outdated state. */
   void confirm() {
     if (unwritten.isEmpty()) {
       log.append(() -> new TransactionRecord.Confirmed(epoch));
@@ -110,19 +117,21 @@ final class TransactionStore {
     }
   }
 
+  /** Returns a record of the transactional ID's current state, or of its expiry if the ID no longer exists. */
   TransactionRecord recordOf(String id) {
     return all.containsKey(id)
         ? all.get(id).record(epoch)
         : new TransactionRecord.Expired(epoch, id);
   }
 
+  /** Removes the transactional IDs that have been idle for seven days. It searches for them at most once a minute. */
   void expire(long wallClockMs) {
     if (Math.abs(wallClockMs - checkedMs) < EXPIRY_CHECK_MS) {
       return;
     }
     checkedMs = wallClockMs;
     for (TransactionMetadata each : List.copyOf(all.values())) {
-      if (each.state().isIdle() && wallClockMs - each.updatedMs >= EXPIRY_MS) {
+      if (each.state().isIdle() && wallClockMs - each.updatedMs() >= EXPIRY_MS) {
         all.remove(each.id);
         shares.remove(each.id);
         write(each.id);

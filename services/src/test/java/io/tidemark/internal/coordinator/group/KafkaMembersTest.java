@@ -134,7 +134,7 @@ class KafkaMembersTest {
     assertEquals(ErrorCode.NONE, fencingOfTransaction(group, instance, -1));
 
     group.add("other", 0, List.of("orders"), SESSION_MS);
-    group.generation++;
+    group.incrementGeneration();
 
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fencingOfTransaction(group, instance, -1));
     assertEquals(ErrorCode.NONE, fencingOfTransaction(group, "", -1));

@@ -50,6 +50,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       return classic.isEmpty() ? List.of() : classic.get(0).members();
     }
 
+    /** Returns a copy of this record that has the given members instead of its own. */
     GroupChanged with(
         Collection<Member> others, Collection<ClassicMembership.Assigned> classicOthers) {
       return new GroupChanged(
@@ -71,6 +72,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /**
+   * A member whose partitions the coordinator assigns.
+   *
    * @param joined all versions of the member's assignment are above this number. A member with a
    *     lower version comes from an earlier membership that the group has ended
    * @param topics empty for Kafka's consumers, whose own state has them
@@ -94,6 +97,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
           + consumer.stream().mapToInt(ConsumerState::estimatedBytes).sum();
     }
 
+    /** Returns the estimated size of a member's ID and subscribed topics in the log. */
     public static int sizeOf(String id, List<String> topics) {
       return EncodedStringSize.of(id) + EncodedStringSize.of(topics);
     }
@@ -231,7 +235,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
     }
   }
 
-  /** An upper estimate of their size in the log. */
+  /** Returns an upper estimate of the size of these offsets in the log. */
   static int bytesOf(Collection<CommittedOffset> offsets) {
     return offsets.stream().mapToInt(GroupRecord::bytesOf).sum();
   }
@@ -263,6 +267,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /**
+   * Names the principal (authenticated user) against whose limit a group counts.
+   *
    * @param principal the number of the principal whose request has created the group
    */
   record GroupOwned(int epoch, String groupId, int principal) implements GroupRecord {

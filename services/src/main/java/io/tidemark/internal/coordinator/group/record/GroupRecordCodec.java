@@ -51,6 +51,8 @@ public final class GroupRecordCodec {
   }
 
   /**
+   * Deserializes a record of the groups topic.
+   *
    * @throws IllegalArgumentException when a later release wrote the record, or the bytes are not a
    *     group record
    */

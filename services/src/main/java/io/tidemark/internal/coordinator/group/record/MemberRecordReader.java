@@ -17,10 +17,13 @@ import java.util.TreeMap;
  * records were lost in a crash is ignored, so it never takes effect partially.
  */
 public final class MemberRecordReader {
+  /** The members of a group that is stored in several records, as far as the log has been read. */
   private static final class Large {
     final Map<String, Member> members = new TreeMap<>();
     final Map<String, Assigned> classic = new LinkedHashMap<>();
-    GroupChanged lastPart;
+    private GroupChanged lastPart;
+
+Large(GroupChanged lastPart) { this.lastPart = lastPart; }
 
     void apply(MembersChanged part) {
       lastPart = part.group();
@@ -59,6 +62,7 @@ public final class MemberRecordReader {
     return Optional.empty();
   }
 
+  /** Collects one part of a membership change, and applies the change after its last part. Returns the group if that change lists all members. */
   private Optional<GroupChanged> readPart(MembersChanged part) {
     if (part.index() == 0) {
       parts.clear();
@@ -69,17 +73,17 @@ public final class MemberRecordReader {
     }
     String id = part.group().groupId();
     if (part.whole()) {
-      groups.put(id, new Large());
+      groups.put(id, new Large(part.group()));
     }
     Large group = groups.get(id);
     // If the group is unknown, its earlier records were deleted, and a complete rewrite follows
     // later in the log.
-    if (group != null) {
-      parts.forEach(group::apply);
-    }
+    if (group == null) { return Optional.empty(); }
+parts.forEach(group::apply);
     return part.whole() ? Optional.of(group.joined()) : Optional.empty();
   }
 
+  /** Returns the current membership of each group that is stored in several records. */
   public List<GroupChanged> largeGroups() {
     return groups.values().stream().map(Large::joined).toList();
   }

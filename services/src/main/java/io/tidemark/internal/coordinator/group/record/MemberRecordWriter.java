@@ -41,6 +41,8 @@ public final class MemberRecordWriter {
   }
 
   /**
+   * Creates a writer whose first write of each group contains all members.
+   *
    * @param partBytes the maximum total size of the members in one record; a larger member gets a
    *     record of its own
    */
@@ -56,13 +58,15 @@ public final class MemberRecordWriter {
     written.remove(groupId);
   }
 
+  /** Returns the records to append for a group's new membership: the given record for a small group, and otherwise the parts of the change. */
   public List<GroupRecord> recordsOf(GroupChanged group) {
     GroupChanged last = written.remove(group.groupId());
     boolean whole =
         last == null
             || group.members().size() + group.classicMembers().size() <= 1
             || !keepsOrder(last, group);
-    List<Part> parts = difference(whole ? group.with(List.of(), List.of()) : last, group);
+    GroupChanged base = last == null || whole ? group.with(List.of(), List.of()) : last;
+List<Part> parts = difference(base, group);
     if (whole && parts.size() == 1) {
       return List.of(group);
     }
@@ -104,6 +108,7 @@ public final class MemberRecordWriter {
     return wanted.subList(0, kept.size()).equals(kept);
   }
 
+  /** Returns the added, changed and removed members, split into parts that each fit into a record. */
   private List<Part> difference(GroupChanged before, GroupChanged after) {
     List<Part> parts = new ArrayList<>(List.of(new Part()));
     compare(
@@ -121,6 +126,7 @@ public final class MemberRecordWriter {
     return parts;
   }
 
+  /** Matches two lists by key, and reports each new or changed element and each removed key. */
   private static <T> void compare(
       List<T> before,
       List<T> after,
@@ -137,6 +143,7 @@ public final class MemberRecordWriter {
     left.keySet().forEach(removed);
   }
 
+  /** Reserves space in the last part, or in a new part if the last is full, and returns that part. */
   private Part withRoom(List<Part> parts, int bytes) {
     Part part = parts.get(parts.size() - 1);
     if (part.bytes > 0 && part.bytes + bytes > partBytes) {
