@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import akka.annotation.ApiMayChange;
 import io.tidemark.machine.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
@@ -33,6 +34,7 @@ public final class Effect<E, S, R> {
   /** A timer, message or external call in an effect. */
   sealed interface Action {}
 
+  /** Sends a command as a message to the state machine with the given type and ID. */
   record Send(ReceiverType<?> type, String id, Command<?, ?> command) implements Action {}
 
   /**
@@ -44,12 +46,20 @@ public final class Effect<E, S, R> {
   /** Starts a timer, or cancels it if the command is null. An unused delay or time is −1. */
   record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs)
       implements Action {
-    Timer {
+    private static final long UNUSED = -1;
+
+Timer {
       Objects.requireNonNull(key, "key");
     }
+
+static Timer afterDelay(String key, Command<?, ?> command, long delayMs) { return new Timer(key, command, delayMs, UNUSED); }
+
+static Timer atTime(String key, Command<?, ?> command, long epochMs) { return new Timer(key, command, UNUSED, epochMs); }
+
+static Timer cancellation(String key) { return new Timer(key, null, UNUSED, UNUSED); }
   }
 
-  /** A list that builders share, so that adding an action copies nothing. */
+  /** An immutable linked list of actions, newest first. Builders share its tail, so that adding an action copies nothing. */
   record ActionChain(Action last, @Nullable ActionChain earlier) {}
 
   /** The events and actions that one run of a handler has put into any builder. */
@@ -71,6 +81,7 @@ public final class Effect<E, S, R> {
       }
     }
 
+    /** Describes an event, timer, message or external call for an error message. */
     private static String nameOf(Object part) {
       if (part instanceof Send it) {
         return "message " + TypeIntrospection.classOf(it.command()).getSimpleName();
@@ -113,6 +124,9 @@ public final class Effect<E, S, R> {
   public static final class Builder<E, S> {
     private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
+/** Adding this before truncating to milliseconds rounds up, so that no timer fires early. */
+private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
+
     private final List<E> events;
     private final @Nullable ActionChain actions;
     private final CreatedParts tally;
@@ -143,8 +157,8 @@ public final class Effect<E, S, R> {
         throw new IllegalArgumentException(
             "timer '%s' has the delay %s; allowed: zero to 100 years".formatted(key, delay));
       }
-      long delayMs = delay.plusNanos(999_999).toMillis();
-      return with(new Timer(key, Objects.requireNonNull(command, "command"), delayMs, -1));
+      long delayMs = delay.plusNanos(ROUND_UP_NANOS).toMillis();
+      return with(Timer.afterDelay(key, Objects.requireNonNull(command, "command"), delayMs));
     }
 
     /**
@@ -154,8 +168,8 @@ public final class Effect<E, S, R> {
      * @param time when to fire, rounded up to milliseconds; a time in the past fires immediately
      */
     public Builder<E, S> startTimerAt(String key, Command<? super S, ?> command, Instant time) {
-      long atMs = Math.max(0, time.plusNanos(999_999).toEpochMilli());
-      return with(new Timer(key, Objects.requireNonNull(command, "command"), -1, atMs));
+      long atMs = Math.max(0, time.plusNanos(ROUND_UP_NANOS).toEpochMilli());
+      return with(Timer.atTime(key, Objects.requireNonNull(command, "command"), atMs));
     }
 
     /**
@@ -163,7 +177,7 @@ public final class Effect<E, S, R> {
      * effect. Does nothing if there is no such timer.
      */
     public Builder<E, S> cancelTimer(String key) {
-      return with(new Timer(key, null, -1, -1));
+      return with(Timer.cancellation(key));
     }
 
     /**

@@ -33,15 +33,19 @@ final class ExternalCallAdapter {
 
   private final String name;
   private final ValueCodec.Factory codecs;
+  /** Whether a call without a registered function is rejected. It is false in handlers' unit tests. */
   private final boolean needsFunctions;
   private final Map<Class<?>, ExternalCalls.Chain.Entry> functions;
   private final ValueCodec requests;
+  /** The codec for the result of each class of call that has a result handler. */
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
   /** Codecs created on demand when handlers run without functions, as in a unit test. */
   private final Map<Class<?>, ValueCodec> undeclared = new ConcurrentHashMap<>();
 
   /**
+   * Creates the codecs for a type's external calls and their results.
+   *
    * @param calls the registered functions, or null if only the handlers are run, as in a unit test.
    *     Handlers may then request any call
    */
@@ -66,12 +70,14 @@ final class ExternalCallAdapter {
                 .toList());
   }
 
+  /** Serializes an external call that a handler has requested, or a cancellation if the call is null. */
   ExternalCallAction encode(String key, @Nullable ExternalCall<?> call) {
     if (call == null) {
       return new ExternalCallAction(key, null, false);
     }
     Class<?> type = TypeIntrospection.classOf(call);
     if (needsFunctions) {
+// Fail the effect now, rather than store a call that no function can perform.
       entryOf(call);
     }
     ValueCodec codec =
@@ -82,25 +88,33 @@ final class ExternalCallAdapter {
   }
 
   Object decode(Payload request) {
-    return requests.decode(request);
+    return requests.decodeNonNull(request);
   }
 
+  /** Deserializes a finished external call together with its result or failure. */
   RequestWithReply decode(ResultCommand result) {
     Object call = decode(result.request());
     return new RequestWithReply(
         call, result.isFailure() ? result.failure() : repliesTo(call).decode(result.reply()));
   }
 
+  /** Returns the class name and the retry policy of a serialized external call. */
   CallClass callClassOf(Payload request) {
     Object call = decode(request);
     return new CallClass(TypeIntrospection.classOf(call).getName(), entryOf(call).policy().values);
   }
 
+  /**
+   * Invokes the application's function for a stored external call once.
+   *
+   * @param outcome receives the serialized result or the exception
+   * @return an action that cancels the attempt
+   */
   Runnable attempt(
       ExternalCallAction stored,
       ExternalCallProgress progress,
-      BiConsumer<Payload, Throwable> outcome) {
-    Object call = decode(stored.request());
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
+    Object call = decode(stored.requireRequest());
     ValueCodec codec = stored.wantsResult() ? repliesTo(call) : null;
     CompletionStage<?> stage =
         Objects.requireNonNull(
@@ -118,7 +132,7 @@ final class ExternalCallAdapter {
     return () -> cancel(stage);
   }
 
-  private static Payload encodeResult(ValueCodec codec, Object reply) {
+  private static Payload encodeResult(ValueCodec codec, @Nullable Object reply) {
     try {
       return codec.encode(reply);
     } catch (Throwable e) {
@@ -136,10 +150,7 @@ final class ExternalCallAdapter {
     }
   }
 
-  /**
-   * A call stored by a release that had a result handler must still run under a release without
-   * that handler, so this method creates a missing codec. Only the result is then parked.
-   */
+  /** Returns the codec for an external call's result, and creates one if this release has no result handler for the call. A call that an earlier release stored must still run, and only its result is then parked. */
   private ValueCodec repliesTo(Object call) {
     ValueCodec known = replies.get(TypeIntrospection.classOf(call));
     return known == null ? newReplies(TypeIntrospection.classOf(call)) : known;
@@ -149,6 +160,7 @@ final class ExternalCallAdapter {
     return codecs.replies(call, TypeIntrospection.replyOf(call, ExternalCall.class));
   }
 
+  /** Returns the function and retry policy registered for a call, or throws if there are none. */
   private ExternalCalls.Chain.Entry entryOf(Object call) {
     ExternalCalls.Chain.Entry found = functions.get(TypeIntrospection.classOf(call));
     if (found == null) {

@@ -105,7 +105,7 @@ record HandlerRegistry<E, S>(
         changes);
   }
 
-  /** Returns whether a handler waits for the result or the failure of this request. */
+  /** Returns whether a result or failure handler is registered for a message or external call. */
   boolean awaits(Object request) {
     Class<?> type = TypeIntrospection.classOf(request);
     return results.containsKey(type) || failures.containsKey(type);
@@ -141,6 +141,8 @@ record HandlerRegistry<E, S>(
   }
 
   /**
+   * Returns the handler for a message's class, or throws an exception that says how to add one.
+   *
    * @param what the kind of handler for the error message, such as "Command" or "Event"
    */
   static <H> H find(String type, Map<Class<?>, H> all, String what, Object message) {
@@ -157,6 +159,7 @@ record HandlerRegistry<E, S>(
     return found;
   }
 
+  /** Returns a copy of the map with the handler added for a class, or for each implementation of a sealed type. Throws if one of those classes already has a handler. */
   static <H> Map<Class<?>, H> plus(Map<Class<?>, H> known, Class<?> type, H handler) {
     Map<Class<?>, H> all = new HashMap<>(known);
     for (Class<?> each : classesOf(type).toList()) {
@@ -167,6 +170,7 @@ record HandlerRegistry<E, S>(
     return Map.copyOf(all);
   }
 
+  /** Returns the class itself if it is concrete, or all implementations if it is a sealed type. */
   private static Stream<Class<?>> classesOf(Class<?> type) {
     if (EnumConstants.isEnum(type) || type.isArray() || !Modifier.isAbstract(type.getModifiers())) {
       return Stream.of(type);

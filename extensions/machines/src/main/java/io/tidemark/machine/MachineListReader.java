@@ -29,11 +29,13 @@ import java.util.function.IntUnaryOperator;
  * partitions page by page and merges them into one sorted stream.
  */
 record MachineListReader(StartedMachineType type, String list, String prefix, String after) {
-  /** The pages of all partitions together have about this many IDs. */
+  /** The approximate number of IDs that one reader buffers, which is divided among the partitions. */
   private static final int BUFFERED_IDS = 16_000;
 
+  /** The delay before a page is requested again from a leader that is still building the list. */
   private static final Duration FILL_PAUSE = Duration.ofMillis(100);
 
+  /** Returns the sorted stream of IDs, which sends its first request when there is demand. */
   Source<String, NotUsed> source() {
     return Source.lazyCompletionStage(this::start)
         .flatMapConcat(all -> all)
@@ -69,21 +71,28 @@ record MachineListReader(StartedMachineType type, String list, String prefix, St
             });
   }
 
+  /** Streams one partition's IDs that sort after {@code start}, or nothing if that is empty. */
   private Source<String, NotUsed> idsOf(int partition, Optional<String> start, int limit) {
     return Source.<Optional<String>, List<String>>unfoldAsync(
             start,
             last ->
-                last.isEmpty()
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : page(count -> partition, last.get(), limit, System.nanoTime())
-                        .thenApply(it -> Optional.of(Pair.create(next(it), it.ids()))))
+                {
+if (last.isEmpty()) { return CompletableFuture.completedFuture(Optional.empty()); }
+return page(count -> partition, last.get(), limit, System.nanoTime()).thenApply(it -> Optional.of(Pair.create(next(it), it.ids())));
+})
         .mapConcat(ids -> ids);
   }
 
+  /** Returns the ID after which the next page starts, or empty if this is the last page. */
   private static Optional<String> next(ListPage page) {
     return page.hasMore() ? Optional.of(page.ids().get(page.ids().size() - 1)) : Optional.empty();
   }
 
+  /**
+   * Requests one page of IDs, and retries until the timeout while the list is still being built.
+   *
+   * @param route maps the topic's number of partitions to the partition to read
+   */
   private CompletionStage<ListPage> page(
       IntUnaryOperator route, String last, int limit, long beganAt) {
     return type.calls()
@@ -95,11 +104,12 @@ record MachineListReader(StartedMachineType type, String list, String prefix, St
         .thenApply(ListPage::decode)
         .exceptionallyCompose(
             failure ->
-                FailureCauses.cause(failure) instanceof MachineException rejected
-                        && rejected.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
-                        && System.nanoTime() - beganAt < type.calls().timeout().toNanos()
-                    ? Patterns.after(
-                        FILL_PAUSE, type.system(), () -> page(route, last, limit, beganAt))
-                    : CompletableFuture.failedFuture(failure));
+                {
+boolean isBuilding = FailureCauses.cause(failure) instanceof MachineException rejected && rejected.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+if (isBuilding && System.nanoTime() - beganAt < type.calls().timeout().toNanos()) {
+return Patterns.after(FILL_PAUSE, type.system(), () -> page(route, last, limit, beganAt));
+}
+return CompletableFuture.failedFuture(failure);
+});
   }
 }

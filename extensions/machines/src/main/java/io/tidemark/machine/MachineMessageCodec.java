@@ -39,6 +39,7 @@ final class MachineMessageCodec {
     this.codec = codec;
   }
 
+  /** Serializes a message with the codec of the receiving type. */
   Message encode(Effect.Send send, boolean wantsResult) {
     ReceiverType<?> type = send.type();
     MachineTypeLogic<?> to = codec.started().get(type.name());
@@ -48,6 +49,7 @@ final class MachineMessageCodec {
     return new Message(type.name(), send.id(), to.encodeCall(send.command()), wantsResult);
   }
 
+  /** Deserializes a message that this type has sent, together with its reply or failure. */
   RequestWithReply decode(ResultCommand result) {
     MachineTypeLogic<?> from =
         codec.started().getOrDefault(result.source(), unstarted.get(result.source()));
@@ -55,7 +57,7 @@ final class MachineMessageCodec {
       // A message may have failed because the receiving type is gone, and with it its codecs.
       Object request =
           from == null
-              ? senderCodecs.calls(withFailureHandler).decode(result.request())
+              ? senderCodecs.calls(withFailureHandler).decodeNonNull(result.request())
               : from.decodeCall(result.request());
       return new RequestWithReply(request, result.failure());
     }

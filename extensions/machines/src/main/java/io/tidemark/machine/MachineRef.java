@@ -120,10 +120,11 @@ public final class MachineRef<S> {
     // Register the callback before sending, or a fast reply could reach the actor out of order.
     result.whenComplete(
         (reply, failure) ->
-            replyTo.tell(
-                failure == null && reply.value() != null
-                    ? StatusReply.success(reply.value())
-                    : StatusReply.error(failure == null ? calls.nullReply(id) : failure)));
+            {
+if (failure != null) { replyTo.tell(StatusReply.error(failure)); }
+else if (reply.value() == null) { replyTo.tell(StatusReply.error(calls.nullReply(id))); }
+else { replyTo.tell(StatusReply.success(reply.value())); }
+});
     calls.start(
         new MachineRequestSender.OutgoingRequest(
             OperationKind.COMMAND, id, "", command, 0, timeout),
@@ -209,6 +210,12 @@ public final class MachineRef<S> {
             });
   }
 
+  /**
+   * Sends a command or query, and returns a stage whose cancellation abandons the request.
+   *
+   * @param key the idempotency key, or empty if there is none
+   * @param position the log position that a local query must reflect, or 0
+   */
   private <R> CompletionStage<R> call(
       OperationKind kind, String key, Object message, long position) {
     CompletableFuture<MachineRequestSender.Reply<R>> result = new CompletableFuture<>();

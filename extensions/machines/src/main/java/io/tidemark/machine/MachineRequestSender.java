@@ -25,22 +25,25 @@ import org.jspecify.annotations.Nullable;
  * typed reply or a {@link MachineException}.
  */
 final class MachineRequestSender {
-  /** A watch asks again after this time, for as long as an outage lasts. */
+  /** The timeout of one long poll of a watch, which is repeated for as long as an outage lasts. */
   private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * @param key the idempotency key; empty for none
+   * A command or query that is about to be sent to a state machine.
+   *
+   * @param key the idempotency key, or empty if there is none
+   * @param position the log position that a local query or a watch waits for, or 0
    */
   record OutgoingRequest(
       OperationKind kind, String id, String key, Object message, long position, Duration timeout) {}
 
-  /** A reply, with its bytes and the position that it reflects. */
-  record Reply<R>(R value, ByteBuffer bytes, long position) {}
+  /** A deserialized reply, with its serialized bytes and the log position that it reflects. */
+  record Reply<R>(@Nullable R value, ByteBuffer bytes, long position) {}
 
   private final MachineTypeLogic<?> logic;
   private final SessionClient client;
 
-  /** The topic that this node expects. Null in a client outside the cluster. */
+  /** The type's topic as this node has declared it, or null in a client outside the cluster. */
   private final @Nullable TopicDeclaration declared;
 
   /** Describes the mismatch of partition counts that last prevented routing. */
@@ -57,10 +60,12 @@ final class MachineRequestSender {
     return "state machine '" + id + "' of type '" + logic.name() + "'";
   }
 
+  /** Returns the highest log position that this client has seen in the state machine's partition. */
   long position(String id) {
     return client.position(count -> MachineCall.partitionOf(id, count));
   }
 
+  /** Creates the error that an actor receives in place of a null reply. */
   MachineException nullReply(String id) {
     return new MachineException(
         ErrorCode.HANDLER_FAILED,
@@ -68,6 +73,7 @@ final class MachineRequestSender {
         nameOf(id) + " replied with null, which is no message for an actor; reply with Done");
   }
 
+  /** Sends a request, and completes {@code result} with its reply or failure. */
   <R> void start(
       OutgoingRequest call,
       SessionOperation.Delivery delivery,
@@ -76,6 +82,8 @@ final class MachineRequestSender {
   }
 
   /**
+   * Serializes and sends a request, and completes {@code result} with its reply or failure.
+   *
    * @param awaited the future that the caller holds. Completing or cancelling it abandons the
    *     request
    */
@@ -136,13 +144,14 @@ final class MachineRequestSender {
     return MachineCall.partitionOf(id, partitions);
   }
 
+  /** Deserializes a response, and completes {@code result} with the reply or the error in it. */
   @SuppressWarnings("unchecked")
   private <R> void complete(
       OutgoingRequest call, ByteBuffer bytes, long position, CompletableFuture<Reply<R>> result) {
     try {
       MachineReply reply = MachineReply.decode(bytes);
       if (reply.error() == ErrorCode.NONE) {
-        R value = (R) logic.decodeReply(call.message(), reply.value());
+        R value = (R) logic.decodeReply(call.message(), reply.requireValue());
         result.complete(new Reply<>(value, bytes, position));
       } else {
         result.completeExceptionally(
@@ -150,7 +159,8 @@ final class MachineRequestSender {
                 .initCause(SerializedThrowable.toException(reply.thrown())));
       }
     } catch (Throwable e) {
-      boolean hasRun = call.kind() == OperationKind.COMMAND;
+      // A command whose reply is unreadable has still run, so the caller must not simply repeat it.
+boolean hasRun = call.kind() == OperationKind.COMMAND;
       result.completeExceptionally(
           failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
               .initCause(e));

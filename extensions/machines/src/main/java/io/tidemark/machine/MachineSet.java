@@ -106,6 +106,7 @@ public final class MachineSet<E, S> {
         .source();
   }
 
+  /** Validates an optional ID or ID prefix, and returns an empty string if there is none. */
   private static String bound(String what, @Nullable String text) {
     return text == null || text.isEmpty() ? "" : MachineCall.checked(what, text);
   }

@@ -349,6 +349,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     return logic(null, codec);
   }
 
+  /**
+   * Creates the adapter through which the runtime runs this type's handlers and codecs.
+   *
+   * @param calls the functions for external calls, or null if no external call will be performed
+   */
   MachineTypeAdapter<E, S> logic(@Nullable ExternalCalls calls, CodecContext codec) {
     return new MachineTypeAdapter<>(name, empty, handlers, settings, calls, codec);
   }
@@ -370,6 +375,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     }
   }
 
+  /** Creates the runtime's adapter for this type, and registers it so that other types can exchange messages with this one. */
   private MachineTypeAdapter<E, S> start(@Nullable ExternalCalls calls, CodecContext codec) {
     MachineTypeAdapter<E, S> logic = logic(calls, codec);
     codec.started().put(name, logic);

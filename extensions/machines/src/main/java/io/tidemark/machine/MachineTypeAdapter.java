@@ -56,6 +56,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   private final HandlerRegistry<E, S> handlers;
   private final MachineSettings settings;
   private final List<SchemaChangeStep.EmptyState> formerEmpty;
+  /** The codec for commands and queries. */
   private final ValueCodec calls;
   private final OperatorCommandCodec operatorCommands;
   private final ValueCodec events;
@@ -68,7 +69,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   /** The codecs for replies, by the class of the command or query. */
   private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
-  /** Refuses a type whose declared classes or empty state cannot be stored. */
+  /** Creates the type's codecs, and throws if a declared class or the empty state cannot be stored. */
   MachineTypeAdapter(
       String name,
       S empty,
@@ -99,7 +100,8 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     this.messages = new MachineMessageCodec(codec, codecs, handlers.failures().keySet());
     this.outside = new ExternalCallAdapter(name, codecs, functions, handlers);
     this.formerEmpty = handlers.changes().ofKind(SchemaChangeStep.EmptyState.class);
-    snapshot(empty);
+    // Fail at startup, rather than at the first snapshot, if the state cannot be stored.
+snapshot(empty);
     this.schemaFingerprint =
         SchemaFingerprint.of(
                 handlers.events().keySet(), TypeIntrospection.classOf(empty), handlers.changes())
@@ -153,10 +155,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         || formerEmpty.stream().anyMatch(it -> equality.match(it.former(), restore(snapshot)));
   }
 
-  /**
-   * Compares fields, because the state's {@code equals} may ignore data that a deletion would lose.
-   * It also prevents deletion while the previous version has a different empty state.
-   */
+  /** Returns whether a state machine may be deleted, because its state is the empty state. It compares fields, because the state's {@code equals} may ignore data that a deletion would lose. It also prevents deletion while a rollback to a version with another empty state is possible. */
   @Override
   public boolean mayDelete(S state, int version) {
     return equality.match(state, empty)
@@ -167,25 +166,24 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     return HandlerRegistry.find(name, all, what, message);
   }
 
+  /** Returns the codec for the reply to a command or query, or throws if it has no handler. */
   private ValueCodec repliesTo(Object call) {
     return find(replies, call instanceof Command ? "Command" : "Query", call);
   }
 
   @Override
   public Payload encodeCall(Object message) {
-    repliesTo(message);
+    // Reject a command or query without a handler before it is sent or stored.
+repliesTo(message);
     return calls.encode(message);
   }
 
   @Override
   public Object decodeCall(Payload call) {
-    return ResultCommand.isOne(call) ? decode(ResultCommand.of(call)) : calls.decode(call);
+    return ResultCommand.isOne(call) ? decode(ResultCommand.of(call)) : calls.decodeNonNull(call);
   }
 
-  /**
-   * Decodes a result, and throws if this release has no handler for it. The result then counts as
-   * unreadable, so that leadership can move to a replica that has the handler.
-   */
+  /** Deserializes the result of a message or external call, and throws if this release has no handler for it. The result then counts as unreadable, so that leadership can move to a replica that has the handler. */
   private RequestWithReply decode(ResultCommand result) {
     RequestWithReply outcome =
         result.source().equals(ResultCommand.OUTSIDE)
@@ -195,6 +193,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     return outcome;
   }
 
+  /** Returns the result or failure handler for a finished request, or throws if there is none. */
   private ResultHandler<E, S, Object, Object> handlerOf(RequestWithReply result) {
     Object sent = result.request();
     if (result.reply() instanceof StoredFailure failure) {
@@ -227,12 +226,12 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   public Runnable attempt(
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<Payload, Throwable> outcome) {
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
     return outside.attempt(call, progress, outcome);
   }
 
   @Override
-  public Object decodeReply(Object message, Payload reply) {
+  public @Nullable Object decodeReply(Object message, Payload reply) {
     return repliesTo(message).decode(reply);
   }
 
@@ -243,7 +242,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public Object decodeEvent(Payload event) {
-    return events.decode(event);
+    return events.decodeNonNull(event);
   }
 
   @Override
@@ -251,9 +250,9 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     Object message = decodeCall(command);
     Effects<E, S> effects = new Effects<>(context);
     if (message instanceof RequestWithReply outcome) {
-      Effect<E, S, Payload> effect =
-          handlerOf(outcome)
-              .apply(state, outcome.request(), outcome.reply(), effects)
+      // A null reply is passed on, because the application's reply type may allow it.
+Function<Object, Effect.Builder<E, S>> handleReply = reply -> handlerOf(outcome).apply(state, outcome.request(), reply, effects);
+Effect<E, S, Payload> effect = handleReply.apply(outcome.reply())
               .thenReply(after -> Payload.NONE);
       effects.tally.requireAllIn(effect);
       return encode(effect.events, effect.actions, effect.reply);
@@ -271,11 +270,13 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         });
   }
 
+  /** Serializes the events, timers, messages and external calls of a handler's effect. */
   private Decision<S> encode(
       List<E> persisted, List<Effect.Action> actions, Function<S, Payload> reply) {
     List<Payload> written = new ArrayList<>(persisted.size());
     for (E event : persisted) {
-      find(handlers.events(), "Event", event);
+      // An event without a handler must not reach the log, because no replica could apply it.
+find(handlers.events(), "Event", event);
       written.add(events.encode(event));
     }
     if (actions.isEmpty()) {
@@ -308,7 +309,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public S apply(S state, Payload payload) {
-    Object event = events.decode(payload);
+    Object event = events.decodeNonNull(payload);
     return Objects.requireNonNull(
         find(handlers.events(), "Event", event).apply(state, event),
         "an event handler returned null");
@@ -316,14 +317,11 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public Payload query(S state, Payload payload) {
-    Object query = calls.decode(payload);
+    Object query = calls.decodeNonNull(payload);
     return repliesTo(query).encode(find(handlers.queries(), "Query", query).apply(state, query));
   }
 
-  /**
-   * Verifies the snapshot by reading it back. The codec should make that unnecessary, but a
-   * snapshot lets compaction delete the events, so a mistake would be permanent.
-   */
+  /** Serializes a state, and verifies the snapshot by reading it back. The codec should make that unnecessary, but a snapshot lets compaction delete the events, so a mistake would be permanent. */
   @Override
   public Payload snapshot(S state) {
     Payload snapshot = states.encode(state);

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Machines implements Extension {
 
-  /** Tombstones can be removed soon, because a replica that has missed one notices and reloads. */
+  /** How long compaction keeps tombstones. It can be short, because a replica that has missed a tombstone notices that and reloads its state. */
   private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(10);
 
   /**
@@ -73,8 +73,10 @@ public final class Machines implements Extension {
   private record Started(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?, ?> set) {}
 
   private final ActorSystem<?> system;
+  /** Hosts the state machines on this node. It is null in a client outside the cluster. */
   private final @Nullable StandbyHost standbys;
   private final Function<String, SessionClient> clients;
+  /** The connections of a client outside the cluster, or null on a node. */
   private final @Nullable ExternalSessions external;
   private final CodecContext codec;
   private final TimerCrashGuard guard;
@@ -207,6 +209,7 @@ public final class Machines implements Extension {
     return new ParkedWork(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
   }
 
+  /** Creates the client for a type and, on a node, declares its topic and hosts its state machines. */
   private <E, S> MachineSet<E, S> start(MachineType<E, S> type, ExternalCalls calls) {
     MachineTypeLogic<S> logic = type.logic(calls, codec);
     if (standbys == null) {

@@ -81,6 +81,7 @@ public final class ParkedWork {
         .thenApply(counts -> counts.stream().mapToLong(it -> Long.parseLong(it.type())).sum());
   }
 
+  /** Sends an operation to one partition after another, beginning with {@code partition}, and adds the replies to {@code found}. */
   private CompletionStage<List<Payload>> callEach(
       MachineOperation operation, String key, int partition, List<Payload> found) {
     AtomicInteger partitions = new AtomicInteger();
@@ -128,6 +129,7 @@ public final class ParkedWork {
     return change(MachineOperation.DISCARD_TIMER, machineId, key);
   }
 
+  /** Retries or discards one parked item, and completes with whether the item was found. */
   private CompletionStage<Boolean> change(MachineOperation operation, String id, String key) {
     MachineCall.checked("machine ID", id);
     MachineCall.checked("key of a timer", key);
@@ -135,6 +137,7 @@ public final class ParkedWork {
         .thenApply(found -> Boolean.valueOf(found.type()));
   }
 
+  /** Sends an operation to the partition that {@code route} computes from the number of partitions. */
   private CompletionStage<Payload> call(
       MachineOperation operation, String id, String key, IntUnaryOperator route) {
     OperationKind kind =

@@ -17,5 +17,6 @@ public abstract sealed class ReceiverType<S> permits MachineType {
   /** Returns the name of the state machine type. */
   public abstract String name();
 
+  /** Creates this type's handlers and codecs, with which a sender serializes its messages. */
   abstract MachineTypeLogic<S> logic(CodecContext codec);
 }

@@ -107,6 +107,7 @@ public final class RetryPolicy {
     return new RetryPolicy(values.withConcurrency(limit));
   }
 
+  /** Converts a duration to milliseconds, and throws unless it is between 1 ms and 365 days. */
   private static long checkedMillis(String name, Duration value) {
     boolean isInRange =
         value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(MAX_DURATION) <= 0;

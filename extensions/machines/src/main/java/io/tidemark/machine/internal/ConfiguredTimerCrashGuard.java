@@ -22,6 +22,8 @@ public final class ConfiguredTimerCrashGuard implements TimerCrashGuard {
   private final List<String> pausedPatterns;
 
   /**
+   * Reads the patterns of the paused timers from the configuration.
+   *
    * @throws IllegalArgumentException if the setting is invalid
    */
   public ConfiguredTimerCrashGuard(Config config) {
@@ -35,9 +37,8 @@ public final class ConfiguredTimerCrashGuard implements TimerCrashGuard {
   @Override
   public boolean isPaused(String name) {
     for (String pattern : pausedPatterns) {
-      if (pattern.endsWith("*")
-          ? name.regionMatches(0, pattern, 0, pattern.length() - 1)
-          : name.equals(pattern)) {
+      boolean matches = pattern.endsWith("*") ? name.regionMatches(0, pattern, 0, pattern.length() - 1) : name.equals(pattern);
+if (matches) {
         return true;
       }
     }

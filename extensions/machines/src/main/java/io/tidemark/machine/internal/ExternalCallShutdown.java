@@ -24,10 +24,12 @@ public record ExternalCallShutdown(
   private static final String PHASE = CoordinatedShutdown.PhaseServiceRequestsDone();
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
+  /** Adds the task that waits for external calls to Akka's coordinated shutdown. */
   public void register() {
     CoordinatedShutdown.get(system).addTask(PHASE, "tidemark-external-calls", this::drain);
   }
 
+  /** Stops starting external calls, and completes when the running ones have finished or the shutdown phase is about to time out. */
   private CompletionStage<Done> drain() {
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     // A node that was downed or has failed usually cannot commit any outcome, and should restart
@@ -45,6 +47,7 @@ public record ExternalCallShutdown(
     return drained;
   }
 
+  /** Checks periodically for unfinished calls, and completes {@code drained} when none remain or the deadline has passed. */
   private void poll(long deadline, CompletableFuture<Done> drained) {
     long unfinished = attempts.drain();
     if (unfinished > 0 && System.nanoTime() - deadline < 0) {

@@ -25,15 +25,17 @@ public final class ExternalSessions {
     this.nodes = nodes;
   }
 
+  /** Returns the client for a state machine type's topic, and creates it on first use. */
   public synchronized SessionClient forTopic(String topic) {
     if (isStopped) {
       throw new IllegalStateException(
           "Cannot use topic '%s', because this client was stopped. Call Machines.connect again."
               .formatted(topic));
     }
-    return byTopic.computeIfAbsent(topic, absent -> new SessionClient(system, nodes, topic, -1));
+    return byTopic.computeIfAbsent(topic, absent -> new SessionClient(system, nodes, topic, /* localBroker= */ -1));
   }
 
+  /** Stops all session clients, and then closes the connections. */
   public synchronized CompletionStage<Done> stop() {
     isStopped = true;
     CompletionStage<Done> all = CompletableFuture.completedFuture(Done.done());

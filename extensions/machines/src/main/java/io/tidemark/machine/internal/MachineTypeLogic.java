@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.model.MachineLogic;
 import io.tidemark.machine.internal.core.model.Payload;
 import java.util.Set;
@@ -12,11 +13,8 @@ import java.util.Set;
  * @param <S> type of the state
  */
 public interface MachineTypeLogic<S> extends MachineLogic<S> {
-  /**
-   * A result, as {@link #decodeCall} returns it. The reply of a failed request is a {@code
-   * StoredFailure}.
-   */
-  record RequestWithReply(Object request, Object reply) {}
+  /** A finished message or external call with its outcome, as {@link #decodeCall} returns it. The reply of a failed request is a {@code StoredFailure}. */
+  record RequestWithReply(Object request, @Nullable Object reply) {}
 
   /** Deserializes the request of an external call. */
   Object decodeRequest(Payload request);
@@ -24,11 +22,11 @@ public interface MachineTypeLogic<S> extends MachineLogic<S> {
   /** Serializes a command or a query. */
   Payload encodeCall(Object message);
 
-  /** Reads the reply to this command or query. */
-  Object decodeReply(Object message, Payload reply);
+  /** Deserializes the reply to a command or query, which is null if the handler replied with null. */
+  @Nullable Object decodeReply(Object message, Payload reply);
 
   Object decodeEvent(Payload event);
 
-  /** The classes of the queries. */
+  /** Returns the query classes that have a handler. */
   Set<Class<?>> queries();
 }

@@ -21,17 +21,17 @@ import java.util.function.IntUnaryOperator;
  * which offset the outbox has published, so that log compaction does not delete unpublished events.
  */
 public record OutboxClient(RuntimeRequestSender calls, String name) {
-  /** See {@link SetLimit}. */
+  /** Raises the offset below which a partition may compact its events, and completes with the resulting limit. */
   public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
     return run(new SetLimit(offset), count -> partition);
   }
 
-  /** See {@link RemoveLimit}. */
+  /** Lets a partition compact its events without waiting for this outbox any longer. */
   public CompletionStage<?> removeCompactionLimit(int partition) {
     return send(new RemoveLimit(), count -> partition);
   }
 
-  /** See {@link FindResumeOffset}. */
+  /** Requests the offset at which publishing must resume, given the offset and the leader epoch that the outbox's consumer group has committed. */
   public CompletionStage<Long> resume(int partition, long offset, int epoch) {
     return run(new FindResumeOffset(offset, epoch), count -> partition);
   }
@@ -60,10 +60,12 @@ public record OutboxClient(RuntimeRequestSender calls, String name) {
             });
   }
 
+  /** Sends a request to a state machine's partition, and decodes the reply as a boolean. */
   private CompletionStage<Boolean> about(String id, OutboxRequest call) {
     return run(call, count -> MachineCall.partitionOf(id, count)).thenApply(it -> it != 0);
   }
 
+  /** Sends a request to the partition that {@code route} selects, and decodes the reply as a number. */
   private CompletionStage<Long> run(OutboxRequest call, IntUnaryOperator route) {
     return send(call, route).thenApply(reply -> new FieldReader(reply.bytes()).number());
   }

@@ -20,16 +20,16 @@ import java.util.function.IntUnaryOperator;
  */
 public record RuntimeRequestSender(
     Consumer<SessionOperation> client, Duration timeout, Errors errors) {
-  /** Creates the exception of a failed call. */
+  /** Creates the exception with which a request fails. */
   public interface Errors {
     RuntimeException of(ErrorCode error, boolean outcomeUnknown, String message);
   }
 
   /**
-   * The stage completes on the application's threads.
+   * Sends a request, and completes with its reply on the thread pool for application code.
    *
-   * @param what begins the message of a failure
-   * @param route maps the number of partitions to the call's partition
+   * @param what describes the request at the beginning of an error message
+   * @param route maps the topic's number of partitions to the request's partition
    */
   public CompletionStage<Payload> call(
       String what, OperationKind kind, MachineCall call, IntUnaryOperator route) {
@@ -45,7 +45,7 @@ public record RuntimeRequestSender(
           public void replied(ByteBuffer bytes, long position) {
             MachineReply reply = MachineReply.decode(bytes);
             if (reply.error() == ErrorCode.NONE) {
-              result.complete(reply.value());
+              result.complete(reply.requireValue());
             } else {
               failed(reply.error(), false, reply.reason());
             }

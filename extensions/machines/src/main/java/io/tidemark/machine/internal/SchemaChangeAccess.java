@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
 import java.util.List;
 import java.util.function.Function;
@@ -9,17 +11,17 @@ import java.util.function.Function;
  * an application has declared in a {@code SchemaChange}, without making them public API.
  */
 public final class SchemaChangeAccess {
-  private static volatile Function<Object, List<SchemaChangeStep>> reader;
+  private static volatile @Nullable Function<Object, List<SchemaChangeStep>> reader;
 
   private SchemaChangeAccess() {}
 
-  /** {@code SchemaChange} calls this method when its class is initialized. */
+  /** Registers the accessor. {@code SchemaChange} calls this method when its class is initialized. */
   public static void setReader(Function<Object, List<SchemaChangeStep>> stepsOfChange) {
     reader = stepsOfChange;
   }
 
-  /** The parameter is an {@code Object} so that this package does not depend on the API. */
+  /** Returns the steps of a {@code SchemaChange}. The parameter is an {@code Object} so that this package does not depend on the API. */
   public static List<SchemaChangeStep> stepsOf(Object schemaChange) {
-    return reader.apply(schemaChange);
+    return requireNonNull(reader, "SchemaChange registers its accessor before any instance exists").apply(schemaChange);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal;
 
+import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import java.util.function.Function;
@@ -20,14 +21,15 @@ public record StartedMachineType(
     MachineTypeLogic<?> logic,
     @Nullable TopicDeclaration declared,
     RuntimeRequestSender calls) {
-  private static volatile Function<Object, StartedMachineType> reader;
+  private static volatile @Nullable Function<Object, StartedMachineType> reader;
 
-  /** {@code MachineSet} calls it when its class is loaded. */
+  /** Registers the accessor. {@code MachineSet} calls this method when its class is initialized. */
   public static void setReader(Function<Object, StartedMachineType> ofSets) {
     reader = ofSets;
   }
 
+  /** Returns the internals of a {@code MachineSet}. */
   public static StartedMachineType of(Object machineSet) {
-    return reader.apply(machineSet);
+    return requireNonNull(reader, "MachineSet registers its accessor before any instance exists").apply(machineSet);
   }
 }

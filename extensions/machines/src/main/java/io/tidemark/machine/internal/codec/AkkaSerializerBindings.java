@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec;
 
+import org.jspecify.annotations.Nullable;
 import akka.serialization.DisabledJavaSerializer;
 import akka.serialization.JavaSerializer;
 import akka.serialization.Serialization;
@@ -45,6 +46,7 @@ public final class AkkaSerializerBindings {
   private static final int MAX_MANIFEST_LENGTH = 500;
   private static final int MAX_ACCEPTED = 1_000;
 
+  /** The hash of each class's field names and field types, as it appears in the label. */
   private static final ClassValue<String> FIELDS =
       new ClassValue<>() {
         @Override
@@ -57,14 +59,15 @@ public final class AkkaSerializerBindings {
 
   private record Manifest(Class<?> type, String text) {}
 
-  /** Null without an actor system. */
-  private final Serialization akka;
+  /** Akka's serialization extension, or null if there is no actor system and thus no binding. */
+  private final @Nullable Serialization akka;
 
   private final ClassLoader loader;
   private final Map<Class<?>, Optional<Serializer>> bindings = new ConcurrentHashMap<>();
+  /** The manifests that have passed validation, which is too slow to repeat for each request. */
   private final Set<Manifest> accepted = ConcurrentHashMap.newKeySet();
 
-  public AkkaSerializerBindings(Serialization akka, ClassLoader loader) {
+  public AkkaSerializerBindings(@Nullable Serialization akka, ClassLoader loader) {
     this.akka = akka;
     this.loader = loader;
   }
@@ -73,8 +76,13 @@ public final class AkkaSerializerBindings {
     return loader;
   }
 
+private Serialization requireSerialization() {
+if (akka == null) { throw new IllegalStateException("a class can only have a serializer if there is an actor system"); }
+return akka;
+}
+
   /** Returns the bound serializer, or null if the class is stored as JSON. */
-  Serializer of(Class<?> type) {
+  @Nullable Serializer of(Class<?> type) {
     if (akka == null) {
       return null;
     }
@@ -82,19 +90,16 @@ public final class AkkaSerializerBindings {
     return (known != null ? known : bindings.computeIfAbsent(type, this::find)).orElse(null);
   }
 
-  /**
-   * Looks up a binding of the application. Standard classes stay JSON even if Akka binds them. The
-   * bindings are checked first, because a lookup that finds only Java serialization logs a warning.
-   */
+  /** Looks up the serializer to which the application has bound a class. Standard classes stay JSON even if Akka binds them. The bindings are checked first, because a lookup that finds only Java serialization logs a warning. */
   private Optional<Serializer> find(Class<?> type) {
     boolean isBound =
         !ScalarFormat.ALL.containsKey(type)
             && ContainerTypes.within(type).isEmpty()
-            && CollectionConverters.asJava(akka.bindings()).stream()
+            && CollectionConverters.asJava(requireSerialization().bindings()).stream()
                 .anyMatch(it -> it._1().isAssignableFrom(type) && !isJavas(it._2()));
     try {
       return isBound
-          ? Optional.of(akka.serializerFor(type)).filter(it -> !isJavas(it))
+          ? Optional.of(requireSerialization().serializerFor(type)).filter(it -> !isJavas(it))
           : Optional.empty();
     } catch (NotSerializableException e) {
       return Optional.empty();
@@ -106,8 +111,7 @@ public final class AkkaSerializerBindings {
   }
 
   /** Serializes and verifies a value. The payload's type is the prefix followed by the label. */
-  Payload write(String prefix, Object value, Class<?> type) {
-    Serializer serializer = of(type);
+  Payload write(Serializer serializer, String prefix, Object value, Class<?> type) {
     String manifest = manifestOf(serializer, value);
     byte[] bytes = serialize(serializer, value);
     StructuralEquality.requireCopy(
@@ -133,7 +137,8 @@ public final class AkkaSerializerBindings {
     if (accepted.contains(manifest)) {
       return;
     }
-    if (parts[2].length() > MAX_MANIFEST_LENGTH
+    // "[L" begins the name of an array class, which would hide the name of its element class.
+if (parts[2].length() > MAX_MANIFEST_LENGTH
         || parts[2].contains("[L")
         || classesIn(manifest).anyMatch(it -> !isNameOf(type, it, changes))) {
       throw new CodecException(
@@ -162,6 +167,7 @@ public final class AkkaSerializerBindings {
         .filter(it -> loader.getResource(it.replace('.', '/') + ".class") != null);
   }
 
+  /** Returns whether a name is the class's current name or a declared former name. */
   private static boolean isNameOf(Class<?> type, String name, SchemaHistory changes) {
     return type.getName().equals(name)
         || type.getName().equals(name + '$')
@@ -199,7 +205,7 @@ public final class AkkaSerializerBindings {
   }
 
   private boolean hasMigration(String className) {
-    return akka.system()
+    return requireSerialization().system()
         .settings()
         .config()
         .hasPath("akka.serialization.jackson.migrations." + ConfigUtil.quoteString(className));
@@ -216,15 +222,14 @@ public final class AkkaSerializerBindings {
 
   private byte[] serialize(Serializer serializer, Object value) {
     return Serialization$.MODULE$.withTransportInformation(
-        akka.system(), () -> serializer.toBinary(value));
+        requireSerialization().system(), () -> serializer.toBinary(value));
   }
 
   private Object deserialize(Serializer serializer, byte[] bytes, String manifest, Class<?> type) {
-    String chosen =
-        serializer instanceof SerializerWithStringManifest
-            ? manifest
-            : serializer.includeManifest() ? type.getName() : "";
-    scala.util.Try<Object> read = akka.deserialize(bytes, serializer.identifier(), chosen);
+    String chosen = "";
+if (serializer instanceof SerializerWithStringManifest) { chosen = manifest; }
+else if (serializer.includeManifest()) { chosen = type.getName(); }
+    scala.util.Try<Object> read = requireSerialization().deserialize(bytes, serializer.identifier(), chosen);
     if (read.isFailure() || !type.isInstance(read.get())) {
       throw new CodecException(
           "%s returns no %s, but %.300s",
@@ -233,7 +238,7 @@ public final class AkkaSerializerBindings {
     return read.get();
   }
 
-  /** The names and types of all fields, without the names of the application's classes. */
+  /** Describes the names and types of all fields, recursively. It omits the names of the application's classes, so that renaming a class does not look like a change to its fields. */
   private static String describe(JavaType type, Set<Class<?>> seen) {
     Class<?> raw = type.getRawClass();
     List<String> parts = new ArrayList<>();

@@ -31,9 +31,7 @@ final class AmbiguousSchemaChangeCheck {
 
   private AmbiguousSchemaChangeCheck() {}
 
-  /**
-   * Throws if a class's JSON from before a step could be misread as its JSON after a later step.
-   */
+  /** Throws if JSON that a class had before one of the schema changes could be silently misread by code that has a later form of the class, but lacks those changes. */
   static void refuse(SchemaHistory changes, ClassLoader loader) {
     List<SchemaChangeStep> all = changes.all();
     List<JsonFormatResolver> before =
@@ -69,6 +67,7 @@ final class AmbiguousSchemaChangeCheck {
     }
   }
 
+  /** Returns whether code without the schema changes would accept a class's old JSON, but read another value from it than code with the changes. */
   private static boolean isSilentlyMisread(
       Class<?> type,
       JsonFormatResolver with,
@@ -100,6 +99,7 @@ final class AmbiguousSchemaChangeCheck {
         && ConvertedFormat.fieldsOf(present) != null;
   }
 
+  /** Returns the names of the enum constants that JSON from before a schema change may contain. */
   private static Stream<String> constantsOf(SchemaChangeStep step) {
     if (step instanceof SchemaChangeStep.RenamedField rename
         && EnumConstants.isEnum(rename.type())) {

@@ -28,6 +28,7 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
   private static final int MAX_DEPTH = 6;
   private static final int MAX_VALUES = 500;
 
+  /** The candidates for scalar values. Each scalar type uses those that it can parse. */
   private static final List<String> TEXTS =
       List.of(
           "7",
@@ -57,7 +58,9 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
   private int depth;
 
   /**
-   * @param constants the names that changed enums have had
+   * Creates a generator for one example.
+   *
+   * @param constants the current and former names of the constants of enums that have changed
    */
   JsonSampleGenerator(int number, List<String> constants, JsonFormatResolver formats) {
     this.formats = formats;
@@ -94,9 +97,10 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
   public String guess(JavaType type) {
     List<Field> fields = TypeIntrospection.fieldsOf(type.getRawClass());
     try {
-      return fields.size() == 1 && number % 2 == 0
-          ? of(formats.of(TypeIntrospection.typeOf(fields.get(0), type)))
-          : fields.stream()
+      if (fields.size() == 1 && number % 2 == 0) {
+return of(formats.of(TypeIntrospection.typeOf(fields.get(0), type)));
+}
+return fields.stream()
               .map(
                   it ->
                       "\"%s\":%s"
@@ -104,18 +108,19 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
                               ObjectInstantiator.nameOf(it, it.getName()),
                               of(formats.of(TypeIntrospection.typeOf(it, type)))))
               .collect(Collectors.joining(",", "{", "}"));
-    } catch (CodecException onlyThatSerializerCan) {
+    } catch (CodecException e) {
+// A field has a type that only the custom serializer can write.
       return "null";
     }
   }
 
-  /** Varies the choice from field to field, so that a sample reveals swapped fields. */
+  /** Picks one of the choices. The pick varies from field to field, so that a sample reveals swapped fields. */
   @Override
   public Optional<String> oneOf(Stream<String> choices) {
     List<String> all = choices.toList();
-    return all.isEmpty()
-        ? Optional.empty()
-        : Optional.of(all.get(number == TEMPLATE ? 0 : (number + values) % all.size()));
+    if (all.isEmpty()) { return Optional.empty(); }
+int index = number == TEMPLATE ? 0 : (number + values) % all.size();
+return Optional.of(all.get(index));
   }
 
   @Override

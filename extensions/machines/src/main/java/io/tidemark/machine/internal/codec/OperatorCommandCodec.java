@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * from a client. It never reaches one of Akka's serializers, even if the class is stored with one.
  */
 public final class OperatorCommandCodec {
-  /** In Base64, this fits into an HTTP header of the default size. */
+  /** The maximum size of a command's JSON, whose Base64 form must fit into an HTTP header of the default size. */
   public static final int MAX_JSON_BYTES = 4_000;
 
   private final String owner;
@@ -32,6 +32,8 @@ public final class OperatorCommandCodec {
   private final Map<String, JsonFormat> formats = new TreeMap<>();
 
   /**
+   * Creates a codec for the command classes that operators may send.
+   *
    * @throws IllegalArgumentException if one of the classes cannot be read from JSON
    */
   public OperatorCommandCodec(
@@ -62,6 +64,8 @@ public final class OperatorCommandCodec {
   }
 
   /**
+   * Parses an operator's JSON, and serializes the command as a client would.
+   *
    * @param json the operator's JSON, with the command's name as the payload's type
    * @throws MachineFailure if the command is not declared, or the JSON does not match its class
    */

@@ -34,11 +34,9 @@ public final class StateCodec {
     this.kind = kindOf(empty);
   }
 
-  /** The application's classes are one kind, because their stored names tell them apart. */
+  /** Returns the kind of a state, which is a collection interface or a standard class. All of the application's classes have the kind {@code Object}, because their stored names tell them apart. */
   private static Class<?> kindOf(Object state) {
-    if (state == null
-        || (ContainerTypes.of(state) == null
-            && !ScalarFormat.ALL.containsKey(TypeIntrospection.classOf(state)))) {
+    if (ContainerTypes.of(state) == null && !ScalarFormat.ALL.containsKey(TypeIntrospection.classOf(state))) {
       return Object.class;
     }
     return Stream.<Class<?>>of(
@@ -53,16 +51,18 @@ public final class StateCodec {
         .orElse(TypeIntrospection.classOf(state));
   }
 
+  /** Serializes a state, and marks it if it is of another kind than the initial state. */
   public Payload encode(Object state) {
     Payload plain = values.encode(state);
     return kindOf(state) == kind ? plain : new Payload(MARK + plain.type(), plain.bytes());
   }
 
+  /** Deserializes a state, and throws if it is unmarked but of another kind than the initial state. */
   public Object decode(Payload stored) {
     if (stored.type().startsWith(MARK)) {
-      return values.decode(new Payload(stored.type().substring(MARK.length()), stored.bytes()));
+      return values.decodeNonNull(new Payload(stored.type().substring(MARK.length()), stored.bytes()));
     }
-    Object state = values.decode(stored);
+    Object state = values.decodeNonNull(stored);
     if (kindOf(state) != kind) {
       throw new UnreadablePayloadException(
           "%1$s cannot read a state of the former class %2$.100s; run the release that wrote it, or make the state a record, and declare SchemaChange.renameClass(\"%2$.100s\", ...) and convert for it"

@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.codec;
 
+import org.jspecify.annotations.Nullable;
+import akka.serialization.Serializer;
+import java.util.NavigableMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.Done;
@@ -57,18 +60,22 @@ public final class ValueCodec {
    *
    * @param implied the format of values whose label omits the class, or null if it is never omitted
    */
-  private record Version(String suffix, PolymorphicFormat cases, JsonFormat implied) {}
+  private record Version(String suffix, PolymorphicFormat cases, @Nullable JsonFormat implied) {}
 
-  /** Creates the codecs of one type. Each method refuses declarations that cannot be stored. */
+  /** Creates the codecs of one state machine type. Each method rejects classes that cannot be stored. */
   public static final class Factory {
     final String owner;
     private final SchemaHistory changes;
     private final AkkaSerializerBindings bindings;
-    private final Map<Integer, JsonFormatResolver> untrustedFormats = new TreeMap<>();
-    private final Map<Integer, JsonFormatResolver> trustedFormats = new TreeMap<>();
+    /** The formats for JSON from clients, by schema version. Version 1 is always present. */
+    private final NavigableMap<Integer, JsonFormatResolver> untrustedFormats = new TreeMap<>();
+    /** The formats for JSON that nodes have written, with the same schema versions. */
+    private final NavigableMap<Integer, JsonFormatResolver> trustedFormats = new TreeMap<>();
 
     /**
-     * @param owner for errors, such as "machine type 'show'"
+     * Validates the schema changes, and prepares the JSON formats of each schema version.
+     *
+     * @param owner names the codecs' user in error messages, such as "machine type 'show'"
      */
     public Factory(String owner, SchemaHistory changes, AkkaSerializerBindings bindings) {
       this.owner = owner;
@@ -97,7 +104,7 @@ public final class ValueCodec {
 
     /** Returns the formats for untrusted JSON that has the fields of the current classes. */
     JsonFormatResolver newestForCallers() {
-      return untrustedFormats.get(Collections.max(untrustedFormats.keySet()));
+      return untrustedFormats.lastEntry().getValue();
     }
 
     /**
@@ -117,7 +124,7 @@ public final class ValueCodec {
       }
       if (changes.ofFields(type).contains(change)
           && !EnumConstants.isEnum(type)
-          && !(trustedFormats.get(changes.version()).ofCase(TypeIntrospection.of(type))
+          && !(trustedFormats.lastEntry().getValue().ofCase(TypeIntrospection.of(type))
               instanceof ObjectFormat)) {
         throw new CodecException("%s is not stored by its fields; use convert", type.getName());
       }
@@ -155,6 +162,7 @@ public final class ValueCodec {
           PolymorphicFormat.Others.NONE);
     }
 
+    /** Returns a codec for states, which declares the empty state's class and the other implementations of its sealed supertypes. */
     ValueCodec states(Object empty) {
       ValueConverters.Converter converter = changes.converters().find(empty.getClass());
       return create(
@@ -174,6 +182,7 @@ public final class ValueCodec {
           PolymorphicFormat.Others.ALL);
     }
 
+    /** Returns a codec for the replies to one class of command, query or external call. */
     public ValueCodec replies(Class<?> call, JavaType declared) {
       return declared(
           "the reply to " + call.getSimpleName(), false, declared, PolymorphicFormat.Others.ALL);
@@ -184,7 +193,8 @@ public final class ValueCodec {
      */
     public ValueCodec values(Class<?> type) {
       if (TypeIntrospection.isAbstract(type)) {
-        untrustedFormats.get(1).of(TypeIntrospection.of(type));
+        // Resolving the format rejects an abstract type whose implementations are unknown.
+untrustedFormats.firstEntry().getValue().of(TypeIntrospection.of(type));
       }
       return declared(
           "a value",
@@ -193,26 +203,29 @@ public final class ValueCodec {
           PolymorphicFormat.Others.STANDARD);
     }
 
+    /** Returns a codec for the values of a declared type, including all implementations if it is sealed. */
     private ValueCodec declared(
         String what, boolean isOfCallers, JavaType type, PolymorphicFormat.Others others) {
-      List<Class<?>> cases =
-          isImplied(type.getRawClass())
-              ? List.of()
-              : TypeIntrospection.casesOf(type.getRawClass()).stream()
+      if (isImplied(type.getRawClass())) { return create(what, isOfCallers, type, List.of(), others); }
+List<Class<?>> cases = TypeIntrospection.casesOf(type.getRawClass()).stream()
                   .filter(it -> !TypeIntrospection.isAbstract(it) && !TypeIntrospection.isVague(it))
                   .toList();
       return create(what, isOfCallers, type, cases, others);
     }
 
-    /**
-     * Returns whether the label omits the class. The application's classes are always named, so
-     * that one is never read as another.
-     */
+    /** Returns whether the label omits the class for values of this declared type. The application's classes are always named, so that one is never read as another. */
     private static boolean isImplied(Class<?> type) {
       return ScalarFormat.ALL.containsKey(type)
-          || !TypeIntrospection.isVague(type) && !ContainerTypes.within(type).isEmpty();
+          || (!TypeIntrospection.isVague(type) && !ContainerTypes.within(type).isEmpty());
     }
 
+    /**
+     * Creates a codec, and resolves the formats of its classes in every schema version, so that a class that cannot be stored is rejected at startup.
+     *
+     * @param what names the values in error messages, such as "an event"
+     * @param isOfCallers whether clients supply the bytes, so that the limits for untrusted input apply
+     * @param others which classes are accepted in addition to {@code classes}
+     */
     private ValueCodec create(
         String what,
         boolean isOfCallers,
@@ -262,12 +275,13 @@ public final class ValueCodec {
   }
 
   /**
+   * Serializes a value in the oldest schema version that loses no information.
+   *
    * @throws IllegalArgumentException if the value could not be read back unchanged
    */
-  public Payload encode(Object value) {
-    if (value == null || value instanceof Done) {
-      return value == null ? NULL : DONE;
-    }
+  public Payload encode(@Nullable Object value) {
+if (value == null) { return NULL; }
+if (value instanceof Done) { return DONE; }
     for (Version version : versions) {
       try {
         return encode(value, version);
@@ -288,10 +302,11 @@ public final class ValueCodec {
     Class<?> own = TypeIntrospection.classOf(value);
     PolymorphicFormat.Case found = version.cases().of(value, own);
     String name = found.name().concat(version.suffix());
-    if (type.bindings.of(own) == null) {
+    Serializer serializer = type.bindings.of(own);
+if (serializer == null) {
       return json(name, value, found.format());
     }
-    Payload bound = type.bindings.write(name + '#', value, own);
+    Payload bound = type.bindings.write(serializer,name + '#', value, own);
     if (isOfCallers) {
       // Check on writing too, or a timer could store a command that is rejected when it fires.
       type.bindings.checkCaller(bound.type().substring(name.length() + 1), own, type.changes);
@@ -303,6 +318,7 @@ public final class ValueCodec {
     return new Payload(name, checked(ByteBuffer.wrap(JsonFormatRunner.write(format, value))));
   }
 
+  /** Returns the JSON, after checking its nesting depth if this codec handles untrusted input. */
   private ByteBuffer checked(ByteBuffer json) {
     if (isOfCallers) {
       CallerValueLimits.checkDepth(json);
@@ -311,9 +327,11 @@ public final class ValueCodec {
   }
 
   /**
+   * Deserializes a value, which is null if null was serialized.
+   *
    * @throws UnreadablePayloadException if this release cannot read the payload without loss
    */
-  public Object decode(Payload payload) {
+  public @Nullable Object decode(Payload payload) {
     if (!payload.bytes().hasRemaining() && (payload.equals(DONE) || payload.equals(NULL))) {
       return payload.equals(DONE) ? Done.done() : null;
     }
@@ -330,7 +348,15 @@ public final class ValueCodec {
     }
   }
 
-  private Object decode(String all, ByteBuffer bytes) throws IOException {
+  /** Deserializes a command, query, external call, event or state, none of which may be null. */
+public Object decodeNonNull(Payload payload) {
+Object value = decode(payload);
+if (value == null) { throw new CodecException("%s cannot read %s: it is null", type.owner, what); }
+return value;
+}
+
+/** Deserializes the bytes with the class, schema version and serializer that the label names. */
+private Object decode(String all, ByteBuffer bytes) throws IOException {
     int mark = all.indexOf('#');
     String versioned = mark < 0 ? all : all.substring(0, mark);
     int at = versioned.indexOf('@');
@@ -350,6 +376,7 @@ public final class ValueCodec {
     return JsonFormatRunner.read(format, checked(bytes));
   }
 
+  /** Returns the schema version for a label's suffix, such as "@2". If this release does not know it, the error lists the fields in {@code bytes}. */
   private Version versionOf(String suffix, ByteBuffer bytes) throws IOException {
     for (Version version : versions) {
       if (version.suffix().equals(suffix)) {
@@ -361,6 +388,7 @@ public final class ValueCodec {
         suffix.substring(1), fieldsOf(ScalarFormat.bytesOf(checked(bytes))));
   }
 
+  /** Returns the top-level field names of a JSON object. */
   private static List<String> fieldsOf(byte[] json) throws IOException {
     List<String> names = new ArrayList<>();
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(new String(json, UTF_8))) {

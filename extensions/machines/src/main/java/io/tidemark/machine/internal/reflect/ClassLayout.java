@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.reflect;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.tidemark.serialization.internal.ScalaSupport;
 import java.lang.reflect.Field;
@@ -59,6 +60,8 @@ record ClassLayout(Kind kind, List<Part> parts) {
   }
 
   /**
+   * One field that a traversal visits.
+   *
    * @param holdsCases whether the field's declared type mentions a sealed type of the application
    */
   record Part(Field field, int nameHash, boolean holdsCases) {
@@ -66,7 +69,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
       return field.getType() == long.class || field.getType() == int.class;
     }
 
-    /** Like {@link #in} for an int or long field, but without boxing. */
+    /** Reads this int or long field of an object without boxing. */
     long wholeIn(Object owner) {
       try {
         return field.getLong(owner);
@@ -75,7 +78,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
       }
     }
 
-    Object in(Object owner) {
+    @Nullable Object in(Object owner) {
       try {
         return field.get(owner);
       } catch (IllegalAccessException e) {
@@ -84,6 +87,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
     }
   }
 
+  /** The JDK classes whose {@code toString} describes their contents identically in every JVM. */
   private static final Pattern HAS_STABLE_TEXT =
       Pattern.compile(
           "java\\.time\\.\\w+|java\\..*\\.(Character|UUID|URI|Currency|Locale|BitSet|AtomicBoolean|Optional\\w+)");
@@ -110,6 +114,7 @@ record ClassLayout(Kind kind, List<Part> parts) {
     return LAYOUTS.get(type);
   }
 
+  /** Returns whether the declared type of the named field mentions a sealed type of the application. */
   boolean hasCasesIn(String field) {
     for (Part part : parts) {
       if (part.holdsCases() && part.field().getName().equals(field)) {
@@ -120,10 +125,8 @@ record ClassLayout(Kind kind, List<Part> parts) {
   }
 
   private static Kind kindOf(Class<?> type) {
-    Kind kind =
-        type.isArray()
-            ? Kind.ARRAY
-            : Stream.of(Kind.values())
+    if (type.isArray()) { return Kind.ARRAY; }
+Kind kind = Stream.of(Kind.values())
                 .filter(it -> it.type.isAssignableFrom(type))
                 .findFirst()
                 .orElseThrow();
@@ -153,17 +156,15 @@ record ClassLayout(Kind kind, List<Part> parts) {
         .toList();
   }
 
+  /** Returns whether a type, its element type or a type argument is a sealed type of the application. */
   private static boolean holdsCases(Type type) {
     if (type instanceof ParameterizedType generic) {
       return holdsCases(generic.getRawType())
           || Stream.of(generic.getActualTypeArguments()).anyMatch(ClassLayout::holdsCases);
     }
-    return type instanceof Class<?> rawClass
-        && (rawClass.isArray()
-            ? holdsCases(rawClass.componentType())
-            : !rawClass.isEnum()
-                && !IS_OF_LIBRARY.matcher(rawClass.getName()).matches()
-                && isSealed(rawClass));
+    if (!(type instanceof Class<?> rawClass)) { return false; }
+if (rawClass.isArray()) { return holdsCases(rawClass.componentType()); }
+return !rawClass.isEnum() && !IS_OF_LIBRARY.matcher(rawClass.getName()).matches() && isSealed(rawClass);
   }
 
   private static boolean isSealed(Class<?> type) {

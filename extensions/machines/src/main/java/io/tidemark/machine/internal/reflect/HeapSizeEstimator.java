@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.reflect;
 
+import org.jspecify.annotations.Nullable;
 import akka.util.ByteString;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -20,6 +21,7 @@ import scala.jdk.javaapi.CollectionConverters;
 public final class HeapSizeEstimator {
   private static final int OBJECT_BYTES = 16;
   private static final int FIELD_BYTES = 8;
+  /** The assumed overhead of a string or of one entry in a collection. */
   private static final int NODE_BYTES = 40;
   private static final int SAMPLES = 8;
   private static final int MAX_VALUES = 512;
@@ -36,6 +38,8 @@ public final class HeapSizeEstimator {
   private HeapSizeEstimator() {}
 
   /**
+   * Returns the estimated heap size of a state in bytes.
+   *
    * @param serializedBytes the state's stored size, from which the heap size is estimated if parts
    *     of the state cannot be visited
    */
@@ -44,12 +48,14 @@ public final class HeapSizeEstimator {
     try {
       long seen = size.visit(state);
       return size.hasSkipped ? Math.max(seen, USUAL_RATIO * serializedBytes) : seen;
-    } catch (Throwable ofTheApplicationsCollection) {
+    } catch (Throwable e) {
+// Iterating over a custom collection runs application code, which may throw anything.
       return USUAL_RATIO * serializedBytes;
     }
   }
 
-  private long visit(Object value) {
+  /** Estimates the bytes of an object and of everything that it references, within the visit limits. */
+  private long visit(@Nullable Object value) {
     if (value == null) {
       return 0;
     }
@@ -62,11 +68,13 @@ public final class HeapSizeEstimator {
     return bytes;
   }
 
+  /** Records that an object was not visited, and returns a nominal size for it. */
   private long skipped() {
     hasSkipped = true;
     return NODE_BYTES;
   }
 
+  /** Estimates the bytes of an object's contents, without its header. */
   private long contentOf(Object value) {
     // The most frequent values need no lookup of their layout.
     if (value instanceof String string) {
@@ -94,7 +102,7 @@ public final class HeapSizeEstimator {
     };
   }
 
-  /** The JVM stores a text in Latin-1 if it can. */
+  /** Estimates the bytes of a string's characters from a sample. The JVM uses one byte per character if all of them are in Latin-1, and otherwise two. */
   private static long text(CharSequence text) {
     for (int i = 0; i < text.length(); i += 1 + text.length() / SAMPLES) {
       if (text.charAt(i) > 0xff) {
@@ -111,6 +119,7 @@ public final class HeapSizeEstimator {
     return Array.getLength(array) * (array instanceof byte[] ? 1L : Long.BYTES);
   }
 
+  /** Estimates the bytes of a collection by extrapolating from its first elements. */
   private long collection(Collection<?> all) {
     long bytes = 0;
     int seen = 0;
@@ -125,7 +134,8 @@ public final class HeapSizeEstimator {
   private long fields(Object value, List<ClassLayout.Part> parts) {
     long bytes = 0;
     for (ClassLayout.Part part : parts) {
-      bytes += FIELD_BYTES + (part.field().getType().isPrimitive() ? 0 : visit(part.in(value)));
+      bytes += FIELD_BYTES;
+if (!part.field().getType().isPrimitive()) { bytes += visit(part.in(value)); }
     }
     return bytes;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.reflect;
 
+import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -64,6 +65,8 @@ public final class StateFingerprint {
   }
 
   /**
+   * Returns the fingerprint of a state.
+   *
    * @param events the number of events applied to the state machine, which selects the budget
    */
   public static int of(Object state, long events, ValueConverters converters) {
@@ -72,19 +75,20 @@ public final class StateFingerprint {
         .visit(state);
   }
 
-  /** Returns whether even the thorough fingerprint leaves out a part of the state. */
+  /** Returns whether the fingerprint leaves out a part of the state even with the larger budget. */
   public static boolean isPartial(Object state, ValueConverters converters) {
     StateFingerprint thorough = new StateFingerprint(THOROUGH_VALUES, converters);
     thorough.visit(state);
     return thorough.hasSkipped;
   }
 
+  /** Records that a part of the state is left out, and returns its size as its hash. */
   private int skipped(int size) {
     hasSkipped = true;
     return size;
   }
 
-  /** Returns false if the next value must be left out. */
+  /** Charges one value to the budget, or returns false if the budget or the depth limit is reached. */
   private boolean takeValue() {
     if (budget <= 0 || depth == MAX_DEPTH) {
       hasSkipped = true;
@@ -94,7 +98,8 @@ public final class StateFingerprint {
     return true;
   }
 
-  private int visit(Object value) {
+  /** Hashes a value and charges it to the budget. Returns 0 if it is null or must be left out. */
+  private int visit(@Nullable Object value) {
     if (!takeValue()) {
       return 0;
     }
@@ -116,10 +121,7 @@ public final class StateFingerprint {
     return instant(time.toInstant()) + time.getZone().getId().hashCode();
   }
 
-  /**
-   * Handles strings and integers first, because looking up their layout costs more than hashing
-   * them.
-   */
+  /** Hashes a value's contents. Strings and integers come first, because looking up their class layout costs more than hashing them. */
   private int hashOf(Object value) {
     if (value instanceof String text) {
       return text.hashCode();
@@ -159,6 +161,7 @@ public final class StateFingerprint {
     };
   }
 
+  /** Hashes an int or long without boxing, with the same result as {@link #number}. */
   private static int whole(long value) {
     return mix(value + Double.doubleToRawLongBits((double) value));
   }
@@ -178,9 +181,8 @@ public final class StateFingerprint {
       budget -= length / BYTES_PER_VALUE;
       return Arrays.hashCode(bytes) - 1;
     }
-    return length > budget
-        ? skipped(length)
-        : elements(
+    if (length > budget) { return skipped(length); }
+return elements(
             IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
   }
 
@@ -212,17 +214,15 @@ public final class StateFingerprint {
         all instanceof scala.collection.Seq);
   }
 
-  /**
-   * Gives each element an equal share of the budget, so that iteration order cannot affect which
-   * values are hashed.
-   */
+  /** Hashes the elements of a collection. Each gets an equal share of the budget, so that iteration order cannot affect which values are hashed. */
   private int elements(Iterator<?> all, int size, boolean isOrdered) {
     int rest = budget;
     int share = budget / Math.max(1, size);
     int hash = size;
     while (all.hasNext()) {
       budget = share;
-      hash = (isOrdered ? 31 * hash : hash) + mix(visit(all.next()));
+      if (isOrdered) { hash *= 31; }
+hash += mix(visit(all.next()));
       rest -= share - budget;
     }
     budget = rest;
@@ -264,7 +264,8 @@ public final class StateFingerprint {
     return hash;
   }
 
-  private int visitField(Object value, boolean holdsCases) {
+  /** Hashes a field's value, including class names if the field's type mentions a sealed type. */
+  private int visitField(@Nullable Object value, boolean holdsCases) {
     boolean outer = isNamed;
     isNamed = holdsCases;
     int hash = visit(value);
@@ -276,7 +277,7 @@ public final class StateFingerprint {
     return mix(valueHash * (2L * nameHash + 1));
   }
 
-  /** Maps zero to zero, so that fields with default values do not affect the hash. */
+  /** Scrambles 64 bits into a 32-bit hash. Zero maps to zero, so that fields with default values do not affect the fingerprint. */
   private static int mix(long value) {
     long spread = (value ^ (value >>> 32)) * 0x9E3779B97F4A7C15L;
     return (int) (((spread ^ (spread >>> 29)) * 0x9E3779B97F4A7C15L) >>> 32);

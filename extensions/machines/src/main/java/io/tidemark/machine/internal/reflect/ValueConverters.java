@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.reflect;
 
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ public final class ValueConverters {
     this.all = all.toArray(Converter[]::new);
   }
 
-  /** Throws if the class already has a converter, or if converters would form a chain. */
+  /** Returns a set with one more converter. Throws if the class already has a converter, or if one converter's result would need another converter. */
   public ValueConverters plus(Converter added) {
     List<Converter> next = new ArrayList<>(List.of(all));
     Converter inherited = find(added.type());
@@ -54,7 +55,7 @@ public final class ValueConverters {
   }
 
   /** Returns the most specific converter for a class, or null. */
-  public Converter find(Class<?> type) {
+  public @Nullable Converter find(Class<?> type) {
     for (Converter each : all) {
       if (each.type().isAssignableFrom(type)) {
         return each;
@@ -64,7 +65,7 @@ public final class ValueConverters {
   }
 
   /** Returns the converted class with this full name, or null. */
-  public Class<?> classNamed(String name) {
+  public @Nullable Class<?> classNamed(String name) {
     return Stream.of(all)
         .map(Converter::type)
         .filter(it -> it.getName().equals(name))
@@ -76,14 +77,15 @@ public final class ValueConverters {
    * Returns whether only a converter knows the value's contents. Lists, sets and maps are always
    * examined through their interfaces, because a field of such an interface bypasses the converter.
    */
-  public boolean hides(Object value) {
+  public boolean hides(@Nullable Object value) {
     return value != null
         && find(value.getClass()) != null
         && !(value instanceof List || value instanceof Set || value instanceof Map);
   }
 
-  /** Returns the stored form of a value that a converter {@link #hides}, or else the value. */
+  /** Returns the stored form of a value if {@linkplain #hides only its converter knows its contents}, and otherwise the value itself. */
   public Object contentsOf(Object value) {
-    return hides(value) ? find(value.getClass()).toStored().apply(value) : value;
+    Converter converter = hides(value) ? find(value.getClass()) : null;
+return converter == null ? value : converter.toStored().apply(value);
   }
 }

@@ -14,15 +14,13 @@ import java.util.Locale;
  * application's own code creates.
  */
 public final class CallerValueLimits {
-  /**
-   * Deep nesting could overflow the stack, and each nested set hashes all of its contents again.
-   */
+  /** The maximum nesting of arrays and objects. Deep nesting could overflow the stack, and each nested set hashes all of its contents again. */
   private static final int MAX_DEPTH = 100;
 
-  /** Adding 1 to the short number 1e999999999 would compute a billion digits. */
+  /** The maximum scale and precision of a decimal. Adding 1 to the short number 1e999999999 would compute a billion digits. */
   private static final int MAX_DIGITS = 1_000;
 
-  /** The JDK caches the locales that it has parsed, so long language tags could fill the heap. */
+  /** The maximum length of a locale's language tag. The JDK caches the locales that it has parsed, so long language tags could fill the heap. */
   private static final int MAX_LANGUAGE_TAG_LENGTH = 255;
 
   private CallerValueLimits() {}
@@ -39,7 +37,10 @@ public final class CallerValueLimits {
       if (next == '"') {
         isInString = !isInString;
       } else if (isInString) {
-        at += next == '\\' ? 1 : 0;
+        if (next == '\\') {
+// Skip the escaped character, which may be a quote.
+at++;
+}
       } else if (next == ']' || next == '}') {
         depth--;
       } else if ((next == '[' || next == '{') && ++depth > MAX_DEPTH) {
@@ -59,13 +60,10 @@ public final class CallerValueLimits {
           format.print().andThen(CallerValueLimits::checkLanguageTag),
           format.parse().compose(CallerValueLimits::checkLanguageTag));
     }
-    return type == BigDecimal.class || type == scala.math.BigDecimal.class
-        ? new ScalarFormat(
-            type,
-            format.token(),
-            format.print().compose(CallerValueLimits::checkDecimal),
-            format.parse().andThen(CallerValueLimits::checkDecimal))
-        : format;
+    if (type == BigDecimal.class || type == scala.math.BigDecimal.class) {
+return new ScalarFormat(type, format.token(), format.print().compose(CallerValueLimits::checkDecimal), format.parse().andThen(CallerValueLimits::checkDecimal));
+}
+return format;
   }
 
   private static String checkLanguageTag(String tag) {
@@ -76,6 +74,7 @@ public final class CallerValueLimits {
     return tag;
   }
 
+  /** Returns a Java or Scala decimal unchanged, or throws if its scale or precision exceeds the limit. */
   static Object checkDecimal(Object number) {
     long digits = 0;
     if (number instanceof BigDecimal decimal) {

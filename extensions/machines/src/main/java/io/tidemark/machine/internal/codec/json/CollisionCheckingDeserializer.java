@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
@@ -36,6 +37,7 @@ final class CollisionCheckingDeserializer extends DelegatingDeserializer {
     super(standard);
   }
 
+  /** Returns a Jackson module that installs this check for sets, and for maps whose keys are not strings. */
   static SimpleModule module() {
     return new SimpleModule("collision-limit").setDeserializerModifier(new Installer());
   }
@@ -73,13 +75,13 @@ final class CollisionCheckingDeserializer extends DelegatingDeserializer {
     private final List<Map.Entry<Object, Object>> entries = new ArrayList<>();
 
     @Override
-    public Object get(Object key) {
+    public @Nullable Object get(Object key) {
       // Jackson asks for an earlier value to merge with.
       return null;
     }
 
     @Override
-    public Object put(Object key, Object value) {
+    public @Nullable Object put(Object key, Object value) {
       entries.add(new SimpleEntry<>(key, value));
       return null;
     }

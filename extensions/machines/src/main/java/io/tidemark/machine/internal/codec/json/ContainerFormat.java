@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -47,6 +48,7 @@ final class ContainerFormat implements JsonFormat {
   private static final String TAG = "@";
 
   private final Class<?> declared;
+  /** The container classes that fit the declared type. The first is the default, which needs no tag. */
   private final List<ContainerType> allowed;
   private final Class<?> keyClass;
 
@@ -54,8 +56,9 @@ final class ContainerFormat implements JsonFormat {
   private final JsonFormat keys;
 
   /** The format of a map's values, or null for other containers. */
-  private final JsonFormat values;
+  private final @Nullable JsonFormat values;
 
+  /** Whether the JSON may come from a client, so that hash collisions must be limited. */
   private final boolean isOfCallers;
 
   ContainerFormat(JavaType type, Function<JavaType, JsonFormat> formats, boolean isOfCallers) {
@@ -90,7 +93,7 @@ final class ContainerFormat implements JsonFormat {
       out.writeStartObject();
       out.writeFieldName(TAG + container.type().getSimpleName() + order);
     }
-    Collection<?> elements = ContainerType.elementsOf(value);
+    Collection<?> elements = ContainerType.requireElementsOf(value);
     if (isOfCallers) {
       HashCollisionLimit.check(container.type(), elements);
     }
@@ -124,14 +127,13 @@ final class ContainerFormat implements JsonFormat {
     }
   }
 
-  /**
-   * Copies another library's list, set or map through its interface, and never reads its fields.
-   */
+  /** Copies another library's list, set or map into a standard collection. It uses only the collection's interface, and never reads its fields. */
   private Object standardCopyOf(Object value) {
     ContainerType substitute = ContainerTypes.substituteFor(value);
-    requireRestorable(value, substitute);
+    if (substitute == null) { throw notRestorable(value); }
+requireRestorable(value, substitute);
     List<Object> elements = new ArrayList<>();
-    for (Object each : ContainerType.elementsOf(value)) {
+    for (Object each : ContainerType.requireElementsOf(value)) {
       // Some maps reuse one entry object during an iteration.
       elements.add(values == null ? each : new AbstractMap.SimpleEntry<>((Map.Entry<?, ?>) each));
     }
@@ -148,13 +150,12 @@ final class ContainerFormat implements JsonFormat {
         value.getClass().getTypeName());
   }
 
+  /** Throws if a collection would behave differently after being rebuilt as the given container type. */
   private void requireRestorable(Object value, ContainerType container) {
-    if (container == null
-        || !allowed.contains(container)
-        || container.order() == ContainerType.Order.NONE && hidesComparator(value)
-        || (value instanceof EnumSet || value instanceof EnumMap) && !keyClass.isEnum()
-        || (value instanceof MapPSet || value instanceof MapPBag)
-            && !isInHashOrder((Collection<?>) value)) {
+    if (!allowed.contains(container)
+|| (container.order() == ContainerType.Order.NONE && hidesComparator(value))
+|| ((value instanceof EnumSet || value instanceof EnumMap) && !keyClass.isEnum())
+|| ((value instanceof MapPSet || value instanceof MapPBag) && !isInHashOrder((Collection<?>) value))) {
       throw notRestorable(value);
     }
     if ((container.type() == Map.class || container.type() == Set.class) && ignoresCase(value)) {
@@ -164,10 +165,7 @@ final class ContainerFormat implements JsonFormat {
     }
   }
 
-  /**
-   * Returns whether a map or set finds a key under a spelling that it does not hold. No interface
-   * reveals this rule, so the first key that has another spelling serves as a probe.
-   */
+  /** Returns whether a map or set looks up its string keys case-insensitively. No interface reveals that, so this method looks up the first suitable key with its case changed. */
   private static boolean ignoresCase(Object value) {
     Set<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Set<?>) value;
     for (Object each : keys) {
@@ -213,8 +211,9 @@ final class ContainerFormat implements JsonFormat {
     return true;
   }
 
+  /** Returns the part of the class tag that names a sorted collection's comparator, which is empty for the natural order. Throws for a custom comparator. */
   private static String orderOf(Object sorted) {
-    Comparator<?> comparator = ContainerType.comparatorOf(sorted);
+    Comparator<?> comparator = Objects.requireNonNull(ContainerType.comparatorOf(sorted), "a sorted collection has a comparator");
     if (comparator.equals(Comparator.naturalOrder())) {
       return "";
     }
@@ -237,7 +236,7 @@ final class ContainerFormat implements JsonFormat {
     for (Object each : entries) {
       Object key = ((Map.Entry<?, ?>) each).getKey();
       if (key == null
-          || names.token() == ScalarFormat.Token.STRING && !isPlain(names.textOf(key))) {
+          || (names.token() == ScalarFormat.Token.STRING && !isPlain(names.textOf(key)))) {
         return false;
       }
     }
@@ -268,7 +267,7 @@ final class ContainerFormat implements JsonFormat {
             .findFirst()
             .orElse(null);
     Comparator<?> comparator = tag.length == 1 ? null : ContainerTypes.COMPARATORS.get(tag[1]);
-    if (container == null || tag.length > 1 && comparator == null) {
+    if (container == null || (tag.length > 1 && comparator == null)) {
       throw CodecException.changedType(in.currentName(), declared);
     }
     in.nextToken();
@@ -277,11 +276,12 @@ final class ContainerFormat implements JsonFormat {
     return value;
   }
 
-  /** Returns true, and steps into it, if an object begins here. */
+  /** Advances the parser past the opening brace if a JSON object begins here, and returns whether it did. */
   private static boolean enter(JsonParser in) throws IOException {
     return in.currentToken() == JsonToken.START_OBJECT && in.nextToken() != null;
   }
 
+  /** Reads a map's entries from a JSON object whose opening brace has been consumed. */
   private List<Object> readObject(JsonParser in) throws IOException {
     if (values == null) {
       throw CodecException.changedType("{", declared);
@@ -302,16 +302,17 @@ final class ContainerFormat implements JsonFormat {
     throw CodecException.changedType(name, keyClass);
   }
 
+  /** Reads a collection's elements, or a map's key-value pairs, from a JSON array. */
   private List<Object> readArray(JsonParser in) throws IOException {
     JsonFormat.expect(JsonToken.START_ARRAY, in, declared);
     List<Object> elements = new ArrayList<>();
     while (in.nextToken() != JsonToken.END_ARRAY) {
-      elements.add(values == null ? keys.readNullable(in) : readPair(in));
+      elements.add(values == null ? keys.readNullable(in) : readPair(in, values));
     }
     return elements;
   }
 
-  private Object readPair(JsonParser in) throws IOException {
+  private Object readPair(JsonParser in, JsonFormat values) throws IOException {
     JsonFormat.expect(JsonToken.START_ARRAY, in, declared);
     in.nextToken();
     Object key = keys.readNullable(in);
@@ -321,8 +322,13 @@ final class ContainerFormat implements JsonFormat {
     return entry;
   }
 
+  /**
+   * Builds a container from its elements, and throws if it drops or reorders any of them.
+   *
+   * @param comparator null for the natural order, and for a container that is not sorted
+   */
   @SuppressWarnings("unchecked") // A comparator that does not fit throws.
-  private Object create(ContainerType container, Comparator<?> comparator, List<Object> elements) {
+  private Object create(ContainerType container, @Nullable Comparator<?> comparator, List<Object> elements) {
     if (isOfCallers) {
       HashCollisionLimit.check(container.type(), elements);
     }
@@ -330,9 +336,9 @@ final class ContainerFormat implements JsonFormat {
         container
             .create()
             .apply(new ContainerType.Content(elements, (Comparator<Object>) comparator, keyClass));
-    if (ContainerType.elementsOf(value).size() != elements.size()
-        || container.order() == ContainerType.Order.SORTED
-            && !ContainerType.hasOrder(value, elements)) {
+    if (ContainerType.requireElementsOf(value).size() != elements.size()
+        || (container.order() == ContainerType.Order.SORTED
+            && !ContainerType.hasOrder(value, elements))) {
       throw new CodecException(
           "a %s would drop or reorder the elements; declare a changed type or order with SchemaChange.convert",
           container.type().getSimpleName());

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -26,34 +27,31 @@ import java.util.Objects;
  *     not silently read the written JSON as a different value
  */
 public record ConvertedFormat(
-    SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted)
+    SchemaChangeStep.Converted change, JsonFormat former, @Nullable JsonFormat unconverted)
     implements JsonFormat {
-  /** Keeps a scalar format scalar, because stored maps may use its values as JSON field names. */
+  /** Returns the format that stores the new class as the old one. It is a scalar format if the old class has one, because stored maps may use its values as JSON field names. */
   static JsonFormat of(
       SchemaChangeStep.Converted change, JsonFormat former, JsonFormat unconverted) {
     ConvertedFormat converted =
         new ConvertedFormat(
             change, former, haveOtherNames(former, unconverted) ? null : unconverted);
-    return former instanceof ScalarFormat text
-        ? new ScalarFormat(
-            change.type(),
-            text.token(),
-            it -> converted.textOf(it, text),
-            it -> converted.up(text.valueOf(it)))
-        : converted;
+    if (former instanceof ScalarFormat text) {
+return new ScalarFormat(change.type(), text.token(), it -> converted.textOf(it, text), it -> converted.up(text.valueOf(it)));
+}
+return converted;
   }
 
   /** Returns whether the field names differ, so that neither format accepts the other's JSON. */
   public static boolean haveOtherNames(JsonFormat former, JsonFormat present) {
     ObjectFormat one = fieldsOf(former);
     ObjectFormat other = fieldsOf(present);
-    return one != null && other != null
-        ? !one.names().equals(other.names())
-        : (one != null && present instanceof ScalarFormat)
+    if (one != null && other != null) { return !one.names().equals(other.names()); }
+return (one != null && present instanceof ScalarFormat)
             || (other != null && former instanceof ScalarFormat);
   }
 
-  public static ObjectFormat fieldsOf(JsonFormat format) {
+  /** Returns the format that defines the JSON object's fields, looking through any conversions, or null if values are not stored field by field. */
+  public static @Nullable ObjectFormat fieldsOf(JsonFormat format) {
     if (format instanceof ConvertedFormat it) {
       return fieldsOf(it.former());
     }
@@ -64,6 +62,7 @@ public record ConvertedFormat(
     return Objects.requireNonNull(change.up().apply(old), "SchemaChange.convert has returned null");
   }
 
+  /** Converts a value to the old class, and throws {@link NeedsNewerVersionException} unless upgrading the result restores the value. */
   private Object down(Object value) {
     Object old;
     try {
@@ -77,19 +76,17 @@ public record ConvertedFormat(
     return old;
   }
 
+  /** Downgrades a value to an old scalar class, and returns that scalar's text. */
   private String textOf(Object value, ScalarFormat text) {
     Object old = down(value);
     if (unconverted != null) {
-      unmistakable(value, old);
+      unmistakable(value, old, unconverted);
     }
     return text.textOf(old);
   }
 
-  /**
-   * Returns the old version's JSON, unless code without the conversion would misread it. The check
-   * at startup uses samples, and can miss a rare value.
-   */
-  private String unmistakable(Object value, Object old) {
+  /** Returns the old version's JSON, or throws {@link NeedsNewerVersionException} if code without the conversion would misread it. The check at startup uses samples, and can miss a rare value. */
+  private String unmistakable(Object value, Object old, JsonFormat unconverted) {
     String json;
     try {
       json = new String(JsonFormatRunner.write(former, old), UTF_8);
@@ -112,7 +109,7 @@ public record ConvertedFormat(
     if (unconverted == null) {
       former.write(down(value), out);
     } else {
-      out.writeRawValue(unmistakable(value, down(value)));
+      out.writeRawValue(unmistakable(value, down(value), unconverted));
     }
   }
 

@@ -28,9 +28,10 @@ record CustomConverterFormat(
     JsonFormat stored,
     StructuralEquality equality)
     implements JsonFormat {
+  /** Returns the format that stores a declared type through {@code converter}, which is one of the state machine type's {@code converters}. */
   static JsonFormat of(
-      JavaType type, ValueConverters converters, Function<JavaType, JsonFormat> formats) {
-    ValueConverters.Converter converter = converters.find(type.getRawClass());
+      JavaType type, ValueConverters.Converter converter, ValueConverters converters, Function<JavaType, JsonFormat> formats) {
+    
     JavaType stored =
         TypeIntrospection.withArgumentsOf(
             type.findSuperType(converter.type()), converter.storedType());
@@ -50,9 +51,8 @@ record CustomConverterFormat(
   public void write(Object value, JsonGenerator out) throws IOException {
     Object form = convert(converter.toStored(), value, Object.class);
     Object copy = convert(converter.fromStored(), form, declared);
-    if (!(OpaqueClasses.hasEquals(value.getClass())
-        ? value.equals(copy)
-        : equality.match(value, copy))) {
+    boolean isRestored = OpaqueClasses.hasEquals(value.getClass()) ? value.equals(copy) : equality.match(value, copy);
+if (!isRestored) {
       throw new CodecException(
           "the converter for %s turns %.200s into %.200s, which is not equal to it; let the converter keep everything that equals compares",
           converter.type().getName(), value, copy);
@@ -65,6 +65,7 @@ record CustomConverterFormat(
     return convert(converter.fromStored(), stored.read(in), declared);
   }
 
+  /** Applies one of the converter's functions, and throws a {@link CodecException} if it fails or does not return the expected class. */
   private Object convert(Function<Object, Object> function, Object value, Class<?> expected) {
     Object result;
     try {

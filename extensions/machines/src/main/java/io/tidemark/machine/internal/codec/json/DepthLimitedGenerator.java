@@ -17,7 +17,7 @@ final class DepthLimitedGenerator extends JsonGeneratorDelegate {
   private int depth;
 
   DepthLimitedGenerator(JsonGenerator generator) {
-    super(generator, false);
+    super(generator, /* delegateCopyMethods= */ false);
   }
 
   @Override

@@ -48,7 +48,7 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
         JSON.copy().registerModule(CollisionCheckingDeserializer.module());
   }
 
-  /** Whether the class has serializers of its own, or leaves out a field. */
+  /** Returns whether a class has Jackson annotations that customize its serialization or omit a field. */
   static boolean isChosenBy(Class<?> type) {
     return hasSerializer(type)
         || TypeIntrospection.fieldsOf(type).stream()
@@ -84,7 +84,8 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
     try (JsonGenerator copy = Mapper.JSON.createGenerator(json)) {
       do {
         if (in.currentToken().isNumeric()) {
-          copy.writeNumber(in.getText());
+          // Copy the digits as text, because a detour through double would lose precision.
+copy.writeNumber(in.getText());
         } else {
           copy.copyCurrentEvent(in);
         }
@@ -125,7 +126,7 @@ record JacksonAnnotatedFormat(JavaType type, boolean isOfCallers) implements Jso
     try (JsonParser in = JsonFormatRunner.FACTORY.createParser(json)) {
       while (in.nextToken() != null) {
         if (!JacksonVersion.LIMITS_VALUES
-            && (in.currentToken().isNumeric() || isOfCallers && looksNumeric(in.getText()))) {
+            && (in.currentToken().isNumeric() || (isOfCallers && looksNumeric(in.getText())))) {
           ScalarFormat.bounded(in.getText());
         }
         if (isOfCallers && in.currentToken() == JsonToken.VALUE_NUMBER_FLOAT) {

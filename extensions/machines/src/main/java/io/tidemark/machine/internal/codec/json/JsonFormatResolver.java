@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import io.tidemark.machine.internal.reflect.ValueConverters;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JavaType;
@@ -29,6 +30,8 @@ import java.util.function.Supplier;
  */
 public final class JsonFormatResolver {
   /**
+   * Identifies a cached format.
+   *
    * @param isCase whether the type is the value's exact class, rather than a declared type that may
    *     also hold subclasses
    */
@@ -43,6 +46,8 @@ public final class JsonFormatResolver {
   private final Set<Key> resolving = new HashSet<>();
 
   /**
+   * Creates the resolver for one schema version.
+   *
    * @param later the changes made after the schema version that this resolver reads and writes
    * @param ofObject which classes a field of type {@code Object} may hold
    */
@@ -53,18 +58,22 @@ public final class JsonFormatResolver {
     this.loader = loader;
   }
 
+  /** Returns the format for a declared type, such as a field's, whose values may be of subclasses. */
   public JsonFormat of(JavaType declared) {
     return find(new Key(declared, false));
   }
 
+  /** Returns the format for values of exactly this class, which does not store the class's name. */
   public JsonFormat ofCase(JavaType type) {
     return find(new Key(type, true));
   }
 
+  /** Returns the format for exactly this class or, if it is abstract, for all its implementations. */
   public JsonFormat ofClass(Class<?> type) {
     return find(new Key(TypeIntrospection.of(type), !TypeIntrospection.isAbstract(type)));
   }
 
+  /** Creates a format that stores each value with its class name, and has no classes declared yet. */
   public PolymorphicFormat cases(JavaType declared, PolymorphicFormat.Others others) {
     return new PolymorphicFormat(declared, others, later, loader, this::ofCase);
   }
@@ -74,6 +83,7 @@ public final class JsonFormatResolver {
     return known != null ? known : examine(key);
   }
 
+  /** Builds and caches a type's format, or returns a lazy reference if it is already being built. */
   private synchronized JsonFormat examine(Key key) {
     if (!resolving.add(key)) {
       return new Recursive(() -> find(key));
@@ -87,6 +97,7 @@ public final class JsonFormatResolver {
     }
   }
 
+  /** A lazy reference to the format of a type that contains itself. */
   private record Recursive(Supplier<JsonFormat> whole) implements JsonFormat {
     @Override
     public void write(Object value, JsonGenerator out) throws IOException {
@@ -99,6 +110,7 @@ public final class JsonFormatResolver {
     }
   }
 
+  /** Creates a type's format, which stores values as an older class if one of the conversions replaced that class with this type. */
   private JsonFormat converted(Key key, List<SchemaChangeStep.Converted> changes) {
     for (int i = changes.size() - 1; i >= 0; i--) {
       SchemaChangeStep.Converted conversion = changes.get(i);
@@ -113,16 +125,18 @@ public final class JsonFormatResolver {
     return create(key.type(), key.isCase());
   }
 
+  /** Chooses and creates the format of a type, ignoring conversions from older classes. */
   private JsonFormat create(JavaType type, boolean isCase) {
     Class<?> raw = TypeIntrospection.boxed(type.getRawClass());
     // Only bytes that nodes have written may name any class, and are exempt from the limits.
     boolean isOfCallers = ofObject != PolymorphicFormat.Others.ALL;
     ScalarFormat scalar = ScalarFormat.ALL.get(raw);
+ValueConverters.Converter converter = later.converters().find(raw);
     if (scalar != null) {
       return isOfCallers ? CallerValueLimits.applyTo(scalar) : scalar;
-    } else if (later.converters().find(raw) != null) {
-      return CustomConverterFormat.of(type, later.converters(), this::of);
-    } else if (raw.isEnum() || isCase && EnumConstants.isEnum(raw)) {
+    } else if (converter != null) {
+      return CustomConverterFormat.of(type, converter, later.converters(), this::of);
+    } else if (raw.isEnum() || (isCase && EnumConstants.isEnum(raw))) {
       return ofEnum(raw);
     } else if (!isCase && TypeIntrospection.isVague(raw)) {
       return cases(type, ofObject);
@@ -142,6 +156,7 @@ public final class JsonFormatResolver {
     return new ObjectFormat(type, ObjectInstantiator.of(raw), later.ofFields(raw), this::of);
   }
 
+  /** Creates a format that stores an enum's constants under the names they had in this schema version. */
   private ScalarFormat ofEnum(Class<?> type) {
     Map<String, Object> byName = EnumConstants.constantsOf(type);
     for (SchemaChangeStep change : later.ofFields(type)) {

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -47,8 +48,8 @@ public final class JsonFormatRunner {
       ThreadLocal.withInitial(JsonFormatRunner::new);
 
   // Each is null while it is in use, because a format or a constructor may call this class again.
-  private ReusableJsonParser parser;
-  private JsonGenerator generator;
+  private @Nullable ReusableJsonParser parser;
+  private @Nullable JsonGenerator generator;
   private long writtenBytes;
 
   private JsonFormatRunner() {}
@@ -70,6 +71,7 @@ public final class JsonFormatRunner {
     return JacksonVersion.LIMITS_STRUCTURE ? generator : new DepthLimitedGenerator(generator);
   }
 
+  /** Serializes a value to JSON in UTF-8. */
   public static byte[] write(JsonFormat format, Object value) throws IOException {
     JsonFormatRunner idle = OF_THREAD.get();
     JsonGenerator out = idle.generator == null ? newGenerator() : idle.generator;
@@ -94,7 +96,7 @@ public final class JsonFormatRunner {
     }
   }
 
-  /** Throws unless the bytes are exactly one value. It does not change their position. */
+  /** Deserializes a value without changing the buffer's position. Throws unless the bytes are exactly one JSON value. */
   public static Object read(JsonFormat format, ByteBuffer json) throws IOException {
     if (json.remaining() >= REUSED_BYTES) {
       return readLarge(format, json);
@@ -116,15 +118,13 @@ public final class JsonFormatRunner {
     }
   }
 
-  /**
-   * Jackson's fastest parser needs a table of field names. With a factory of its own, the table is
-   * discarded together with the parser, and so stays small.
-   */
+  /** Creates a parser with a factory of its own. Jackson's fastest parser needs a table of field names in its factory, which is thus discarded together with the parser and stays small. */
   private static ReusableJsonParser newReusableParser() throws IOException {
     return new ReusableJsonParser(
         FACTORY.rebuild().enable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build());
   }
 
+  /** Deserializes a large value with a temporary parser, so that no thread keeps its large buffers. */
   private static Object readLarge(JsonFormat format, ByteBuffer json) throws IOException {
     Reader text =
         new InputStreamReader(
@@ -138,13 +138,14 @@ public final class JsonFormatRunner {
     }
   }
 
+  /** Returns whether the format accepts the JSON, but reads something other than {@code value} from it. */
   public static boolean misreads(JsonFormat format, String json, Object value) {
     Object read = tryRead(format, json);
     return read != null && !StructuralEquality.same(value, read);
   }
 
-  /** Returns null for JSON that the format refuses. */
-  public static Object tryRead(JsonFormat format, String json) {
+  /** Deserializes a value, or returns null if the format rejects the JSON. */
+  public static @Nullable Object tryRead(JsonFormat format, String json) {
     try (JsonParser in = FACTORY.createParser(json)) {
       in.nextToken();
       return format.read(in);

@@ -7,6 +7,6 @@ package io.tidemark.machine.internal.codec.json;
  */
 public final class NeedsNewerVersionException extends RuntimeException {
   NeedsNewerVersionException() {
-    super(null, null, false, false);
+    super(/* message= */ null, /* cause= */ null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -42,8 +43,8 @@ public final class ObjectFormat implements JsonFormat {
    * @param fixed the initial value of a field that was added later, or the substitute that is
    *     written for a removed field
    */
-  private record Slot(SerializedString encodedName, int index, JsonFormat format, Object fixed) {
-    Slot(String name, int index, JsonFormat format, Object fixed) {
+  private record Slot(SerializedString encodedName, int index, JsonFormat format, @Nullable Object fixed) {
+    Slot(String name, int index, JsonFormat format, @Nullable Object fixed) {
       this(new SerializedString(name), index, format, fixed);
     }
 
@@ -54,7 +55,9 @@ public final class ObjectFormat implements JsonFormat {
 
   private final Class<?> type;
   private final ObjectInstantiator creator;
+  /** The fields of this schema version's JSON, in the order in which they are written. */
   private final List<Slot> stored = new ArrayList<>();
+  /** The fields of the current class that this schema version does not have yet. */
   private final List<Slot> addedLater = new ArrayList<>();
 
   /** The fields that are not stored, because the constructor computes them. */
@@ -71,6 +74,8 @@ public final class ObjectFormat implements JsonFormat {
   private boolean lacksSubstitute;
 
   /**
+   * Derives the fields of one schema version from the current class.
+   *
    * @param later the changes to the class's fields after this schema version, newest first
    */
   ObjectFormat(
@@ -100,6 +105,7 @@ public final class ObjectFormat implements JsonFormat {
     later.forEach(it -> undo(it, formats));
   }
 
+  /** Reverts one renaming, addition or removal of a field in the list of stored fields. */
   private void undo(SchemaChangeStep change, Function<JavaType, JsonFormat> formats) {
     if (change instanceof SchemaChangeStep.RenamedField rename) {
       int at = existing(rename.to());
@@ -135,10 +141,10 @@ public final class ObjectFormat implements JsonFormat {
     }
   }
 
-  private void requireFits(String name, Class<?> declared, Object value) {
-    if (value == null
-        ? declared.isPrimitive()
-        : !TypeIntrospection.boxed(declared).isInstance(value)) {
+  /** Throws unless the value that a schema change gives for a field is assignable to the field's type. */
+  private void requireFits(String name, Class<?> declared, @Nullable Object value) {
+    boolean isAssignable = value == null ? !declared.isPrimitive() : TypeIntrospection.boxed(declared).isInstance(value);
+if (!isAssignable) {
       throw CodecException.inField(
           type,
           name,
@@ -147,6 +153,7 @@ public final class ObjectFormat implements JsonFormat {
     }
   }
 
+  /** Returns the index of the stored field with this name, or throws if there is none. */
   private int existing(String name) {
     int at = find(name);
     if (at < 0) {
@@ -156,6 +163,7 @@ public final class ObjectFormat implements JsonFormat {
     return at;
   }
 
+  /** Returns the name, or throws if a stored field already has it. */
   private String unused(String name) {
     if (find(name) >= 0) {
       throw CodecException.inField(
@@ -164,6 +172,7 @@ public final class ObjectFormat implements JsonFormat {
     return name;
   }
 
+  /** Returns the index of the stored field with this name, or −1. */
   private int find(String name) {
     for (int at = 0; at < stored.size(); at++) {
       if (stored.get(at).name().equals(name)) {
@@ -184,7 +193,7 @@ public final class ObjectFormat implements JsonFormat {
     return stored.stream().map(Slot::name).collect(Collectors.toSet());
   }
 
-  /** Whether a later form with the same names would put a stored value into another field. */
+  /** Returns whether a later version's format, which has the same field names, would silently read one of this version's values into a different field. */
   public boolean isMistakenFor(ObjectFormat later) {
     boolean hasMoved = false;
     for (Slot slot : stored) {
@@ -193,6 +202,7 @@ public final class ObjectFormat implements JsonFormat {
         if (slot.format() instanceof ScalarFormat one
             && other.format() instanceof ScalarFormat two
             && one.token() != two.token()) {
+// The JSON types differ, so reading would fail instead of mixing up the fields.
           return false;
         }
         hasMoved = true;
@@ -306,6 +316,7 @@ public final class ObjectFormat implements JsonFormat {
     }
   }
 
+  /** Reads one field's value into its place in {@code values}, or skips it if the field was removed. */
   private void readInto(Object[] values, Slot slot, JsonParser in) {
     try {
       if (slot.index() == REMOVED) {

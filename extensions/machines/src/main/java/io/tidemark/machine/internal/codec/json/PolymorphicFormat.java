@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.json;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -48,8 +49,8 @@ public final class PolymorphicFormat implements JsonFormat {
     private final String name;
     private final JavaType type;
 
-    /** Resolved on first use, because a class with its own serializer may have no JSON format. */
-    private volatile JsonFormat format;
+    /** The class's format, or null before its first use. It is resolved lazily, because a class with its own serializer may have no JSON format. */
+    private volatile @Nullable JsonFormat format;
 
     private Case(String name, JavaType type) {
       this.name = name;
@@ -101,10 +102,12 @@ public final class PolymorphicFormat implements JsonFormat {
     this.formats = formats;
   }
 
+  /** Returns the stored name of a built-in class, such as "Long" or "scala.Vector". */
   private static String standardName(Class<?> type) {
     return (type.getName().startsWith("scala.") ? "scala." : "") + type.getSimpleName();
   }
 
+  /** Removes the package, the enclosing classes and Scala's trailing dollar sign from a class name. */
   private static String simple(String name) {
     return AROUND_NAME.matcher(name).replaceAll("");
   }
@@ -132,15 +135,18 @@ public final class PolymorphicFormat implements JsonFormat {
     return added;
   }
 
-  /** Returns the case under whose name a value is stored, given the class that it stands for. */
+  /**
+   * Returns the stored name and the format for a value.
+   *
+   * @param visible the class as which the value is stored unless it has a converter, such as {@code List} for a private JDK list
+   */
   public Case of(Object value, Class<?> visible) {
     ValueConverters.Converter converter = later.converters().find(value.getClass());
     // The converter's class is a stable name, whereas its subclasses may be private to a library.
-    return converter == null
-            || byClass.containsKey(visible)
-            || !declared.isTypeOrSuperTypeOf(converter.type())
-        ? of(visible)
-        : of(converter.type());
+    if (converter != null && !byClass.containsKey(visible) && declared.isTypeOrSuperTypeOf(converter.type())) {
+return of(converter.type());
+}
+return of(visible);
   }
 
   private Case of(Class<?> type) {
@@ -148,6 +154,7 @@ public final class PolymorphicFormat implements JsonFormat {
     return known != null ? known : byClass.computeIfAbsent(type, this::undeclared);
   }
 
+  /** Finds a name under which an undeclared class would be read back, or throws if this format does not accept the class. */
   private Case undeclared(Class<?> type) {
     return Stream.concat(
             later.namesOf(type).limit(1), Stream.of(standardName(type), type.getName()))
@@ -163,6 +170,7 @@ public final class PolymorphicFormat implements JsonFormat {
                     CodecException.OR_CONVERTER));
   }
 
+  /** Returns the class and format for a stored name, or throws if the name is not accepted. */
   public Case named(String name) {
     Case found = find(name);
     if (found == null) {
@@ -173,7 +181,8 @@ public final class PolymorphicFormat implements JsonFormat {
     return found;
   }
 
-  private Case find(String name) {
+  /** Returns the class and format for a stored name, or null if the name is not accepted. */
+  private @Nullable Case find(String name) {
     Case known = byName.get(name);
     if (known != null || others == Others.NONE) {
       return known;
@@ -191,7 +200,8 @@ public final class PolymorphicFormat implements JsonFormat {
         name, it -> new Case(name, TypeIntrospection.narrow(declared, type)));
   }
 
-  private Class<?> load(String name) {
+  /** Loads the class with this current or former name without initializing it, or returns null. */
+  private @Nullable Class<?> load(String name) {
     for (SchemaChangeStep.RenamedClass rename : later.ofKind(SchemaChangeStep.RenamedClass.class)) {
       if (rename.from().equals(name)) {
         return rename.type();

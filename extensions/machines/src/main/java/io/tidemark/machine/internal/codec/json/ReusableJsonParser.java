@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
  */
 final class ReusableJsonParser {
   private static final OutputStream DISCARD = OutputStream.nullOutputStream();
+private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   private final Source source = new Source();
   private final JsonParser in;
@@ -25,16 +26,18 @@ final class ReusableJsonParser {
 
   ReusableJsonParser(JsonFactory factory) throws IOException {
     // Jackson guesses the charset from the first bytes, and chooses UTF-8 for an empty value.
-    source.begin(ByteBuffer.allocate(0));
+    source.begin(EMPTY);
     in = factory.createParser(source);
   }
 
+  /** Deserializes a value, and throws unless the bytes are exactly one JSON value. */
   Object read(JsonFormat format, ByteBuffer json) throws IOException {
     bytes += json.remaining();
     source.begin(json);
     Object value = in.nextToken() == null ? null : format.read(in);
     int unread = source.available() + in.releaseBuffered(DISCARD);
-    source.json = null;
+    // Do not keep the caller's buffer reachable while this parser is idle.
+source.json = EMPTY;
     // Any unread byte besides the separating space would be parsed as part of the next value.
     if (value == null || unread > 1 || !in.getParsingContext().inRoot()) {
       throw new CodecException("the bytes are not one value of JSON");
@@ -51,14 +54,13 @@ final class ReusableJsonParser {
     in.close();
   }
 
-  /**
-   * One value and a space. Without the space, the parser would see the stream's end after a number.
-   */
+  /** Feeds the parser one value followed by a space. Without the space, the parser would reach the end of the stream after a number. */
   private static final class Source extends InputStream {
-    private ByteBuffer json;
+    private ByteBuffer json = EMPTY;
     private int position;
     private int spaceAt;
 
+    /** Switches to the next value, without its trailing whitespace. */
     void begin(ByteBuffer value) {
       json = value;
       position = value.position();

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonParseException;
 
 /**
@@ -15,16 +16,20 @@ public final class CodecException extends IllegalArgumentException {
 
   private boolean namesField;
 
-  public CodecException(String format, Object... arguments) {
+  public CodecException(String format, @Nullable Object... arguments) {
     super(format.formatted(arguments));
   }
 
-  /** Rejects a class, with a description of the problem that ends in a first remedy. */
+  /**
+   * Creates the exception for a class that cannot be stored, which suggests a converter.
+   *
+   * @param problem says what is wrong with the class, and ends with the preferred remedy
+   */
   public static CodecException needsConverter(Class<?> type, String problem) {
     return new CodecException("%s %s%s", type.getTypeName(), problem, OR_CONVERTER);
   }
 
-  /** Names the innermost field in which something has failed. */
+  /** Returns an exception that names the field in which a failure occurred. A cause that already names a nested field is returned unchanged. */
   public static CodecException inField(Class<?> owner, String field, Exception cause) {
     return cause instanceof CodecException it && it.namesField
         ? it
@@ -38,17 +43,20 @@ public final class CodecException extends IllegalArgumentException {
     return refusal;
   }
 
+  /** Creates the exception for a stored value that does not match its declared type. */
   public static CodecException changedType(String stored, Class<?> declared) {
     return new CodecException(
         "the value '%.40s' is not a valid %s; declare a changed type with SchemaChange.convert",
         stored, declared.getSimpleName());
   }
 
+  /** Describes a serialization failure for use in another error message. */
   public static String reasonOf(Exception failure) {
     if (failure instanceof JsonParseException it) {
       // Omit the line and column, which are misleading because parsers are reused across values.
       return "invalid JSON: " + it.getOriginalMessage();
     }
-    return failure instanceof CodecException ? failure.getMessage() : failure.toString();
+    String message = failure.getMessage();
+return failure instanceof CodecException && message != null ? message : failure.toString();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Array;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,10 +37,12 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
   }
 
   /**
+   * The deserialized contents from which a container is rebuilt.
+   *
    * @param comparator null for the natural order, and for a container that is not sorted
    * @param declared the class of the elements or keys
    */
-  public record Content(List<Object> elements, Comparator<Object> comparator, Class<?> declared) {
+  public record Content(List<Object> elements, @Nullable Comparator<Object> comparator, Class<?> declared) {
     <C extends Collection<Object>> C addTo(C collection) {
       collection.addAll(elements);
       return collection;
@@ -76,7 +79,7 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
    * Returns the elements of any container, even one that cannot be stored, or null for other
    * values.
    */
-  public static Collection<?> elementsOf(Object value) {
+  public static @Nullable Collection<?> elementsOf(Object value) {
     if (value instanceof Collection<?> it) {
       return it;
     } else if (value instanceof Map<?, ?> it) {
@@ -101,8 +104,15 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
     return null;
   }
 
-  /** Returns null for a value that is not sorted. */
-  public static Comparator<?> comparatorOf(Object value) {
+  /** Returns the elements of a value that is known to be a collection, map, array or optional. */
+public static Collection<?> requireElementsOf(Object container) {
+Collection<?> elements = elementsOf(container);
+if (elements == null) { throw new IllegalStateException(container.getClass().getName() + " is not a container"); }
+return elements;
+}
+
+/** Returns the comparator of a sorted set or map, or null for any other value. */
+  public static @Nullable Comparator<?> comparatorOf(Object value) {
     if (value instanceof SortedSet<?> it) {
       return standardized(it.comparator());
     } else if (value instanceof SortedMap<?, ?> it) {
@@ -111,8 +121,8 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
     return value instanceof scala.collection.SortedOps<?, ?> it ? it.ordering() : null;
   }
 
-  /** Guava and Kotlin have their own comparators for the natural order and its reverse. */
-  private static Comparator<?> standardized(Comparator<?> comparator) {
+  /** Returns the JDK's comparator for the natural order or its reverse in place of null and of Guava's and Kotlin's equivalents. Other comparators are returned unchanged. */
+  private static Comparator<?> standardized(@Nullable Comparator<?> comparator) {
     if (comparator == null) {
       return Comparator.naturalOrder();
     }
@@ -133,10 +143,8 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
    */
   public static Spliterator<?> viewedBy(Object value) {
     Object keys = value instanceof Map<?, ?> map ? map.keySet() : value;
-    return keys instanceof Set<?> set
-            && value.getClass().getName().startsWith("java.util.Collections$Unmodifiable")
-        ? set.spliterator()
-        : Spliterators.emptySpliterator();
+    if (keys instanceof Set<?> set && value.getClass().getName().startsWith("java.util.Collections$Unmodifiable")) { return set.spliterator(); }
+return Spliterators.emptySpliterator();
   }
 
   /**
@@ -145,11 +153,10 @@ public record ContainerType(Class<?> type, Order order, Function<Content, Object
   public static boolean hasOrder(Object created, Collection<?> elements) {
     boolean isMap = isMap(created.getClass());
     Iterator<?> expected = elements.iterator();
-    for (Object each : elementsOf(created)) {
+    for (Object each : requireElementsOf(created)) {
       Object other = expected.next();
-      if (isMap
-          ? ((Map.Entry<?, ?>) each).getKey() != ((Map.Entry<?, ?>) other).getKey()
-          : each != other) {
+      boolean isSameInstance = isMap ? ((Map.Entry<?, ?>) each).getKey() == ((Map.Entry<?, ?>) other).getKey() : each == other;
+if (!isSameInstance) {
         return false;
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.INSERTED;
 import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.NONE;
 import static io.tidemark.machine.internal.codec.schema.ContainerType.Order.SORTED;
@@ -60,7 +61,7 @@ import org.pcollections.TreePVector;
 @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // Applications use these classes.
 public final class ContainerTypes {
   /**
-   * JSON without a class tag is read as the first entry that fits the declared type. Reordering
+   * The supported containers. JSON without a class tag is read as the first entry that fits the declared type. Reordering
    * this list therefore changes the storage format.
    */
   public static final List<ContainerType> ALL =
@@ -162,7 +163,7 @@ public final class ContainerTypes {
   private static final Map<Class<?>, ContainerType> BY_CLASS =
       ALL.stream().collect(Collectors.toMap(ContainerType::type, it -> it));
 
-  /** The JDK's private classes, such as those of views, come back as unmodifiable ones. */
+  /** Maps a library's private collection class, such as that of a view, to its public interface, and any other class to itself. Such collections are restored as unmodifiable ones. */
   private static final ClassValue<Class<?>> PUBLIC =
       new ClassValue<>() {
         @Override
@@ -182,6 +183,7 @@ public final class ContainerTypes {
 
   private ContainerTypes() {}
 
+  /** Returns the standard collection type that a class implements, or the class itself if there is none. */
   private static Class<?> interfaceOf(Class<?> type) {
     if (EnumSet.class.isAssignableFrom(type)) {
       return EnumSet.class;
@@ -199,7 +201,7 @@ public final class ContainerTypes {
    * Returns the unmodifiable container that replaces another library's list, set or map. Returns
    * null for other values, such as a priority queue, which no replacement would be equal to.
    */
-  public static ContainerType substituteFor(Object value) {
+  public static @Nullable ContainerType substituteFor(Object value) {
     Class<?> type = interfaceOf(value.getClass());
     return type == Collection.class || value instanceof IdentityHashMap ? null : BY_CLASS.get(type);
   }
@@ -214,8 +216,8 @@ public final class ContainerTypes {
     return Map.copyOf(all);
   }
 
-  /** Returns null unless the value is a container that can be stored. */
-  public static ContainerType of(Object value) {
+  /** Returns the container type as which a value is stored, or null if it is not a supported container. */
+  public static @Nullable ContainerType of(Object value) {
     return BY_CLASS.get(
         value instanceof scala.collection.IterableOnce
             ? ScalaContainerTypes.classOf(value)

@@ -18,7 +18,7 @@ public final class EnumConstants {
 
   /** Returns whether this is an anonymous class that a compiler generated for enum constants. */
   static boolean isOfConstant(Class<?> type) {
-    return type.getSuperclass() != null && type.getSuperclass().isEnum()
+    return (type.getSuperclass() != null && type.getSuperclass().isEnum())
         || has(type, "scala.runtime.EnumValue");
   }
 

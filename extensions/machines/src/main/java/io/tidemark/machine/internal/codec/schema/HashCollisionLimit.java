@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,15 +33,15 @@ import scala.runtime.Statics;
 public final class HashCollisionLimit {
   private static final int MAX_COLLISIONS = 128;
 
-  /**
-   * The JDK's hash tables keep colliding keys in a search tree if all have one of these classes.
-   */
+  /** The key classes for which the JDK's hash tables keep collisions in a search tree, provided that all keys have the same class. */
   private static final Set<Class<?>> COMPARABLE =
       Set.of(String.class, Integer.class, Long.class, Double.class, UUID.class);
 
   private HashCollisionLimit() {}
 
   /**
+   * Throws if building a container from these elements would compare too many colliding keys.
+   *
    * @param container the class of the collection or map that is to be built
    * @param elements for a map, its entries
    */
@@ -75,7 +76,7 @@ public final class HashCollisionLimit {
     }
   }
 
-  /** A bag lists the repetitions of an element together, and stores them under one key. */
+  /** Returns a bag's (multiset's) elements without adjacent duplicates, which the bag stores under one key and which therefore are not collisions. */
   private static List<Object> withoutRepetitions(Collection<?> bag) {
     List<Object> keys = new ArrayList<>();
     Object previous = null;
@@ -95,6 +96,7 @@ public final class HashCollisionLimit {
     return container == ListSet.class || container == ListMap.class;
   }
 
+  /** Returns whether the container is an unsorted set, bag or map, which finds keys with {@code equals}. */
   private static boolean comparesKeysForEquality(Class<?> container) {
     return (ContainerType.isMap(container)
             || Set.class.isAssignableFrom(container)
@@ -105,7 +107,7 @@ public final class HashCollisionLimit {
         && !scala.collection.SortedOps.class.isAssignableFrom(container);
   }
 
-  /** The groups of keys that the container can only tell apart by calling {@code equals}. */
+  /** Returns the groups of keys that the container can only tell apart by calling {@code equals}. */
   private static List<List<Object>> collisionsIn(Class<?> container, Collection<?> elements) {
     if (elements.size() < 2 || !comparesKeysForEquality(container)) {
       return List.of();
@@ -130,6 +132,7 @@ public final class HashCollisionLimit {
     return keys;
   }
 
+  /** Returns whether this is a JDK hash table that can sort these keys, so that collisions stay cheap. */
   private static boolean keepsCollisionsInTree(Class<?> container, Collection<?> elements) {
     if (elements.isEmpty()
         || !container.getPackageName().equals("java.util")
@@ -143,6 +146,7 @@ public final class HashCollisionLimit {
         && keys.stream().allMatch(first.getClass()::isInstance);
   }
 
+  /** Adds each group of two or more keys with the same hash code to {@code groups}. */
   private static void addGroups(
       List<Object> keys, ToIntFunction<Object> hash, List<List<Object>> groups) {
     // Each entry has a hash code in its upper half, and the key's index in its lower half.
@@ -160,6 +164,7 @@ public final class HashCollisionLimit {
     }
   }
 
+  /** Returns the highest {@linkplain #costOf comparison cost} of the values, capped just above the limit so that products cannot overflow. */
   private static long highestCost(Collection<?> values) {
     long highest = 1;
     for (Object value : values) {
@@ -168,8 +173,8 @@ public final class HashCollisionLimit {
     return Math.min(highest, MAX_COLLISIONS + 1);
   }
 
-  /** How often one call of the value's {@code equals} may visit the same part of the value. */
-  private static long costOf(Object value) {
+  /** Returns how often one call of the value's {@code equals} may visit the same part of the value. */
+  private static long costOf(@Nullable Object value) {
     if (value == null || ScalarFormat.ALL.containsKey(value.getClass())) {
       return 1;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 public interface JsonFormat {
   /** Supplies the values from which example JSON is built. */
   interface Sampler {
+    /** Returns example JSON for a nested value, such as a field or an element. */
     String of(JsonFormat part);
 
     /** Guesses example JSON for a class that has its own serializer. */
@@ -30,6 +32,7 @@ public interface JsonFormat {
      */
     Stream<String> textsFor(Class<?> type);
 
+    /** Picks one of the choices, or returns empty if there are none. */
     Optional<String> oneOf(Stream<String> choices);
   }
 
@@ -43,7 +46,7 @@ public interface JsonFormat {
     return "null";
   }
 
-  default void writeNullable(Object value, JsonGenerator out) throws IOException {
+  default void writeNullable(@Nullable Object value, JsonGenerator out) throws IOException {
     if (value == null) {
       out.writeNull();
     } else {
@@ -51,16 +54,18 @@ public interface JsonFormat {
     }
   }
 
-  default Object readNullable(JsonParser in) throws IOException {
+  default @Nullable Object readNullable(JsonParser in) throws IOException {
     return in.currentToken() == JsonToken.VALUE_NULL ? null : read(in);
   }
 
+  /** Throws unless the parser is at the given token. The error names the declared type. */
   static void expect(JsonToken token, JsonParser in, Class<?> declared) throws IOException {
     if (in.currentToken() != token) {
       throw CodecException.changedType(in.getText(), declared);
     }
   }
 
+  /** Advances the parser, and throws unless it is then at the given token. */
   static void expectNext(JsonToken token, JsonParser in, Class<?> declared) throws IOException {
     in.nextToken();
     expect(token, in, declared);

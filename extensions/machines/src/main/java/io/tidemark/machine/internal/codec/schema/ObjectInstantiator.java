@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tidemark.machine.internal.reflect.DataFields;
 import java.lang.invoke.MethodHandles;
@@ -38,7 +39,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     this(fields, call, false);
   }
 
-  /** Throws for a class whose instances cannot be restored exactly from their fields. */
+  /** Returns the instantiator for a class, or throws if its instances cannot be restored exactly from their fields. */
   public static ObjectInstantiator of(Class<?> type) {
     boolean isAbstract = TypeIntrospection.isAbstract(type);
     Object singleton =
@@ -65,7 +66,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     return found;
   }
 
-  /** A lazy property of Kotlin can capture a constructor argument that no field holds. */
+  /** Returns whether a lazy Kotlin property may have captured a constructor argument that no field holds, and that would therefore not be stored. */
   private boolean mayLoseCapturedArgument(Class<?> type) {
     return isKotlin(type)
         && Stream.of(type.getDeclaredFields()).anyMatch(DataFields::isLazy)
@@ -78,10 +79,8 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
         .anyMatch(it -> it.annotationType().getName().equals("kotlin.Metadata"));
   }
 
-  /**
-   * Kotlin omits the names of parameters, but declares the primary constructor's properties first.
-   */
-  private static List<Field> fieldsByPosition(Constructor<?> constructor, List<Field> all) {
+  /** Matches a constructor's parameters to fields in declaration order, or returns null if their types differ. Kotlin omits parameter names, but declares the primary constructor's properties first. */
+  private static @Nullable List<Field> fieldsByPosition(Constructor<?> constructor, List<Field> all) {
     Class<?> type = constructor.getDeclaringClass();
     int count = constructor.getParameterCount();
     List<Field> fields =
@@ -92,7 +91,8 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     return types.equals(List.of(constructor.getParameterTypes())) ? fields : null;
   }
 
-  private static ObjectInstantiator withBestConstructor(Class<?> type) {
+  /** Returns an instantiator for the constructor that restores the most fields, or null if no constructor is usable. */
+  private static @Nullable ObjectInstantiator withBestConstructor(Class<?> type) {
     List<Field> all = TypeIntrospection.fieldsOf(type);
     if (type.isHidden()
         || !all.stream().allMatch(it -> !it.isSynthetic() && it.trySetAccessible())) {
@@ -120,7 +120,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
         .orElse(null);
   }
 
-  /** Scala 3 marks each case of an enum as an enum, and reflection refuses to create those. */
+  /** Returns a function that invokes the constructor. For a case of a Scala 3 enum, it uses a method handle, because reflection does not instantiate classes that are marked as enums. */
   private static Call callOf(Constructor<?> constructor) {
     if ((constructor.getDeclaringClass().getModifiers() & ENUM) == 0) {
       return constructor::newInstance;
@@ -134,7 +134,8 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     };
   }
 
-  private static List<Field> fieldsByName(Constructor<?> constructor, List<Field> all) {
+  /** Returns the field with the same name and type for each of a constructor's parameters, or null if a parameter has no such field. */
+  private static @Nullable List<Field> fieldsByName(Constructor<?> constructor, List<Field> all) {
     List<Field> found = new ArrayList<>();
     for (Parameter parameter : constructor.getParameters()) {
       String name = nameOf(parameter, parameter.getName());
@@ -150,6 +151,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     return found.size() == constructor.getParameterCount() ? found : null;
   }
 
+  /** Returns the name that {@code JsonProperty} gives a field or parameter, or else its declared name. */
   public static String nameOf(AnnotatedElement element, String own) {
     JsonProperty named = element.getAnnotation(JsonProperty.class);
     return named == null || named.value().isEmpty() ? own : named.value();
@@ -163,7 +165,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
     return target;
   }
 
-  /** Throws if the constructor rejects or changes a value. */
+  /** Creates an object from its field values, and throws if the constructor rejects or changes one. */
   public Object create(Class<?> type, Object[] values) {
     Object created;
     try {
@@ -188,7 +190,7 @@ public record ObjectInstantiator(List<Field> fields, Call call, boolean isSingle
   }
 
   /** Returns whether the field has this value, without boxing ints and longs. */
-  private static boolean holds(Field field, Object owner, Object value) {
+  private static boolean holds(Field field, Object owner, @Nullable Object value) {
     try {
       if (field.getType() == long.class && value instanceof Long number) {
         return field.getLong(owner) == number;

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.DataFields;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -64,10 +65,8 @@ public final class OpaqueClasses {
     return TRAITS.get(type).hasTransientFields();
   }
 
-  /**
-   * Explains why the class cannot be stored by its fields, or returns null if nothing shows that.
-   */
-  public static String problemOf(Class<?> type) {
+  /** Returns the reason why a class cannot be stored field by field, or null if none is known. */
+  public static @Nullable String problemOf(Class<?> type) {
     if (type.isRecord()) {
       return null;
     }
@@ -86,6 +85,7 @@ public final class OpaqueClasses {
     return null;
   }
 
+  /** Returns whether a class's fields are private details of a library, or the class customizes Java serialization, which suggests that its fields are not its contents. */
   private static boolean hidesData(Class<?> type) {
     return LIBRARIES.matcher(type.getName()).matches()
         || (type.getName().startsWith("java.") && instanceFieldsOf(type).findAny().isPresent())

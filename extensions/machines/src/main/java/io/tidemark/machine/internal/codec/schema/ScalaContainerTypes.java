@@ -31,7 +31,7 @@ import scala.math.Ordering;
  * brings the Scala library.
  */
 final class ScalaContainerTypes {
-  /** Scala's plain sets and maps keep the order of insertion up to this size. */
+  /** The size up to which Scala's default sets and maps keep the order of insertion. */
   private static final int SMALL = 4;
 
   static final List<ContainerType> ALL =

@@ -51,7 +51,7 @@ public record ScalarFormat(
     BOOLEAN
   }
 
-  /** Parsing a number takes quadratic time. Newer versions of Jackson have the same limit. */
+  /** The maximum number of characters in a number, because parsing takes quadratic time. Newer versions of Jackson have the same limit. */
   public static final int MAX_NUMBER_LENGTH = 1_000;
 
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
@@ -137,10 +137,7 @@ public record ScalarFormat(
     return canonical(type, token, Object::toString, parse);
   }
 
-  /**
-   * Accepts only text that prints back identically. A lenient parser would otherwise drop
-   * information silently after a field's type has changed.
-   */
+  /** Creates a format that accepts only text that prints back identically. A lenient parser would otherwise drop information silently after a field's type has changed. */
   private static ScalarFormat canonical(
       Class<?> type, Token token, Function<Object, String> print, Function<String, ?> parse) {
     return new ScalarFormat(
@@ -153,6 +150,7 @@ public record ScalarFormat(
         });
   }
 
+  /** Creates a floating-point format that rejects a number if parsing it would lose precision. */
   private static ScalarFormat floating(
       Class<?> type, Function<Object, String> print, Function<String, ?> parse) {
     return new ScalarFormat(
@@ -168,7 +166,7 @@ public record ScalarFormat(
         });
   }
 
-  /** Adds a round trip on writing, for classes with rare values whose text loses information. */
+  /** Returns a format that also parses and compares each value that it writes, for classes with rare values whose text loses information. */
   private ScalarFormat checked() {
     return new ScalarFormat(
         type,
@@ -184,7 +182,7 @@ public record ScalarFormat(
         parse);
   }
 
-  /** Includes a non-default {@code MathContext}, which sets the precision of later calculations. */
+  /** Prints a Scala decimal, followed by its {@code MathContext} unless that is the default, because the context sets the precision of later calculations. */
   private static String printDecimal(scala.math.BigDecimal it) {
     return bounded(it.mc().equals(MathContext.DECIMAL128) ? it.toString() : it + " " + it.mc());
   }
@@ -205,12 +203,14 @@ public record ScalarFormat(
     return number;
   }
 
+  /** Copies a buffer's remaining bytes without changing its position. */
   public static byte[] bytesOf(ByteBuffer buffer) {
     byte[] bytes = new byte[buffer.remaining()];
     buffer.get(buffer.position(), bytes);
     return bytes;
   }
 
+  /** Returns a value's text without JSON quotes, or throws if the value is not of this format's class. */
   public String textOf(Object value) {
     if (!type.isInstance(value)) {
       throw new CodecException(
@@ -219,6 +219,7 @@ public record ScalarFormat(
     return token == Token.NUMBER ? bounded(print.apply(value)) : print.apply(value);
   }
 
+  /** Parses a value from its text, or throws if the text is not valid for this format's class. */
   public Object valueOf(String text) {
     Object value;
     try {

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import java.util.function.UnaryOperator;
 
 /**
@@ -11,19 +12,23 @@ public sealed interface SchemaChangeStep {
   /** Returns the version that introduced this change. */
   int version();
 
+  /** Returns the class that this change applies to. */
   Class<?> type();
 
-  record AddedField(int version, Class<?> type, String name, Object value)
+  /** A new field, which gets {@code value} when older data is read. */
+  record AddedField(int version, Class<?> type, String name, @Nullable Object value)
       implements SchemaChangeStep {}
 
   record RenamedField(int version, Class<?> type, String from, String to)
       implements SchemaChangeStep {}
 
-  record RemovedField(int version, Class<?> type, String name, Class<?> declared, Object value)
+  /** A removed field of the type {@code declared}, for which older releases read {@code value}. */
+  record RemovedField(int version, Class<?> type, String name, Class<?> declared, @Nullable Object value)
       implements SchemaChangeStep {}
 
   record RenamedClass(int version, Class<?> type, String from) implements SchemaChangeStep {}
 
+  /** The replacement of the class {@code from} by {@code type}, with upgrade and downgrade functions. */
   record Converted(
       int version,
       Class<?> type,
@@ -32,5 +37,6 @@ public sealed interface SchemaChangeStep {
       UnaryOperator<Object> down)
       implements SchemaChangeStep {}
 
+  /** A change of the empty state, which was {@code former} before. */
   record EmptyState(int version, Class<?> type, Object former) implements SchemaChangeStep {}
 }

@@ -27,6 +27,7 @@ public final class SchemaFingerprint {
 
   private SchemaFingerprint() {}
 
+  /** Returns the hash of a state machine type's event classes, state class and schema changes. */
   public static UUID of(Collection<Class<?>> events, Class<?> state, SchemaHistory changes) {
     SchemaFingerprint all = new SchemaFingerprint();
     for (Class<?> event : events) {
@@ -44,6 +45,7 @@ public final class SchemaFingerprint {
     return UUID.nameUUIDFromBytes(all.declarations.toString().getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Returns the strings in a schema change, such as field names, and adds the classes that it mentions to the hashed declarations. */
   private String detailsOf(SchemaChangeStep change) {
     StringBuilder names = new StringBuilder();
     for (Field field : TypeIntrospection.fieldsOf(change.getClass())) {
@@ -58,6 +60,7 @@ public final class SchemaFingerprint {
     return names.toString();
   }
 
+  /** Adds the declarations of a class, and of all classes reachable from it, to those that are hashed. */
   private void add(Class<?> type) {
     if (!seen.add(type)) {
       return;

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converters) {
   public static final SchemaHistory NONE = new SchemaHistory(List.of(), ValueConverters.NONE);
 
-  /** Adds a converter, unless it would replace the format of a standard class. */
+  /** Returns a history with one more converter, or throws if that would replace a built-in format. */
   @SuppressWarnings("unchecked") // Each function receives only instances of its declared class.
   public SchemaHistory withConverter(
       Class<?> type, Class<?> stored, Function<?, ?> toStored, Function<?, ?> fromStored) {
@@ -42,7 +42,7 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
     return new SchemaHistory(all, converters.plus(converter));
   }
 
-  /** Throws if a step cannot follow the earlier ones. */
+  /** Returns a history with these steps appended, or throws if one cannot follow the earlier steps. */
   public SchemaHistory plus(List<SchemaChangeStep> more) {
     List<SchemaChangeStep> next = new ArrayList<>(all);
     for (SchemaChangeStep change : more) {
@@ -63,6 +63,7 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
     return new SchemaHistory(List.copyOf(next), converters);
   }
 
+  /** Returns the newest schema version, which is 1 if there are no changes. */
   public int version() {
     return all.isEmpty() ? 1 : all.get(all.size() - 1).version();
   }
@@ -94,7 +95,7 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
         .toList();
   }
 
-  /** The former names of a class, oldest first. */
+  /** Returns the former names of a class, oldest first. */
   public Stream<String> namesOf(Class<?> type) {
     return ofKind(SchemaChangeStep.RenamedClass.class).stream()
         .filter(it -> it.type() == type)
@@ -121,6 +122,7 @@ public record SchemaHistory(List<SchemaChangeStep> all, ValueConverters converte
     }
   }
 
+  /** Returns whether a value of the type can be, or contain at any depth, a value of the given class. */
   private static boolean contains(JavaType type, Class<?> part, Set<Class<?>> seen) {
     Class<?> raw = type.getRawClass();
     List<JavaType> inner =

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -18,7 +19,7 @@ final class SharedInstances {
   private SharedInstances() {}
 
   /** Returns the only instance of a singleton class, or null for any other class. */
-  static Object singletonOf(Class<?> type) {
+  static @Nullable Object singletonOf(Class<?> type) {
     for (Field field : type.getFields()) {
       if (field.getName().equals("MODULE$") && field.trySetAccessible()) {
         return TypeIntrospection.get(field, null);
@@ -44,10 +45,12 @@ final class SharedInstances {
     return !OpaqueClasses.hasEquals(type) && controlsInstances(type) && !holdersOf(type).isEmpty();
   }
 
+  /** Returns whether other code cannot create instances with new contents, because the class has only private constructors or no fields. */
   private static boolean controlsInstances(Class<?> type) {
     return hasPrivateConstructors(type) || TypeIntrospection.fieldsOf(type).isEmpty();
   }
 
+  /** Returns the static fields, in the class and in closely related classes, that hold its instances. */
   private static List<Field> holdersOf(Class<?> type) {
     List<Class<?>> owners = new ArrayList<>(List.of(type.getInterfaces()));
     owners.add(type);
@@ -76,7 +79,7 @@ final class SharedInstances {
     return constructorsOf(type).allMatch(it -> Modifier.isPrivate(it.getModifiers()));
   }
 
-  /** Omits the accessible duplicates that Kotlin generates for private constructors. */
+  /** Returns a class's constructors, without the accessible duplicates that Kotlin generates for private ones. */
   static Stream<Constructor<?>> constructorsOf(Class<?> type) {
     return Stream.of(type.getDeclaredConstructors())
         .filter(it -> !it.isSynthetic() || Modifier.isPrivate(it.getModifiers()));

@@ -36,18 +36,25 @@ final class ShortestDecimal {
         : computeFloat(value);
   }
 
+  /** Prints a double as its shortest decimal without Jackson's help. */
   static String computeDouble(double value) {
     int uniqueDigits = Math.abs(value) < Double.MIN_NORMAL ? 0 : UNIQUE_DOUBLE_DIGITS;
     return shorten(
         value, Double.toString(value), uniqueDigits, text -> Double.parseDouble(text) == value);
   }
 
+  /** Prints a float as its shortest decimal without Jackson's help. */
   static String computeFloat(float value) {
     int uniqueDigits = Math.abs(value) < Float.MIN_NORMAL ? 0 : UNIQUE_FLOAT_DIGITS;
     return shorten(
         value, Float.toString(value), uniqueDigits, text -> Float.parseFloat(text) == value);
   }
 
+  /**
+   * Removes digits from the JDK's text of a number for as long as it parses to the same value.
+   *
+   * @param uniqueDigits the precision up to which the JDK's text is known to be the shortest
+   */
   private static String shorten(
       double value, String jdkText, int uniqueDigits, Predicate<String> denotesValue) {
     if (value == 0 || !Double.isFinite(value)) {
@@ -81,6 +88,7 @@ final class ShortestDecimal {
         .findFirst();
   }
 
+  /** Formats a decimal as {@link Double#toString} does, with an exponent if it is very large or small. */
   private static String inJavaNotation(BigDecimal decimal) {
     int exponent = decimal.precision() - decimal.scale() - 1;
     return exponent >= -3 && exponent < 7
@@ -88,6 +96,7 @@ final class ShortestDecimal {
         : withFraction(decimal.scaleByPowerOfTen(-exponent)) + "E" + exponent;
   }
 
+  /** Formats a decimal without an exponent, and with at least one digit after the point. */
   private static String withFraction(BigDecimal decimal) {
     return decimal.toPlainString() + (decimal.scale() > 0 ? "" : ".0");
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -52,17 +53,21 @@ public final class StructuralEquality {
     this.hashes = new StructuralHash(converters);
   }
 
-  /** Returns a comparison that does not read the fields of converted classes. */
+  /** Returns the same kind of comparison, except that values with one of these converters are compared with {@code equals} or by their stored form, rather than by their fields. */
   public StructuralEquality using(ValueConverters converters) {
     return new StructuralEquality(mode, converters);
   }
 
-  /** Whether both have the same {@link #CONTENT}. */
-  public static boolean same(Object one, Object other) {
+  /** Returns whether two values have the same content, even if their collections' classes differ. */
+  public static boolean same(@Nullable Object one, @Nullable Object other) {
     return CONTENT.match(one, other);
   }
 
-  /** Throws unless a serializer has returned a {@link #COPY}. */
+  /**
+   * Throws unless a deserialized copy has the same content and iteration order as the original.
+   *
+   * @param remedy the advice with which the error message ends
+   */
   public static void requireCopy(Object value, Object copy, String remedy) {
     if (!COPY.match(value, copy)) {
       throw new CodecException(
@@ -71,7 +76,8 @@ public final class StructuralEquality {
     }
   }
 
-  public boolean match(Object one, Object other) {
+  /** Returns whether two values are deeply equal, by this instance's rules for collections. */
+  public boolean match(@Nullable Object one, @Nullable Object other) {
     if (one == other || one == null || other == null) {
       return one == other;
     }
@@ -134,6 +140,11 @@ public final class StructuralEquality {
     return true;
   }
 
+  /**
+   * Compares two collections, maps, arrays or optionals, in order if both keep an order.
+   *
+   * @param elements the elements of {@code one}
+   */
   private boolean matchContainers(Object one, Collection<?> elements, Object other) {
     Collection<?> others = ContainerType.elementsOf(other);
     boolean isMap = ContainerType.isMap(one.getClass());
@@ -144,9 +155,9 @@ public final class StructuralEquality {
       return false;
     }
     boolean isOrdered = keepsOrder(one) && keepsOrder(other);
-    if (isOrdered ? !sortAlike(one, other) : mode == Mode.COPY && keepsOrder(one)) {
-      return false;
-    }
+    if (isOrdered && !sortAlike(one, other)) { return false; }
+// A serializer must not turn an ordered collection into an unordered one.
+if (!isOrdered && mode == Mode.COPY && keepsOrder(one)) { return false; }
     Iterator<?> next = others.iterator();
     for (Iterator<?> own = elements.iterator(); own.hasNext(); ) {
       Object each = own.next();
@@ -171,6 +182,7 @@ public final class StructuralEquality {
         : first.getClass() == second.getClass();
   }
 
+  /** Returns whether a container's iteration order counts in this comparison. */
   private boolean keepsOrder(Object value) {
     if (mode == Mode.ANY_ORDER
         && (ContainerType.isSet(value) || ContainerType.isMap(value.getClass()))) {
@@ -183,10 +195,8 @@ public final class StructuralEquality {
       return true;
     }
     ContainerType container = ContainerTypes.of(value);
-    return container != null
-        ? container.order() != ContainerType.Order.NONE
-        : ContainerType.comparatorOf(value) != null
-            || !ContainerType.isSet(value) && !ContainerType.isMap(value.getClass());
+    if (container != null) { return container.order() != ContainerType.Order.NONE; }
+return ContainerType.comparatorOf(value) != null || (!ContainerType.isSet(value) && !ContainerType.isMap(value.getClass()));
   }
 
   private boolean matchElements(Object one, Object other, boolean isMap) {
@@ -199,6 +209,7 @@ public final class StructuralEquality {
     return isMap ? ((Map.Entry<?, ?>) element).getKey() : element;
   }
 
+  /** Returns a list of {@code first} followed by the iterator's remaining elements. */
   private static List<Object> restOf(Object first, Iterator<?> following) {
     List<Object> rest = new ArrayList<>();
     rest.add(first);
@@ -206,7 +217,7 @@ public final class StructuralEquality {
     return rest;
   }
 
-  /** The first elements of the two lists are known to differ, and are not compared again. */
+  /** Returns whether two lists of the same size have equal elements in any order. Their first elements are known to differ, and are not compared again. */
   private boolean matchInAnyOrder(List<?> elements, List<?> others, boolean isMap) {
     Map<Long, List<Object>> left = new HashMap<>();
     for (Object each : others) {

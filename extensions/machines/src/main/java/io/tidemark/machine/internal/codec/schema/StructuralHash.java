@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Field;
 import java.net.URI;
@@ -18,7 +19,7 @@ import org.pcollections.PBag;
  * choose values whose hash codes collide.
  */
 final class StructuralHash {
-  /** Keeps callers from computing collisions. It never affects the result of a comparison. */
+  /** A random value that keeps clients from computing collisions. It never affects the result of a comparison. */
   private static final long SALT = UUID.randomUUID().getLeastSignificantBits();
 
   /**
@@ -44,12 +45,12 @@ final class StructuralHash {
     this.converters = converters;
   }
 
-  /** Whether values of the class are compared with equals, and not by their fields. */
+  /** Returns whether values of the class are compared with {@code equals} rather than by their fields. */
   static boolean isOpaque(Class<?> type) {
     return OPAQUE.get(type);
   }
 
-  long of(Object value) {
+  long of(@Nullable Object value) {
     if (value == null) {
       return SALT;
     }
@@ -89,7 +90,9 @@ final class StructuralHash {
   private long ofContainer(Object container, Collection<?> elements) {
     boolean isMap = ContainerType.isMap(container.getClass());
     boolean isUnordered = isMap || ContainerType.isSet(container) || container instanceof PBag;
-    long hash = isMap ? 1 : isUnordered ? 2 : 3;
+    // Different seeds tell empty maps, sets and lists apart.
+long hash;
+if (isMap) { hash = 1; } else if (isUnordered) { hash = 2; } else { hash = 3; }
     for (Object element : elements) {
       long next = ofElement(element, isMap);
       hash = isUnordered ? hash + mix(0, next) : mix(hash, next);
@@ -97,6 +100,7 @@ final class StructuralHash {
     return hash;
   }
 
+  /** Returns the text by which a scalar is hashed, which is the same for equal values. */
   private static String textOf(Object value, ScalarFormat scalar) {
     if (value instanceof URI) {
       // Equal URIs may differ in the case of some parts.
@@ -109,6 +113,7 @@ final class StructuralHash {
     }
   }
 
+  /** Combines a hash with the next value, in a way that depends on their order. */
   private static long mix(long hash, long next) {
     return scramble(scramble(hash) + next);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.codec.schema;
 
+import org.jspecify.annotations.Nullable;
 import akka.Done;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.databind.JavaType;
@@ -33,16 +34,16 @@ public final class TypeIntrospection {
           OptionalDouble.class,
           double.class);
 
+  /** Maps an implementation class, such as that of an enum constant or a heap buffer, to the public class as which its values are stored. */
   private static final ClassValue<Class<?>> VISIBLE =
       new ClassValue<>() {
         @Override
         protected Class<?> computeValue(Class<?> type) {
-          if (EnumConstants.isOfConstant(type) || isTuple(type) && type.getName().endsWith("$sp")) {
+          if (EnumConstants.isOfConstant(type) || (isTuple(type) && type.getName().endsWith("$sp"))) {
             return type.getSuperclass();
           }
-          return ScalarFormat.ALL.containsKey(type)
-              ? type
-              : ScalarFormat.ALL.keySet().stream()
+          if (ScalarFormat.ALL.containsKey(type)) { return type; }
+return ScalarFormat.ALL.keySet().stream()
                   .filter(it -> isAbstract(it) && it.isAssignableFrom(type))
                   .findFirst()
                   .orElse(type);
@@ -66,7 +67,7 @@ public final class TypeIntrospection {
     return FACTORY.constructType(type);
   }
 
-  /** The type of the reply of a command, a query or a call: its last type argument. */
+  /** Returns the reply type of a command, query or external call, which is the last type argument with which it implements {@code generic}. */
   public static JavaType replyOf(Class<?> type, Class<?> generic) {
     JavaType erased =
         of(type)
@@ -90,6 +91,7 @@ public final class TypeIntrospection {
     return type.isPrimitive() ? MethodType.methodType(type).wrap().returnType() : type;
   }
 
+  /** Returns whether this is an interface or abstract class. Enums and arrays do not count. */
   public static boolean isAbstract(Class<?> type) {
     return Modifier.isAbstract(type.getModifiers())
         && !EnumConstants.isEnum(type)
@@ -105,25 +107,25 @@ public final class TypeIntrospection {
     return type.getClassLoader() == null
         || name.startsWith("java.")
         || name.startsWith(Done.class.getPackageName() + '.')
-        || name.startsWith("scala.")
+        || (name.startsWith("scala.")
             && !isTuple(type)
-            && type.getSuperclass() != scala.util.Either.class;
+            && type.getSuperclass() != scala.util.Either.class);
   }
 
   private static boolean isTuple(Class<?> type) {
     return type.getName().startsWith("scala.Tuple");
   }
 
-  /** Whether it is like {@code Object} or {@code Number}, and says little about its values. */
+  /** Returns whether a declared type, such as {@code Object} or {@code Number}, is too general to determine the format of its values. */
   public static boolean isVague(Class<?> type) {
     return type == Void.class
         || type == scala.runtime.Nothing$.class
-        || !ScalarFormat.ALL.containsKey(type)
+        || (!ScalarFormat.ALL.containsKey(type)
             && !scala.collection.IterableOnce.class.isAssignableFrom(type)
-            && ScalarFormat.ALL.keySet().stream().anyMatch(type::isAssignableFrom);
+            && ScalarFormat.ALL.keySet().stream().anyMatch(type::isAssignableFrom));
   }
 
-  /** The concrete classes of a sealed type; for any other class, only itself. */
+  /** Returns the concrete classes of a sealed type, or only the class itself if it has no known subclasses. */
   public static List<Class<?>> casesOf(Class<?> type) {
     List<Class<?>> below = subclassesOf(type);
     Stream<Class<?>> own = below.isEmpty() || !isAbstract(type) ? Stream.of(type) : Stream.empty();
@@ -133,6 +135,7 @@ public final class TypeIntrospection {
         .toList();
   }
 
+  /** Returns the subclasses that a sealed Java or Scala type permits, or that {@code JsonSubTypes} lists. */
   private static List<Class<?>> subclassesOf(Class<?> type) {
     JsonSubTypes listed = type.getDeclaredAnnotation(JsonSubTypes.class);
     if (type == scala.util.Either.class) {
@@ -149,7 +152,7 @@ public final class TypeIntrospection {
         .toList();
   }
 
-  /** The class, and the other cases of the sealed types that it extends. */
+  /** Returns a class, its superclasses and the other implementations of its sealed supertypes, without abstract classes and those of the JDK, Scala and Akka. */
   public static Stream<Class<?>> familyOf(Class<?> type) {
     return Stream.concat(
             casesOf(type).stream().filter(it -> !isAbstract(it) && !isOfLibrary(it)),
@@ -158,7 +161,7 @@ public final class TypeIntrospection {
         .distinct();
   }
 
-  /** A subclass, with the type arguments that follow from the declared type. */
+  /** Returns the generic type of a subclass, with the type arguments that follow from the declared type. */
   public static JavaType narrow(JavaType declared, Class<?> type) {
     return declared.hasGenericTypes() && type.getTypeParameters().length > 0
         ? FACTORY.constructSpecializedType(declared, type, true)
@@ -171,14 +174,11 @@ public final class TypeIntrospection {
    */
   public static JavaType withArgumentsOf(JavaType converted, Class<?> stored) {
     JavaType[] arguments = converted.getBindings().getTypeParameters().toArray(JavaType[]::new);
-    return arguments.length > 0
-            && arguments.length == stored.getTypeParameters().length
-            && !ContainerType.isMap(stored)
-        ? FACTORY.constructParametricType(stored, arguments)
-        : of(stored);
+    boolean takesSameArguments = arguments.length > 0 && arguments.length == stored.getTypeParameters().length && !ContainerType.isMap(stored);
+return takesSameArguments ? FACTORY.constructParametricType(stored, arguments) : of(stored);
   }
 
-  /** The types of a map's keys and values, or the type of another container's elements. */
+  /** Returns the types of a map's keys and values, or the type of another container's elements. */
   public static List<JavaType> partsOf(JavaType container) {
     Class<?> raw = container.getRawClass();
     if (container.isMapLikeType()) {
@@ -192,10 +192,12 @@ public final class TypeIntrospection {
         raw.isArray() ? container.getContentType() : container.containedTypeOrUnknown(0));
   }
 
+  /** Returns the fields of a class that hold data, with inherited fields first. */
   public static List<Field> fieldsOf(Class<?> type) {
     return FIELDS.get(type);
   }
 
+  /** Returns a field's generic type, with the owner's type arguments filled in. */
   public static JavaType typeOf(Field field, JavaType owner) {
     Class<?> declaring = field.getDeclaringClass();
     JavaType erased =
@@ -206,12 +208,16 @@ public final class TypeIntrospection {
         .orElse(erased);
   }
 
-  /** Reads an accessible field. An accessor could return something else. */
-  public static Object get(Field field, Object owner) {
+  /**
+   * Reads an accessible field directly, because its accessor method could return something else.
+   *
+   * @param owner the object to read, or null for a static field
+   */
+  public static @Nullable Object get(Field field, @Nullable Object owner) {
     // The first test only saves time: a failing test for an interface is slow.
     if (!(owner instanceof Record)
         && owner instanceof scala.Product tuple
-        && isTuple(owner.getClass())) {
+        && isTuple(tuple.getClass())) {
       // Scala's specialized tuples keep primitives in a subclass's fields, not in this field.
       return tuple.productElement(Integer.parseInt(field.getName().substring(1)) - 1);
     }
