@@ -32,19 +32,20 @@ public final class FencedLock {
   final CompletableFuture<Done> ended = new CompletableFuture<>();
   final CompletableFuture<Done> releaseWanted = new CompletableFuture<>();
   final CompletableFuture<Done> released = new CompletableFuture<>();
-  volatile long heldUntil;
-  volatile long token;
+  /** When the lease expires on the clock of {@link #now}, or 0 if the lock is not held. */
+  private volatile long heldUntil;
+  private volatile long token;
 
-  /** The last answer said that another claim has the lock. */
-  volatile boolean isTaken;
+  /** Whether the latest reply said that another claim holds the lock. */
+  private volatile boolean isTaken;
 
   /**
    * Whether this is the lock of a scheduled job's run, which the job's code must not release.
    * Another node would repeat the run if it got the lock before the run was recorded.
    */
-  volatile boolean isOfRun;
+  private volatile boolean isOfRun;
 
-  /** A wait for the grant has timed out, and the caller has not used the claim since. */
+  /** Whether a wait for the grant has timed out, and the caller has not used the claim since. */
   final AtomicBoolean isAbandoned = new AtomicBoolean();
 
   FencedLock(String name, ElasticThreadPool pool) {
@@ -112,6 +113,7 @@ public final class FencedLock {
     return isOfRun ? CompletableFuture.completedFuture(Done.done()) : end();
   }
 
+  /** Releases the claim like {@link #release}, even if it belongs to a scheduled job's run. */
   CompletionStage<Done> end() {
     releaseWanted.complete(Done.done());
     return pool.deliver(released.copy());
@@ -122,7 +124,28 @@ public final class FencedLock {
     return LockClaimStage.of(new LockClaimStage.Claim(name, isAbandoned, this::release), result);
   }
 
-  long now() {
+  /** Records that the lock was granted or renewed, and completes the wait for the grant. */
+void markHeld(long fencingToken, long leaseDeadlineNanos) {
+// Set the token first, so that it is available as soon as isHeld returns true.
+token = fencingToken;
+heldUntil = leaseDeadlineNanos;
+granted.complete(fencingToken);
+}
+
+/** Ends the lease, so that {@link #isHeld} returns false. */
+void markNotHeld() { heldUntil = 0; }
+
+/** Records whether the reply to an acquire command says that another claim holds the lock. */
+void recordAcquireReply(long repliedToken) { isTaken = repliedToken == LockMachine.NO_TOKEN; }
+
+/** Returns whether the latest reply said that another claim holds the lock. */
+boolean isHeldByAnother() { return isTaken; }
+
+/** Disables {@link #release} before the lock is passed to a scheduled job's code. */
+void markOwnedByJob() { isOfRun = true; }
+
+/** Returns the monotonic time in nanoseconds since this claim was created. */
+long now() {
     return System.nanoTime() - origin;
   }
 

@@ -25,9 +25,7 @@ final class JobMachine {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration LAST_RETRY = Duration.ofMinutes(1);
 
-  /**
-   * Each node checks the plan at least this often, because the clock or the schedule may change.
-   */
+  /** The longest time between a node's checks of the plan, because the clock or the schedule may change. */
   static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   /**
@@ -43,6 +41,11 @@ final class JobMachine {
     static final Plan NONE =
         new Plan(Instant.EPOCH, Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Instant.EPOCH);
 
+    /**
+     * Plans the first run that is due after {@code since}.
+     *
+     * @param start when the job was started on this node
+     */
     static Plan after(Instant since, Schedule schedule, Instant start) {
       Instant due = next(schedule, since);
       return new Plan(since, due, due, Duration.ZERO, start);
@@ -66,6 +69,7 @@ final class JobMachine {
       return !backoff.isZero();
     }
 
+    /** Returns the plan for retrying this run after a failure, with exponential backoff. */
     Plan failedAt(Instant now) {
       Duration doubled = hasFailed() ? backoff.multipliedBy(2) : FIRST_RETRY;
       Duration pause = doubled.compareTo(LAST_RETRY) < 0 ? doubled : LAST_RETRY;
@@ -82,6 +86,7 @@ final class JobMachine {
      */
     Plan checked(Schedule schedule, Instant now, Instant start) {
       if (hasFailed()) {
+// A retry beyond the maximum backoff means that the clock was set back.
         return attemptAt.isAfter(now.plus(LAST_RETRY)) ? failedAt(now) : this;
       }
       boolean isNewer = start.isAfter(plannerStart) || start.equals(now);
@@ -104,7 +109,7 @@ final class JobMachine {
     }
   }
 
-  /** A plan, and the time that most nodes agree on. */
+  /** The current plan, and the time that the majority of the nodes' clocks agree on. */
   record Seen(Plan plan, Instant now) {}
 
   /** Reads the plan and the time. It is a command because query handlers have no clock. */
@@ -115,12 +120,16 @@ final class JobMachine {
    */
   record Replace(Plan expected, Plan next) implements Command<Plan, Boolean> {}
 
+  /** Records that an attempt of the expected run has failed, and plans its retry. */
   record Fail(Plan expected, String reason) implements Command<Plan, Boolean> {}
 
+  /** The command of the timer that shows a failed run to operators. Its handler always throws. */
   record FailedRun(String reason) implements Command<Plan, Boolean> {}
 
+  /** Starts the timer that shows operators that the expected run takes too long. */
   record ReportOverdue(Plan expected) implements Command<Plan, Boolean> {}
 
+  /** The command of the timer that shows an overdue run to operators. Its handler always throws. */
   record OverdueRun() implements Command<Plan, Boolean> {}
 
   record Planned(Plan plan) {}
@@ -150,6 +159,7 @@ final class JobMachine {
 
   private JobMachine() {}
 
+  /** Stores the next plan if the current one is as expected, and cancels the timers that no longer apply. */
   private static Effect<Planned, Plan, Boolean> replace(
       Plan plan, Replace replace, Effects<Planned, Plan> effect) {
     if (!plan.equals(replace.expected())) {
@@ -157,18 +167,15 @@ final class JobMachine {
     }
     Effect.Builder<Planned, Plan> planned =
         effect.persist(new Planned(replace.next())).cancelTimer(OVERDUE_TIMER);
-    return (replace.next().hasFailed() ? planned : planned.cancelTimer(TIMER))
+    if (!replace.next().hasFailed()) { planned = planned.cancelTimer(TIMER); }
+return planned
         .thenReply(after -> true);
   }
 
   private static Effect<Planned, Plan, Boolean> reportOverdue(
       Plan plan, ReportOverdue report, Effects<Planned, Plan> effect) {
-    return plan.equals(report.expected())
-        ? effect
-            .none()
-            .startTimerAt(OVERDUE_TIMER, new OverdueRun(), Instant.EPOCH)
-            .thenReply(same -> true)
-        : effect.reply(false);
+    if (!plan.equals(report.expected())) { return effect.reply(false); }
+return effect.none().startTimerAt(OVERDUE_TIMER, new OverdueRun(), Instant.EPOCH).thenReply(same -> true);
   }
 
   /**
@@ -182,9 +189,8 @@ final class JobMachine {
     }
     Effect.Builder<Planned, Plan> planned =
         effect.persist(new Planned(plan.failedAt(effect.now()))).cancelTimer(OVERDUE_TIMER);
-    return (plan.hasFailed()
-            ? planned
-            : planned.startTimerAt(TIMER, new FailedRun(fail.reason()), Instant.EPOCH))
+    if (!plan.hasFailed()) { planned = planned.startTimerAt(TIMER, new FailedRun(fail.reason()), Instant.EPOCH); }
+return planned
         .thenReply(after -> true);
   }
 }

@@ -103,6 +103,7 @@ public final class LeaderElection {
     return locks.pool.deliver(resigned.copy());
   }
 
+  /** Returns the initial behavior, which waits until this node may take part in the election. */
   private Behavior<Message> candidate(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
     resigning.thenRun(() -> self.tell(Message.RESIGN));
@@ -121,7 +122,7 @@ public final class LeaderElection {
         .build();
   }
 
-  /** Each claim sends exactly one TERM_ENDED, and the next claim begins only after it. */
+  /** Requests the lock and waits for it. Each request results in exactly one {@code TERM_ENDED}, and the next request is made only after that message. */
   private Behavior<Message> waiting(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
     FencedLock lock = locks.acquireForOwner(name, timeToLive);
@@ -145,6 +146,7 @@ public final class LeaderElection {
         .build();
   }
 
+  /** Spawns and watches the application's actor, now that this candidate holds the lock. */
   private Behavior<Message> leading(ActorContext<Message> context, FencedLock lock) {
     log.info("This node leads election '{}' with token {}", name, lock.token());
     ActorRef<Object> child =
@@ -157,7 +159,7 @@ public final class LeaderElection {
     return running(context, lock, child, false);
   }
 
-  /** The lock is released only after the actor has stopped. */
+  /** Returns the behavior while the application's actor runs. The lock is released only after that actor has stopped. */
   private Behavior<Message> running(
       ActorContext<Message> context, FencedLock lock, ActorRef<Object> child, boolean lost) {
     return Behaviors.receive(Message.class)
@@ -190,10 +192,12 @@ public final class LeaderElection {
         .build();
   }
 
+  /** Records a failure of the election or its actor, so that operators see it in the node's status. */
   private void report(Throwable failure) {
     BackgroundFailures.get(locks.system).reportBriefly("Election '%s'".formatted(name), failure);
   }
 
+  /** Releases the lock after the application's actor has stopped, and waits for the term to end. */
   private Behavior<Message> releasing(ActorContext<Message> context, FencedLock lock) {
     lock.release();
     return Behaviors.receive(Message.class)
@@ -203,6 +207,7 @@ public final class LeaderElection {
         .build();
   }
 
+  /** Waits for a second before campaigning again, or stops if this candidate has resigned. */
   private Behavior<Message> between(ActorContext<Message> context, FencedLock last) {
     context.scheduleOnce(PAUSE, context.getSelf(), Message.CAMPAIGN);
     if (resigning.isDone()) {
@@ -220,6 +225,7 @@ public final class LeaderElection {
     return Behaviors.same();
   }
 
+  /** Releases the lock when the candidate's actor stops, and then completes the resignation. */
   private Behavior<Message> stopped(FencedLock lock) {
     lock.release().whenComplete((done, failure) -> resigned.complete(Done.done()));
     return Behaviors.same();

@@ -1,5 +1,6 @@
 package io.tidemark.recipes;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -44,6 +45,8 @@ final class LockClaimActor {
   }
 
   /**
+   * What the actor needs to run one claim.
+   *
    * @param renewal the interval at which the claim is renewed
    */
   record Setup(
@@ -62,6 +65,7 @@ final class LockClaimActor {
   private final FencedLock lock;
   private final LockClaim claim;
 
+  /** The error with which the wait for the grant fails, or null if the claim has not been rejected. */
   private @Nullable Throwable rejection;
 
   private LockClaimActor(
@@ -93,8 +97,9 @@ final class LockClaimActor {
         .build();
   }
 
+  /** Handles the reply to an acquire command, and watches the lock's queue if the claim must wait. */
   private void answered(long token) {
-    lock.isTaken = token == LockMachine.NO_TOKEN;
+    lock.recordAcquireReply(token);
     claim.answered(token, lock.now());
     if (token == LockMachine.REJECTED) {
       rejection =
@@ -118,6 +123,7 @@ final class LockClaimActor {
     }
   }
 
+  /** Unsubscribes from the notification that this claim is first in the lock's queue. */
   private void stopWaiting() {
     setup.waiters().remove(setup.machine().id(), setup.acquire().claim());
   }
@@ -136,6 +142,7 @@ final class LockClaimActor {
         && (rejected.isOutcomeUnknown() || rejected.error().isRetriable());
   }
 
+  /** Applies one input to the claim, and acts on the result: it sends an acquire command if one is due, updates the application's lock, and restarts the timer or stops. */
   private Behavior<Message> after(Runnable input) {
     input.run();
     if (lock.isAbandoned.get()) {
@@ -153,12 +160,9 @@ final class LockClaimActor {
       return Behaviors.stopped();
     }
     if (claim.phase() == Phase.HELD) {
-      long token = claim.token();
-      lock.token = token;
-      lock.heldUntil = claim.heldUntil();
-      lock.granted.complete(token);
+      lock.markHeld(claim.token(), claim.heldUntil());
     }
-    if (claim.nextAt() != LockClaim.NEVER) {
+    if (claim.nextAt() != NEVER) {
       timers.startSingleTimer(
           Notice.DUE, Duration.ofNanos(Math.max(1, claim.nextAt() - lock.now())));
     }
@@ -170,7 +174,7 @@ final class LockClaimActor {
    * command that is still in flight, because one caller's commands keep their order.
    */
   private Behavior<Message> stopped() {
-    lock.heldUntil = 0;
+    lock.markNotHeld();
     stopWaiting();
     long token = claim.token();
     Throwable cause =
@@ -208,6 +212,7 @@ final class LockClaimActor {
             });
   }
 
+  /** Schedules a retry of the release after a transient failure, and fails the caller's stage unless the cause is a short overload. */
   private void releaseFailed(Throwable cause, long retryUntil, Backoff pauses) {
     boolean retries = isTransient(cause) && lock.now() < retryUntil;
     boolean isOverload = cause instanceof MachineException it && it.error() == ErrorCode.OVERLOADED;

@@ -75,6 +75,7 @@ public final class Locks implements Extension {
   final ActorSpawner spawner;
   final ElasticThreadPool pool;
   private final MachineSet<?, LockMachine.Queue> locks;
+  /** The claims that the application has made directly. */
   private final OpenLockClaims callers = new OpenLockClaims();
   private final LockWaiters waiters;
 
@@ -166,11 +167,12 @@ public final class Locks implements Extension {
             outcome(lock)
                 .thenCompose(
                     it ->
-                        lock.isTaken
+                        lock.isHeldByAnother()
                             ? CompletableFuture.completedFuture(it)
                             : lock.granted.thenApply(token -> it))));
   }
 
+  /** Returns a stage that completes with the lock when it is granted, or empty if the claim is cancelled first. */
   static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {
     return lock.granted
         .thenApply(token -> Optional.of(lock))
@@ -235,6 +237,9 @@ public final class Locks implements Extension {
   /**
    * Starts a claim with a unique ID, so that a restarted node cannot mistake its previous process's
    * lock for its own.
+   *
+   * @param waits whether the claim queues behind another holder
+   * @param open the set that releases the claim when the node shuts down
    */
   FencedLock claim(
       String name, Duration timeToLive, Duration renewal, boolean waits, OpenLockClaims open) {
@@ -260,7 +265,7 @@ public final class Locks implements Extension {
     return lock;
   }
 
-  /** Rejects bad arguments on the caller's thread. */
+  /** Validates a lock's name and time to live, so that a mistake throws on the caller's thread. */
   void check(String name, Duration timeToLive) {
     locks.refFor(name);
     if (timeToLive.compareTo(MIN_TIME_TO_LIVE) < 0 || timeToLive.compareTo(MAX_TIME_TO_LIVE) > 0) {

@@ -21,6 +21,7 @@ final class OpenLockClaims {
   private final Set<FencedLock> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
+  /** Tracks a claim until it is released, and releases it at once if the shutdown has begun. */
   void add(FencedLock lock) {
     open.add(lock);
     lock.released.whenComplete((done, failure) -> open.remove(lock));
@@ -29,6 +30,7 @@ final class OpenLockClaims {
     }
   }
 
+  /** Releases all claims, and completes when that is done, has failed or has timed out. */
   CompletionStage<Done> close() {
     isClosed = true;
     return CompletableFuture.allOf(

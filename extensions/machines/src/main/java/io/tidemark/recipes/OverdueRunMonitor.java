@@ -25,7 +25,7 @@ import java.util.concurrent.CompletionStage;
  * timer disappears while that plan is unchanged, an operator must have discarded the timer.
  */
 final class OverdueRunMonitor {
-  /** A job with a very short period is not reported for every run that is a little slow. */
+  /** The minimum time before a run is overdue, so that a job with a very short period is not reported for every run that is a little slow. */
   private static final Duration MIN_DURATION = Duration.ofSeconds(10);
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
@@ -64,7 +64,7 @@ final class OverdueRunMonitor {
         .scheduleOnce(POLL_INTERVAL, this::check, locks.system.executionContext());
   }
 
-  /** A request that fails, for example during a failover, is repeated by the next check. */
+  /** Polls the list of failed work, and schedules the next poll unless the run has ended or was discarded. A request that fails, for example during a failover, is repeated by the next poll. */
   private void check() {
     if (!lock.ended.isDone()) {
       parked
@@ -81,6 +81,7 @@ final class OverdueRunMonitor {
     }
   }
 
+  /** Reports the run if it has become overdue, and completes with whether an operator has discarded an earlier report. */
   private CompletionStage<Boolean> isDiscarded(List<ParkedWorkItem> items) {
     if (items.stream()
         .anyMatch(it -> it.machineId().equals(job) && it.key().equals(JobMachine.OVERDUE_TIMER))) {

@@ -207,6 +207,7 @@ public final class ReplicatedMap<V> {
     return keys.list(MapMachine.KEYS, prefix, "");
   }
 
+  /** Stores a value if the key has the expected revision, and completes with the new revision if so. */
   private CompletionStage<OptionalLong> write(String key, long expected, V value) {
     return keys.refFor(key)
         .ask(new MapMachine.Put(encode(key, Objects.requireNonNull(value, "value")), expected))
@@ -222,6 +223,7 @@ public final class ReplicatedMap<V> {
     return revision;
   }
 
+  /** Serializes a value, and returns its bytes in Base64. */
   private String encode(String key, V value) {
     try {
       ByteBuffer bytes = serializer.serialize(topic, value).duplicate();
@@ -232,6 +234,7 @@ public final class ReplicatedMap<V> {
     }
   }
 
+  /** Deserializes a stored value, or returns empty if the key is absent. */
   private Optional<Versioned<V>> decode(String key, Stored stored) {
     if (stored.revision() == MapMachine.ABSENT) {
       return Optional.empty();

@@ -100,6 +100,7 @@ public final class ScheduledJob {
   private volatile Instant start = Instant.MAX;
 
   private volatile boolean stopped;
+  /** Completes when the latest check of the schedule has finished, including any run that it started. */
   private volatile CompletionStage<?> round = completedFuture(Done.done());
 
   private ScheduledJob(
@@ -157,6 +158,7 @@ public final class ScheduledJob {
     return locks.pool.deliver(round.handle((result, failure) -> Done.done()));
   }
 
+  /** Withdraws this node's request for the job's lock, unless the run has already begun. */
   private void leaveQueue() {
     FencedLock lock = queued.getAndSet(null);
     if (lock != null) {
@@ -176,6 +178,7 @@ public final class ScheduledJob {
     return JobMachine.TYPE.name() + "." + Objects.requireNonNull(name, "name");
   }
 
+  /** Schedules the next check of whether the job is due, unless the actor system has terminated. */
   private void checkAfter(Duration delay) {
     if (!ForeignStages.detachInline(locks.system.getWhenTerminated())
         .toCompletableFuture()
@@ -184,6 +187,7 @@ public final class ScheduledJob {
     }
   }
 
+  /** Reads the job's stored plan, runs the job if it is due, and schedules the next check. */
   private void check() {
     CompletableFuture<Done> done = new CompletableFuture<>();
     // Publish the future before reading the stopped flag, so that a concurrent stop either prevents
@@ -211,14 +215,14 @@ public final class ScheduledJob {
             });
   }
 
-  /** An unfinished restore pauses all jobs, which is not a failure. */
+  /** Turns a {@code RESTORING} error into a delay before the next check, because an unfinished restore pauses all jobs on purpose. Other failures are passed on. */
   private static CompletionStage<Duration> waitIfHeld(Throwable failure) {
     return failure.getCause() instanceof MachineException it && it.error() == ErrorCode.RESTORING
         ? completedFuture(RETRY)
         : CompletableFuture.failedFuture(failure);
   }
 
-  /** Returns the time until the next check. */
+  /** Updates the stored plan if it is outdated, or else acquires the lock and runs the job if it is due. Completes with the delay until the next check. */
   private CompletionStage<Duration> runIfDue(Seen seen) {
     Plan plan = seen.plan();
     if (seen.now().isBefore(start)) {
@@ -237,7 +241,8 @@ public final class ScheduledJob {
     if (stopped) {
       leaveQueue();
     }
-    return lock.granted()
+    // Read the plan again under the lock, because another node may have done this run meanwhile.
+return lock.granted()
         .thenCompose(token -> machine.ask(new Look()))
         .thenComposeAsync(
             current ->
@@ -248,6 +253,7 @@ public final class ScheduledJob {
         .whenComplete((delay, failure) -> lock.end());
   }
 
+  /** Runs the job, or skips to the next run if this one has failed and an operator has discarded it. Completes with the delay until the next check. */
   private CompletionStage<Duration> runUnlessDiscarded(Seen seen, FencedLock lock) {
     Plan plan = seen.plan();
     if (!plan.hasFailed()) {
@@ -276,7 +282,7 @@ public final class ScheduledJob {
     Duration period = Duration.between(plan.due(), Plan.after(plan.due(), schedule, start).due());
     CompletionStage<Done> discarded =
         new OverdueRunMonitor(locks, name, plan, lock, period).start();
-    lock.isOfRun = true;
+    lock.markOwnedByJob();
     // A run that hangs must not keep this node from later runs, once it has lost its lock.
     return completedFuture(new DueRun(plan.due(), lock))
         .thenCompose(it -> ForeignStages.detach(job.apply(it)).thenApply(result -> Done.done()))
@@ -296,6 +302,7 @@ public final class ScheduledJob {
         .thenCompose(Function.identity());
   }
 
+  /** Stores the next plan after a successful run, or else the failure. Completes with a zero delay until the next check. */
   private CompletionStage<Duration> record(Plan plan, Plan next, @Nullable Throwable failure) {
     if (failure == null) {
       return replace(plan, next);
@@ -304,6 +311,7 @@ public final class ScheduledJob {
     return machine.ask(new JobMachine.Fail(plan, reason)).thenApply(it -> Duration.ZERO);
   }
 
+  /** Replaces the stored plan if it is still as expected. Completes with a zero delay until the next check. */
   private CompletionStage<Duration> replace(Plan expected, Plan next) {
     return machine.ask(new JobMachine.Replace(expected, next)).thenApply(it -> Duration.ZERO);
   }

@@ -25,12 +25,12 @@ final class TidemarkLease extends Lease {
   private final TimeoutSettings times;
   private final Locks locks;
 
-  /** The last claim, which may have ended. Null after a release. */
+  /** The latest request for the lock, which may have ended, or null if it was released or lost. */
   private @Nullable FencedLock claim;
 
   private Consumer<Optional<Throwable>> onLost = cause -> {};
 
-  /** Akka invokes this constructor by reflection. */
+  /** Creates a lease that is not acquired yet. Akka invokes this constructor by reflection. */
   public TidemarkLease(LeaseSettings settings, ExtendedActorSystem system) {
     this.settings = settings;
     this.times = settings.timeoutSettings();
@@ -87,6 +87,7 @@ final class TidemarkLease extends Lease {
     }
   }
 
+  /** Tells Akka that the lease was lost, unless this lock was released or replaced on purpose. */
   private void lost(FencedLock lock) {
     Consumer<Optional<Throwable>> callback;
     synchronized (this) {
@@ -112,12 +113,13 @@ final class TidemarkLease extends Lease {
         : limited(last.release().thenApply(done -> true), "release");
   }
 
-  /** Reads only the local clock. */
+  /** Returns whether the lease is held. It reads only the local clock, and sends no request. */
   @Override
   public synchronized boolean checkLease() {
     return claim != null && claim.isHeld();
   }
 
+  /** Returns a stage that fails with a {@link LeaseTimeoutException} if the result takes longer than {@code lease-operation-timeout}. */
   private CompletionStage<Boolean> limited(CompletionStage<Boolean> result, String operation) {
     long millis = times.getOperationTimeout().toMillis();
     return locks.pool.deliver(
@@ -126,11 +128,11 @@ final class TidemarkLease extends Lease {
             .orTimeout(millis, TimeUnit.MILLISECONDS)
             .exceptionallyCompose(
                 failure ->
-                    CompletableFuture.failedFuture(
-                        failure instanceof TimeoutException
-                            ? new LeaseTimeoutException(
-                                "cannot %s lease '%s' within its lease-operation-timeout of %s ms"
-                                    .formatted(operation, settings.leaseName(), millis))
-                            : failure)));
+                    {
+if (failure instanceof TimeoutException) {
+return CompletableFuture.failedFuture(new LeaseTimeoutException("cannot %s lease '%s' within its lease-operation-timeout of %s ms".formatted(operation, settings.leaseName(), millis)));
+}
+return CompletableFuture.failedFuture(failure);
+}));
   }
 }

@@ -16,25 +16,32 @@ package io.tidemark.recipes.internal;
  * @param hasNewClaims whether a claim has joined since the last missed turn
  */
 public record LockAdmission(int limit, int missedTurns, boolean hasNewClaims) {
-  static final LockAdmission OPEN = new LockAdmission(0, 0, false);
+  /** The state of a lock that is not overloaded. */
+  static final LockAdmission OPEN = withLimit(0);
 
   private static final int MAX_MISSED_TURNS = 5;
 
-  /** A holder and three waiters are enough to keep the lock busy. */
+  /** The queue limit when an overload begins. A holder and three waiters are enough to keep the lock busy. */
   private static final int OVERLOAD_LIMIT = 4;
 
-  boolean isOverloaded() {
+  /** Returns a state with the given queue limit and no missed turns. */
+private static LockAdmission withLimit(int limit) { return new LockAdmission(limit, /* missedTurns= */ 0, /* hasNewClaims= */ false); }
+
+boolean isOverloaded() {
     return limit > 0;
   }
 
+  /** Returns whether a new claim is rejected when the queue has this length. */
   boolean rejects(int queuedClaims) {
     return isOverloaded() && queuedClaims >= limit;
   }
 
+  /** Returns the state after a new claim has joined the queue. */
   LockAdmission afterJoin() {
     return new LockAdmission(limit, missedTurns, true);
   }
 
+  /** Returns the state after the first waiter has given up without learning of its grant. */
   LockAdmission afterMissedTurn() {
     // Many waiters also leave in a row when their node shuts down, which is not an overload.
     if (!hasNewClaims) {
@@ -42,15 +49,16 @@ public record LockAdmission(int limit, int missedTurns, boolean hasNewClaims) {
     }
     return missedTurns + 1 < MAX_MISSED_TURNS
         ? new LockAdmission(limit, missedTurns + 1, false)
-        : new LockAdmission(OVERLOAD_LIMIT, 0, false);
+        : withLimit(OVERLOAD_LIMIT);
   }
 
+  /** Returns the state after the holder has released the lock or let it expire. */
   LockAdmission afterUsedTurn() {
     return new LockAdmission(limit, 0, hasNewClaims);
   }
 
-  /** An idle lock has spare capacity. The limit rises slowly, because the load may just pause. */
+  /** Returns the state after the queue has become empty. That shows spare capacity, but an overloaded lock's limit rises only by one, because the load may just have paused. */
   LockAdmission afterIdle() {
-    return isOverloaded() ? new LockAdmission(limit + 1, 0, false) : OPEN;
+    return isOverloaded() ? withLimit(limit + 1) : OPEN;
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.recipes.internal;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.recipes.internal.LockMachine.NO_TOKEN;
 
 import io.tidemark.machine.Command;
@@ -21,9 +23,10 @@ import java.util.Optional;
  * even if an unreachable holder's lease lasts longer.
  */
 public final class LockClaim {
-  public static final long NEVER = Long.MAX_VALUE;
+  /** The send time while no command is outstanding. */
+private static final long NOT_SENT = Long.MAX_VALUE;
 
-  private static final long RETRY_NANOS = 100_000_000;
+  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * The longest interval between a holder's renewals, so that a reachable holder learns of a forced
@@ -60,7 +63,7 @@ public final class LockClaim {
   private boolean hasJoined;
 
   /** When the outstanding command was sent. There is at most one. */
-  private long sentAt = NEVER;
+  private long sentAt = NOT_SENT;
 
   public LockClaim(Acquire first, long renewNanos) {
     this.first = first;
@@ -70,7 +73,7 @@ public final class LockClaim {
   /** Returns the command to send now, if any. Call it after each input, and at {@link #nextAt}. */
   public Optional<Acquire> poll(long now) {
     expire(now);
-    if (phase == Phase.ENDED || sentAt != NEVER || now < dueAt) {
+    if (phase == Phase.ENDED || sentAt != NOT_SENT || now < dueAt) {
       return Optional.empty();
     }
     sentAt = now;
@@ -79,13 +82,17 @@ public final class LockClaim {
         phase == Phase.WAITING ? first : new Acquire(first.claim(), first.timeToLiveMs(), false));
   }
 
-  /** Handles the reply to the outstanding command. */
+  /**
+   * Handles the reply to the outstanding acquire command.
+   *
+   * @param replied the fencing token, or {@link LockMachine#NO_TOKEN} or {@link LockMachine#REJECTED}
+   */
   public void answered(long replied, long now) {
-    long timeToLive = first.timeToLiveMs() * 1_000_000;
+    long timeToLive = MILLISECONDS.toNanos(first.timeToLiveMs());
     // The lease counts from when the command was sent, because the lock's expiry timer may have
     // started right then, however late the reply arrived.
     long until = sentAt + timeToLive - timeToLive / MARGIN;
-    sentAt = NEVER;
+    sentAt = NOT_SENT;
     if (replied == LockMachine.REJECTED) {
       end();
       return;
@@ -101,16 +108,17 @@ public final class LockClaim {
       heldUntil = until;
       dueAt = Math.min(dueAt, now + MAX_RENEW_NANOS);
     } else if (phase == Phase.HELD) {
+// The lock was lost. Even if it was granted again, another claim may have held it in between.
       end();
     } else if (!first.waits()) {
-      lateGrants += replied == NO_TOKEN ? 0 : 1;
+      if (replied != NO_TOKEN) { lateGrants++; }
       if (replied == NO_TOKEN || isTooSlow()) {
         end();
       }
     }
   }
 
-  /** Whether the lock was free, but each grant had expired when it arrived. */
+  /** Returns whether the claim has given up because its grants had expired by the time they arrived. */
   public boolean isTooSlow() {
     return lateGrants == MAX_LATE_GRANTS;
   }
@@ -120,7 +128,7 @@ public final class LockClaim {
    * released or expires.
    */
   public boolean mayBeQueued() {
-    return hasJoined || sentAt != NEVER;
+    return hasJoined || sentAt != NOT_SENT;
   }
 
   /** Notes that a failed acquire command may nevertheless have put the claim into the queue. */
@@ -135,7 +143,7 @@ public final class LockClaim {
    * lease expires.
    */
   public void failed(boolean retriable, long now) {
-    sentAt = NEVER;
+    sentAt = NOT_SENT;
     dueAt = now + RETRY_NANOS;
     if (phase != Phase.HELD && !(retriable && first.waits())) {
       end();
@@ -152,10 +160,7 @@ public final class LockClaim {
     }
   }
 
-  /**
-   * Called while no caller is waiting for the grant. A granted claim then ends instead of being
-   * renewed, but a caller may still pick it up until the renewal is due.
-   */
+  /** Ends a granted claim for which no caller is waiting, instead of renewing it. A caller may still pick the lock up until the renewal is due. */
   public void abandoned(long now) {
     if (phase == Phase.HELD && now >= dueAt) {
       end();
@@ -181,8 +186,9 @@ public final class LockClaim {
     }
   }
 
+  /** Returns when {@link #poll} must next be called to send a command or expire the lease, or {@code NEVER}. */
   public long nextAt() {
-    long sendAt = sentAt == NEVER && phase != Phase.ENDED ? dueAt : NEVER;
+    long sendAt = sentAt == NOT_SENT && phase != Phase.ENDED ? dueAt : NEVER;
     return phase == Phase.HELD ? Math.min(sendAt, heldUntil) : sendAt;
   }
 
@@ -190,6 +196,7 @@ public final class LockClaim {
     return phase;
   }
 
+  /** Returns the fencing token, or {@link LockMachine#NO_TOKEN} if the lock was never granted. */
   public long token() {
     return token;
   }

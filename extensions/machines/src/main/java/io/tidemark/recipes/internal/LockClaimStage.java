@@ -20,11 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockClaimStage<T> extends CompletableFuture<T> {
   /**
+   * The request for a lock that a future and all futures derived from it share.
+   *
    * @param isAbandoned whether a wait has timed out, and the caller has not used the claim since
    */
   public record Claim(String lock, AtomicBoolean isAbandoned, Runnable release) {}
 
   private final Claim claim;
+  /** The future that receives the grant, which is this future or one from which it is derived. */
   private final LockClaimStage<?> first;
 
   private LockClaimStage(Claim claim, @Nullable LockClaimStage<?> first) {
@@ -32,6 +35,7 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     this.first = first == null ? this : first;
   }
 
+  /** Returns a stage that completes like {@code result}, and releases the claim if the caller gives up first. */
   public static <T> CompletionStage<T> of(Claim claim, CompletionStage<T> result) {
     LockClaimStage<T> stage = new LockClaimStage<>(claim, null);
     claim.isAbandoned().set(false);
@@ -39,6 +43,7 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     return stage;
   }
 
+  /** Completes this future without treating that as the caller giving up. Returns false if it was already complete. */
   private boolean deliver(@Nullable T value, @Nullable Throwable failure) {
     if (getNumberOfDependents() > 0) {
       // Somebody is still waiting, even if another wait for the same claim has timed out.
@@ -68,6 +73,11 @@ public final class LockClaimStage<T> extends CompletableFuture<T> {
     return stoppedWaiting(super.cancel(mayInterrupt));
   }
 
+  /**
+   * Releases the claim if the caller has given up before the grant was delivered.
+   *
+   * @return {@code hasStopped}
+   */
   private boolean stoppedWaiting(boolean hasStopped) {
     if (hasStopped
         && (first == this

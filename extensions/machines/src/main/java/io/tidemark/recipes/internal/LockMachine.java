@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  * holders.
  */
 public final class LockMachine {
+  /** The token of a free lock, and the reply to a claim that does not hold the lock. */
   public static final long NO_TOKEN = 0;
 
   /** The reply to a new claim that {@link LockAdmission} keeps out of the queue. */
@@ -30,7 +31,7 @@ public final class LockMachine {
 
   static final int MAX_CLAIMS = 1_000;
 
-  /** An overload is over when there has been no rejection, or no handover, for this long. */
+  /** The time without a rejection, or without a handover, after which an overload ends. */
   private static final Duration RECOVERY = Duration.ofSeconds(10);
 
   private static final String RECOVERY_TIMER = "recovery";
@@ -41,10 +42,14 @@ public final class LockMachine {
    */
   private static final String HANDOVER_TIMER = "handover";
 
-  /** After a forced release, the holder has at most this time to learn of it. */
+  /** The longest time that a holder has to learn of a forced release before the lock passes on. */
   static final Duration GRACE = Duration.ofSeconds(10);
 
   /**
+   * The state of one lock.
+   *
+   * @param claims the IDs of the holder and then the waiters, in order of arrival
+   * @param token the holder's fencing token
    * @param revoked whether the holder may no longer renew
    */
   public record Queue(List<String> claims, long token, boolean revoked, LockAdmission admission)
@@ -65,10 +70,12 @@ public final class LockMachine {
       return new Head(claims.isEmpty() ? "" : claims.get(0), token);
     }
 
+    /** Returns the fencing token if this claim is the holder, and otherwise {@code NO_TOKEN}. */
     long tokenOf(String claim) {
       return head().claim().equals(claim) ? token : NO_TOKEN;
     }
 
+    /** Returns a queue with these claims. If the holder changes, the revision becomes its fencing token. */
     Queue with(List<String> others, long revision) {
       if (others.isEmpty()) {
         return FREE.with(admission.afterIdle());
@@ -92,6 +99,7 @@ public final class LockMachine {
       return with(admissionAfter(left)).with(others, left.revision());
     }
 
+    /** Returns the state of the overload detection after a claim has left the queue. */
     LockAdmission admissionAfter(Left left) {
       if (!head().claim().equals(left.claim())) {
         return admission;
@@ -118,7 +126,7 @@ public final class LockMachine {
 
   record EndOverload() implements Command<Queue, Boolean> {}
 
-  /** Forces a release by refusing the holder's further renewals, and replies with the holder. */
+  /** Forces a release by rejecting the holder's further renewals, and replies with the holder. */
   public record Revoke() implements Command<Queue, Head> {}
 
   public record GetHead() implements Query<Queue, Head> {}
@@ -162,12 +170,14 @@ public final class LockMachine {
 
   private LockMachine() {}
 
+  /** Adds a claim to the queue or renews it, and restarts its expiry timer. Replies with the fencing token, {@link #NO_TOKEN} or {@link #REJECTED}. */
   private static Effect<Event, Queue, Long> acquire(
       Queue queue, Acquire acquire, Effects<Event, Queue> effect) {
     String claim = acquire.claim();
     boolean renews = queue.claims().contains(claim);
     boolean isRevoked = queue.revoked() && queue.head().claim().equals(claim);
-    if (isRevoked || !renews && !queue.claims().isEmpty() && !acquire.waits()) {
+    boolean wouldWait = !renews && !queue.claims().isEmpty();
+if (isRevoked || (wouldWait && !acquire.waits())) {
       return effect.reply(NO_TOKEN);
     }
     if (!renews && queue.admission().rejects(queue.claims().size())) {
@@ -177,11 +187,13 @@ public final class LockMachine {
       throw new IllegalStateException(
           "the lock already has %s claims; try again later".formatted(MAX_CLAIMS));
     }
-    return (renews ? effect.none() : effect.persist(new Joined(claim, effect.revision())))
+    List<Event> events = renews ? List.of() : List.of(new Joined(claim, effect.revision()));
+return effect.persistAll(events)
         .startTimer(claim, new Release(claim), Duration.ofMillis(acquire.timeToLiveMs()))
         .thenReply(after -> after.tokenOf(claim));
   }
 
+  /** Forbids the holder to renew, and starts a timer that releases the lock after the grace period. */
   private static Effect<Event, Queue, Head> revoke(
       Queue queue, Revoke revoke, Effects<Event, Queue> effect) {
     if (queue.claims().isEmpty() || queue.revoked()) {
@@ -194,10 +206,16 @@ public final class LockMachine {
         .thenReply(Queue::head);
   }
 
+  /** Returns the key of the timer that releases a claim after an operator has forced its release. */
   private static String graceOf(String claim) {
     return "revoked " + claim;
   }
 
+  /**
+   * Removes a claim from the queue, and replies with whether it was there.
+   *
+   * @param gaveUp whether the claim's caller never obtained the lock
+   */
   private static Effect<Event, Queue, Boolean> leave(
       Queue queue, String claim, boolean gaveUp, Effects<Event, Queue> effect) {
     if (!queue.claims().contains(claim)) {
@@ -210,9 +228,11 @@ public final class LockMachine {
     }
     boolean overloadBegins =
         !queue.admission().isOverloaded() && queue.admissionAfter(left).isOverloaded();
-    return (overloadBegins ? restartRecovery(removal) : removal).thenReply(after -> true);
+    if (overloadBegins) { removal = restartRecovery(removal); }
+return removal.thenReply(after -> true);
   }
 
+  /** Restarts the timer that ends an overload once no claim has been rejected for a while. */
   private static Effect.Builder<Event, Queue> restartRecovery(Effect.Builder<Event, Queue> effect) {
     return effect.startTimer(RECOVERY_TIMER, new EndOverload(), RECOVERY);
   }

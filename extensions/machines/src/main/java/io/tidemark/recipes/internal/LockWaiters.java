@@ -49,6 +49,7 @@ public final class LockWaiters {
     }
   }
 
+  /** Unregisters a waiting claim, and stops watching the lock if it was the last one. */
   public synchronized void remove(String lock, String claim) {
     Watch watch = byLock.get(lock);
     if (watch != null && watch.claims.remove(claim) != null && watch.claims.isEmpty()) {
@@ -57,6 +58,7 @@ public final class LockWaiters {
     }
   }
 
+  /** Records the lock's new holder, and notifies it if it is one of this process's waiters. */
   private synchronized void seen(Watch watch, String head) {
     watch.head = head;
     watch.claims.getOrDefault(head, () -> {}).run();

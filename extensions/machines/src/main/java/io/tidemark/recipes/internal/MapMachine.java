@@ -1,5 +1,7 @@
 package io.tidemark.recipes.internal;
 
+import io.tidemark.machine.Effects;
+import io.tidemark.machine.Effect;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Query;
@@ -18,11 +20,13 @@ public final class MapMachine {
   /** The expected revision of an unconditional write, which matches any revision. */
   public static final long ANY = -1;
 
-  /** The list of all keys with a value. */
+  /** The name of the secondary index that lists all keys with a value. */
   public static final String KEYS = "keys";
 
   /**
-   * @param value in Base64
+   * The state of one key.
+   *
+   * @param value the serialized value in Base64
    */
   public record Stored(String value, long revision) {
     static final Stored NONE = new Stored("", ABSENT);
@@ -32,9 +36,10 @@ public final class MapMachine {
     }
   }
 
-  /** Replies with the new revision. */
+  /** Stores a value if the key has the expected revision, and replies with the new revision, or else with {@code ABSENT}. */
   public record Put(String value, long expected) implements Command<Stored, Long> {}
 
+  /** Removes the key if it has the expected revision, and replies with whether it did. */
   public record Remove(long expected) implements Command<Stored, Boolean> {}
 
   public record Get() implements Query<Stored, Stored> {}
@@ -62,22 +67,24 @@ public final class MapMachine {
     return MachineType.<Event, Stored>of("map." + map, Stored.NONE)
         .onCommand(
             Put.class,
-            (stored, put, effect) ->
-                stored.matches(put.expected())
-                    ? effect
-                        .persist(new Written(put.value(), effect.revision()))
-                        .thenReply(Stored::revision)
-                    : effect.reply(ABSENT))
+            MapMachine::handlePut)
         .onCommand(
             Remove.class,
-            (stored, remove, effect) ->
-                stored.revision() != ABSENT && stored.matches(remove.expected())
-                    ? effect.persist(new Removed()).thenReply(after -> true)
-                    : effect.reply(false))
+            MapMachine::handleRemove)
         .onQuery(Get.class, (stored, get) -> stored)
         .onEvent(
             Written.class, (stored, written) -> new Stored(written.value(), written.revision()))
         .onEvent(Removed.class, (stored, removed) -> Stored.NONE)
         .withList(KEYS, stored -> true);
   }
+
+private static Effect<Event, Stored, Long> handlePut(Stored stored, Put put, Effects<Event, Stored> effects) {
+if (!stored.matches(put.expected())) { return effects.reply(ABSENT); }
+return effects.persist(new Written(put.value(), effects.revision())).thenReply(Stored::revision);
+}
+
+private static Effect<Event, Stored, Boolean> handleRemove(Stored stored, Remove remove, Effects<Event, Stored> effects) {
+if (stored.revision() == ABSENT || !stored.matches(remove.expected())) { return effects.reply(false); }
+return effects.persist(new Removed()).thenReply(after -> true);
+}
 }

@@ -1,5 +1,6 @@
 package io.tidemark.recipes.internal;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.machine.SchemaChange;
@@ -33,7 +34,9 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
   }
 
   /**
-   * @param migrations oldest first
+   * Creates a serializer for the values of one class.
+   *
+   * @param migrations the schema changes of the values' classes, oldest first
    * @param <V> type of the values
    * @throws IllegalArgumentException when the class cannot be stored, or a schema change does not
    *     fit
@@ -77,7 +80,7 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
 
   @Override
   @SuppressWarnings("unchecked") // The codec creates only the declared type.
-  public V deserialize(String topic, ByteBuffer bytes) {
+  public @Nullable V deserialize(String topic, ByteBuffer bytes) {
     ByteBuffer all = bytes.slice();
     for (int i = 0; i < all.limit(); i++) {
       if (all.get(i) == ' ') {
