@@ -75,7 +75,7 @@ public record ScannedRecord(
    * @param note the encoded deletion if a durable state was purged, and otherwise {@link #NO_VALUE}
    */
   public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer note) {
-    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(/* previous= */ -1, 0), Status.PURGE, note);
+    return new ScannedRecord(id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, note);
   }
 
   public ScannedRecord with(Status newStatus, ByteBuffer newValue) {

@@ -17,10 +17,10 @@ final class ApplyBatching {
   /** How long a follower is given to catch up after the batching has ended. */
   static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Keeps a steady stream of queries from switching between the two modes for each query. */
+  /** How long batching stays off after a query, so that a steady stream of queries does not switch it on and off each time. */
   private static final long AFTER_QUERY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Much longer, because a local read is fast only if the state is already up to date. */
+  /** How long batching stays off after a local read, which does not consult the leader. The time is long, because such a read is fast only if the state is already up to date. */
   static final long AFTER_LOCAL_READ_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private long promptUntil = Long.MIN_VALUE;
@@ -29,6 +29,7 @@ final class ApplyBatching {
   /** Until when the state may still be catching up after a query has ended the batching. */
   private long mayLagUntil = Long.MIN_VALUE;
 
+  /** Suspends batching for a second, because a query is waiting on this replica. */
   void queryWaits(long now) {
     if (isActive(now)) {
       mayLagUntil = now + CATCH_UP_NANOS;
@@ -36,6 +37,7 @@ final class ApplyBatching {
     promptUntil = Math.max(promptUntil, now + AFTER_QUERY_NANOS);
   }
 
+  /** Suspends batching for ten minutes, because a client reads this replica's state without consulting the leader. */
   void localReadArrived(long now) {
     promptUntil = now + AFTER_LOCAL_READ_NANOS;
     mayLagUntil = Long.MIN_VALUE;
@@ -46,6 +48,7 @@ final class ApplyBatching {
     isBusy = busy;
   }
 
+  /** Returns whether the follower should now wait for several commits and apply them together. */
   boolean isActive(long now) {
     return isBusy && now >= promptUntil;
   }

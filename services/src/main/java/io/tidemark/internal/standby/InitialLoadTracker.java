@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -25,9 +26,12 @@ public final class InitialLoadTracker {
    * How long to wait without progress, so that one unreadable log cannot keep all nodes out of
    * service.
    */
-  static final long STALL_NANOS = 300_000_000_000L;
+  static final long STALL_NANOS = MINUTES.toNanos(5);
 
   /**
+   * How far one partition has loaded.
+   *
+   * @param target the offset that must be reached, or {@link Long#MAX_VALUE} while it is unknown
    * @param since when {@code applied} last grew
    */
   private record Progress(long target, long applied, long since) {}
@@ -38,6 +42,8 @@ public final class InitialLoadTracker {
   private Map<PartitionId, Progress> progress = Map.of();
 
   /**
+   * Creates a tracker for the partitions that have a replica on this broker.
+   *
    * @param logEnd returns the local replica's log end offset, or −1 while the replica is not
    *     running
    * @param applied returns the offset that the local standby has applied, or −1 while it is not
@@ -51,15 +57,17 @@ public final class InitialLoadTracker {
   }
 
   /**
+   * Updates the progress of each partition, and returns whether the node has no partition left to wait for.
+   *
    * @param hosted the topics whose states this process has started
    */
   public boolean isDone(MetadataImage image, Set<String> hosted, long now) {
     Map<PartitionId, Progress> next = new HashMap<>();
     boolean isDone = true;
     for (PartitionId id : image.partitionsOn(self)) {
-      TopicImage topic = image.topicsById().get(id.topicId());
+      TopicImage topic = image.requireTopic(id.topicId());
       boolean runs = hosted.contains(topic.name()) || TopicName.isOfJournal(topic.name());
-      if (runs && canLoad(topic, image.partition(id))) {
+      if (runs && canLoad(topic, image.requirePartition(id))) {
         Progress current = advanced(id, now);
         next.put(id, current);
         isDone &= current.applied() >= current.target() || now - current.since() >= STALL_NANOS;
@@ -78,6 +86,7 @@ public final class InitialLoadTracker {
         && state.isr().size() >= topic.config().minIsr(state.replicationFactor());
   }
 
+  /** Returns a partition's progress, updated with its current log end offset and applied offset. */
   private Progress advanced(PartitionId id, long now) {
     Progress before = progress.getOrDefault(id, new Progress(Long.MAX_VALUE, 0, now));
     long end = logEnd.applyAsLong(id);

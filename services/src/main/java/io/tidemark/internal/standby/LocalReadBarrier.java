@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -8,7 +9,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
  * Holds back the first local reads on a follower that has been applying records in batches ({@link
  * ApplyBatching}), so that they are no staler than on a follower that applies each commit at once.
  *
- * <p>The barrier opens when the follower has reached the leader's high watermark. Local reads must
+ * <p>A local read is a query that accepts stale data. The barrier opens when the follower has reached the leader's high watermark. Local reads must
  * work without a leader, so it also opens after {@link ApplyBatching#CATCH_UP_NANOS}.
  */
 final class LocalReadBarrier {
@@ -23,7 +24,7 @@ final class LocalReadBarrier {
     this.sender = sender;
   }
 
-  /** Ends the batching, and closes the barrier if the state may have fallen behind. */
+  /** Makes the follower apply each commit at once from now on. If batching may have left the state behind, it closes the barrier and requests the leader's high watermark. */
   void localReadArrived() {
     if (applier.batching.mayLag(sender.nowNanos())) {
       opensAtOffset = Long.MAX_VALUE;
@@ -49,7 +50,8 @@ final class LocalReadBarrier {
     return applier.applied() >= opensAtOffset || sender.nowNanos() >= opensAt;
   }
 
+  /** Returns when the barrier opens at the latest, or {@code NEVER} if it is open. */
   long nextDeadline() {
-    return isOpen() ? Long.MAX_VALUE : opensAt;
+    return isOpen() ? NEVER : opensAt;
   }
 }

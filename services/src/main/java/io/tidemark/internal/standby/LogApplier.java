@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.invariant.Invariant.RECORDS_ARE_APPLIED_IN_ORDER;
 import static io.tidemark.internal.invariant.Invariant.STATE_HAS_ONLY_COMMITTED_RECORDS;
 
@@ -60,10 +63,10 @@ final class LogApplier
   /** The shorter wait outside the ISR, so that a replica counts as loaded soon after it joins. */
   private static final int JOINING_FETCH_WAIT_MS = 250;
 
-  /** A replica that has not reached its high watermark for this long counts as loading. */
-  private static final long BEHIND_NANOS = 1_000_000_000;
+  /** A state that has not reached the high watermark for this long counts as loading. The time includes the wait of an idle fetch. */
+  private static final long BEHIND_NANOS = SECONDS.toNanos(1) + MILLISECONDS.toNanos(FETCH_WAIT_MS);
 
-  private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
+  private static final long UNREADABLE_RETRY_NANOS = SECONDS.toNanos(5);
 
   final StandbyRuntimeRecords runtime = new StandbyRuntimeRecords();
   final ApplyBatching batching = new ApplyBatching();
@@ -73,14 +76,18 @@ final class LogApplier
   private final PartitionId partition;
   private final CoordinatorRequestSender sender;
   private final boolean isReload;
-  private final Supplier<String> diskFull;
+  private final Supplier<@Nullable String> diskFull;
   private final MemoryBudget memory;
   private final List<MemoryAccount> accounts = new ArrayList<>();
   private final MemoryAccount fetchMemory;
   private final MemoryAccount checkpointMemory;
   private final CheckpointScheduler checkpoints;
-  private int maxBytes;
+  /** The leader epoch of the partition's last unclean election when this state was created. */
+private final int uncleanEpoch;
+
+private int maxBytes;
   private int appliedEpoch;
+  /** The offset of the next record to apply. */
   private long applied;
 
   /**
@@ -99,14 +106,15 @@ final class LogApplier
   /**
    * Loads the checkpoint at startup; null once it has been loaded or rejected, or if there is none.
    */
-  private CheckpointLoader loader;
+  private @Nullable CheckpointLoader loader;
 
   /** The outstanding fetch from the local log; null if there is none. */
-  private FetchRequest pendingFetch;
+  private @Nullable FetchRequest pendingFetch;
 
   /** Counts the fetches, so that the response to a superseded one can be ignored. */
   private long fetchCount;
 
+  /** The earliest time of the next fetch. A delay of one nanosecond postpones a retry until a later input, which avoids a busy loop. */
   private long fetchAt;
   private boolean unreadable;
   private boolean caughtUp;
@@ -120,13 +128,13 @@ final class LogApplier
   private boolean hasCaughtUpInSync;
 
   /** Why this state must be rebuilt from the log; null while it is valid. */
-  private String reloadReason;
+  private @Nullable String reloadReason;
 
   LogApplier(
       PartitionId partition,
       CoordinatorRequestSender sender,
       Function<ReplicatedStateContext, ReplicatedState> create,
-      Supplier<String> diskFull,
+      Supplier<@Nullable String> diskFull,
       MemoryBudget memory,
       CheckpointScheduler checkpoints,
       boolean isReload) {
@@ -139,7 +147,7 @@ final class LogApplier
     this.sessionMemory = memory(MemoryCategory.SESSIONS);
     this.checkpointMemory = memory(MemoryCategory.COMPACTION);
     this.fetchMemory = memory(MemoryCategory.READS);
-    runtime.uncleanEpoch = sender.image().partition(partition).uncleanEpoch();
+    this.uncleanEpoch = sender.image().requirePartition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
     this.guarded = new StateExceptionGuard(state, this::fault);
@@ -159,7 +167,7 @@ final class LogApplier
             + "/"
             + partition.partition()
             + "/"
-            + runtime.uncleanEpoch;
+            + uncleanEpoch;
     return new StateCheckpoint.Origin(log, state.checkpointSchema(), applied, appliedEpoch);
   }
 
@@ -177,6 +185,7 @@ final class LogApplier
     return () -> out.finish(origin);
   }
 
+  /** Writes or deletes the state's checkpoint on disk if either is due. */
   void checkpointIfDue() {
     if (leads) {
       checkpoints.pollLog(partition, applied);
@@ -185,7 +194,7 @@ final class LogApplier
   }
 
   @Override
-  public void startWithoutCheckpoint(String reason) {
+  public void startWithoutCheckpoint(@Nullable String reason) {
     loader = null;
     checkpoints.invalidate();
     if (reason != null) {
@@ -225,10 +234,7 @@ final class LogApplier
     }
   }
 
-  /**
-   * While this replica leads, {@code StandbyLeader} passes the records in, and fetched records are
-   * ignored.
-   */
+  /** Switches the source of the records. While this replica leads, {@code StandbyLeader} passes the records in, and fetched records are ignored. */
   void setLeading(boolean isLeading) {
     leads = isLeading;
     caughtUp |= isLeading;
@@ -236,32 +242,34 @@ final class LogApplier
     caughtUpAt = sender.nowNanos();
   }
 
-  /** Continues loading the checkpoint, or fetches the next records from the local log. */
+  /** Continues loading the checkpoint, or fetches the next records from the local log. It fetches nothing while this replica runs commands as the leader. */
   void follow() {
     if (loader != null) {
       loader.advance();
       return;
     }
-    boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
+    // Once batching has ended, replace a fetch that waits for many bytes, or it would delay queries.
+boolean awaitsBatch = pendingFetch != null && pendingFetch.minBytes() > 1;
     boolean needsFetch = pendingFetch == null || (awaitsBatch && !batching.isActive(sender.nowNanos()));
     if (needsFetch && !leads && sender.nowNanos() >= fetchAt) {
       fetch();
     }
   }
 
+  /** Requests the records after the applied offset from the local replica. The request supersedes any outstanding fetch. */
   private void fetch() {
-    fetchedInSync = sender.image().partition(partition).isr().contains(sender.self);
+    fetchedInSync = sender.image().requirePartition(partition).isr().contains(sender.self);
     // Use small fetches when memory is short, because all of the node's partitions load at once
     // after a start.
     int bytes = fetchMemory.hasRoom(FETCH_BYTES) ? FETCH_BYTES : SMALL_FETCH_BYTES;
     fetchMemory.set(caughtUp ? 0 : bytes);
     if (batching.isActive(sender.nowNanos())) {
       pendingFetch =
-          FetchRequest.reader(partition, -1, applied, ApplyBatching.MAX_WAIT_MS, bytes)
+          FetchRequest.reader(partition, /* leaderEpoch= */ -1, applied, ApplyBatching.MAX_WAIT_MS, bytes)
               .withMinBytes(ApplyBatching.MIN_BYTES);
     } else {
       int idleWaitMs = hasCaughtUpInSync ? FETCH_WAIT_MS : JOINING_FETCH_WAIT_MS;
-      pendingFetch = FetchRequest.reader(partition, -1, applied, caughtUp ? idleWaitMs : 0, bytes);
+      pendingFetch = FetchRequest.reader(partition, /* leaderEpoch= */ -1, applied, caughtUp ? idleWaitMs : 0, bytes);
     }
     long number = ++fetchCount;
     askLog(
@@ -274,14 +282,15 @@ final class LogApplier
   }
 
   private boolean isFollower() {
-    return sender.image().partition(partition).leader() != sender.self;
+    return sender.image().requirePartition(partition).leader() != sender.self;
   }
 
+  /** Adapts to new cluster metadata. It updates the size limit for commands, and marks the state to be rebuilt after an unclean election. */
   void imageChanged() {
     // A command may use three quarters of a batch. The rest is reserved for the records of smaller
     // commands that precede it.
     maxBytes = sender.maxBatchBytes(partition) / 4 * 3;
-    if (sender.image().partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
+    if (sender.image().requirePartition(partition).uncleanEpoch() != uncleanEpoch) {
       discard("an unclean election may have removed records that it had applied");
     }
     if (!isFollower()) {
@@ -290,11 +299,12 @@ final class LogApplier
     retryNow();
   }
 
-  /** Ends the backoff after a failed fetch, because the replica's role may have changed. */
+  /** Ends the backoff after a failed fetch, because the replica's role may have changed. The backoff for a damaged log remains. */
   void retryNow() {
-    fetchAt = unreadable ? fetchAt : 0;
+    if (!unreadable) { fetchAt = 0; }
   }
 
+  /** Applies the records that the local replica has returned, or schedules a retry if the fetch failed. */
   private void fetched(FetchResponse response) {
     pendingFetch = null;
     batching.setBusy(false);
@@ -316,6 +326,7 @@ final class LogApplier
     }
   }
 
+  /** Applies the fetched batches below the high watermark, and notes whether the state has caught up. If compaction may have removed a tombstone that the state needs, it marks the state to be rebuilt instead. */
   private void applyFetched(FetchResponse response) {
     FetchResponse.Cleaned cleaned = response.cleaned();
     if (cleaned.tombstonesRemovedBelow() > Math.max(applied, leastRemovedBelow)) {
@@ -332,7 +343,7 @@ final class LogApplier
       state.epochAt(batch.leaderEpoch(), batch.baseOffset());
       for (RecordReader reader = batch.reader(); reader.next(); ) {
         if (reader.offset() >= applied) {
-          apply(reader.record(), null);
+          apply(reader.record(), /* attachment= */ null);
         }
       }
       applied = Math.max(applied, batch.nextOffset());
@@ -353,11 +364,12 @@ final class LogApplier
       caughtUp = true;
       hasCaughtUpInSync = fetchedInSync;
       caughtUpAt = sender.nowNanos();
-    } else if (sender.nowNanos() - caughtUpAt > BEHIND_NANOS + FETCH_WAIT_MS * 1_000_000L) {
+    } else if (sender.nowNanos() - caughtUpAt > BEHIND_NANOS ) {
       caughtUp = false;
     }
   }
 
+  /** Parses fetched bytes into batches. If a checksum is wrong or offsets are missing, it schedules a retry and returns no batches. */
   private List<RecordBatch> validBatches(ByteBuffer bytes) {
     try {
       List<RecordBatch> batches = RecordBatches.list(bytes.duplicate());
@@ -377,10 +389,10 @@ final class LogApplier
   }
 
   /**
-   * Retries later, while the broker repairs the log. Skipping unreadable records would make this
+   * Delays the next fetch after the log could not be read, so that the broker can repair the log. Skipping unreadable records would make this
    * state differ from the other replicas'.
    */
-  private void waitUnreadable(Object reason) {
+  private void waitUnreadable(@Nullable Object reason) {
     if (!unreadable) {
       warn(
           "cannot read its log at offset %s, and retries every 5 s: %s".formatted(applied, reason));
@@ -390,7 +402,12 @@ final class LogApplier
     fetchAt = sender.nowNanos() + UNREADABLE_RETRY_NANOS;
   }
 
-  void apply(Record record, Object attachment) {
+  /**
+   * Applies one committed record, either to the bookkeeping such as client sessions or to the state itself.
+   *
+   * @param attachment the object that this leader passed when it appended the record, or null
+   */
+  void apply(Record record, @Nullable Object attachment) {
     // Compaction leaves gaps between fetched records, but a leader applies every record it writes.
     RECORDS_ARE_APPLIED_IN_ORDER.check(
         leads ? record.offset() == applied : record.offset() >= applied,
@@ -398,8 +415,9 @@ final class LogApplier
         record.offset(),
         applied);
     applied = record.offset() + 1;
-    checkpoints.applied(
-        record.key().remaining() + (record.value() == null ? 0 : record.value().remaining()));
+    ByteBuffer value = record.value();
+int valueBytes = value == null ? 0 : value.remaining();
+checkpoints.applied(record.requireKey().remaining() + valueBytes);
     if (!runtime.apply(record, attachment)) {
       state.apply(record, attachment);
     }
@@ -418,7 +436,8 @@ final class LogApplier
     reloadReason = reason;
   }
 
-  String reloadReason() {
+  /** Returns why the state must be rebuilt from the log, or null while it is valid. */
+  @Nullable String reloadReason() {
     return reloadReason;
   }
 
@@ -432,6 +451,7 @@ final class LogApplier
     return was;
   }
 
+  /** Signals that the leader should try its waiting commands again. */
   void wakeUp() {
     woken = true;
   }
@@ -476,17 +496,18 @@ final class LogApplier
   }
 
   @Override
-  public void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step) {
+  public void runQuery(Consumer<@Nullable ByteBuffer> answer, Consumer<Consumer<@Nullable ByteBuffer>> step) {
     guarded.runQuery(answer, step);
   }
 
+  /** Reports an unexpected exception from a command or query to the enclosing actor. */
   void fault(RuntimeException cause) {
     sender.fault(sender.image().nameOf(partition), cause);
   }
 
   @Override
   public List<Integer> peers() {
-    return sender.image().partition(partition).replicas().stream()
+    return sender.image().requirePartition(partition).replicas().stream()
         .filter(it -> it != sender.self)
         .toList();
   }
@@ -511,7 +532,7 @@ final class LogApplier
 
   @Override
   public int version() {
-    return runtime.version;
+    return runtime.committedVersion();
   }
 
   @Override
@@ -524,6 +545,7 @@ final class LogApplier
     sender.launch(work);
   }
 
+  /** Wraps a callback so that it does nothing once the state is marked to be rebuilt. Until then, each result also makes the leader retry its waiting commands. */
   private <T> Consumer<T> whileInUse(Consumer<T> then) {
     return result -> {
       if (reloadReason == null) {
@@ -539,23 +561,27 @@ final class LogApplier
   }
 
   @Override
-  public String diskFull() {
+  public @Nullable String diskFull() {
     return diskFull.get();
   }
 
   @Override
   public MemoryAccount memory(MemoryCategory use) {
-    accounts.add(memory.open(use, sender.image().topicsById().get(partition.topicId()).name()));
-    return accounts.get(accounts.size() - 1);
+    MemoryAccount account = memory.open(use, topicName());
+accounts.add(account);
+return account;
   }
 
-  void freeMemory() {
+  String topicName() { return sender.image().requireTopic(partition.topicId()).name(); }
+
+/** Returns all memory that this state has reserved to the node's budget. */
+void freeMemory() {
     accounts.forEach(MemoryAccount::close);
   }
 
   @Override
   public StateMachineHosts hosting() {
-    return sender.image().hosting(sender.image().topicsById().get(partition.topicId()).name());
+    return sender.image().hosting(topicName());
   }
 
   @Override
@@ -567,7 +593,7 @@ final class LogApplier
   public void warn(String message) {
     sender.warn(
         "State of %s-%s on broker %s: %s",
-        sender.image().topicsById().get(partition.topicId()).name(),
+        topicName(),
         partition.partition(),
         sender.self,
         message);

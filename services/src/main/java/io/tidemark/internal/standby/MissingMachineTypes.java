@@ -27,7 +27,7 @@ public final class MissingMachineTypes {
   public static List<String> on(
       int node, MetadataImage image, Set<String> hosted, Set<String> retired) {
     return image.partitionsOn(node).stream()
-        .map(partition -> image.topicsById().get(partition.topicId()).name())
+        .map(partition -> image.requireTopic(partition.topicId()).name())
         .distinct()
         .filter(topic -> TopicName.isOfMachines(topic) && !hosted.contains(topic))
         .filter(topic -> image.hosting(topic).hasRunOn(node))

@@ -1,5 +1,7 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
@@ -12,12 +14,11 @@ import java.util.stream.IntStream;
  * Tracks a client request with several commands while the leader of a state machine or journal
  * partition executes them.
  *
- * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms is
- * answered early with the replies so far. The other commands keep running, and the client obtains
+ * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms gets an early response with the replies so far. The other commands keep running, and the client obtains
  * their replies by sending them again (rule M24 in docs/internals/protocol.md).
  */
 final class PendingCommandRequest {
-  private static final long EARLY_ANSWER_NANOS = 100_000_000;
+  private static final long EARLY_ANSWER_NANOS = MILLISECONDS.toNanos(100);
 
   final RunCommands request;
   final List<ByteBuffer> commands;
@@ -25,9 +26,9 @@ final class PendingCommandRequest {
   /**
    * The replies so far, in the order of the commands; null until the leader begins this request.
    */
-  List<ByteBuffer> replies;
+  private @Nullable List<ByteBuffer> replies;
 
-  boolean hasPrefetched;
+  private boolean hasPrefetched;
 
   private final Consumer<SessionResponse> answer;
   private final long arrivedAt;
@@ -40,15 +41,37 @@ final class PendingCommandRequest {
     this.arrivedAt = now;
   }
 
-  boolean isTooLate(int index, long now) {
+  /** Returns the list to which the leader adds this request's replies. The first call fills the list with the session's stored replies, so that retried commands do not run again. */
+List<ByteBuffer> beginOrResume(ReplicatedSession session) {
+if (replies == null) { replies = session.replies(request.firstSequence(), request.firstSequence() + commands.size()); }
+return replies;
+}
+
+/** Returns the replies so far, in the order of the commands. */
+List<ByteBuffer> replies() {
+if (replies == null) { throw new IllegalStateException("a request has replies only after the leader has begun it"); }
+return replies;
+}
+
+/** Passes the commands that have not run yet to the callback, so that their data can be loaded in advance. Only the first call has an effect. */
+void prefetchOnce(Consumer<ByteBuffer> prefetch) {
+if (!hasPrefetched) {
+hasPrefetched = true;
+commands.subList(replies().size(), commands.size()).forEach(prefetch);
+}
+}
+
+/** Returns whether the client's deadline for the command at this index has passed. */
+boolean isTooLate(int index, long now) {
     return request.timesLeft().isOver(index, now - arrivedAt);
   }
 
+  /** Returns whether the replies so far should be sent now, because the request has taken 100 ms or a finished command has reached its deadline. */
   boolean needsEarlyAnswer(long now) {
     return !isAnswered
-        && !replies.isEmpty()
+        && !replies().isEmpty()
         && (now - arrivedAt >= EARLY_ANSWER_NANOS
-            || IntStream.range(0, replies.size()).anyMatch(it -> isTooLate(it, now)));
+            || IntStream.range(0, replies().size()).anyMatch(it -> isTooLate(it, now)));
   }
 
   /**
@@ -60,10 +83,10 @@ final class PendingCommandRequest {
     return request.secret() == older.request.secret()
         && request.firstSequence() == request.acknowledgedBelow()
         && (request.firstSequence() > acknowledged
-            || older.isAnswered && request.firstSequence() == acknowledged);
+            || (older.isAnswered && request.firstSequence() == acknowledged));
   }
 
-  /** Sends the response, unless the request has already been answered. */
+  /** Sends the response, unless a response has already been sent. */
   void answer(SessionResponse response) {
     if (!isAnswered) {
       isAnswered = true;

@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.CoordinatorRecord;
@@ -23,7 +24,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   private static final long BUSY_BYTES = 8 << 20;
 
   /** A record, and what the state has attached to it. */
-  record Entry(Record record, Object attachment) {}
+  record Entry(Record record, @Nullable Object attachment) {}
 
   /** Records that must be written in the same batch. */
   record Group(int epoch, List<Entry> entries, int estimatedBytes) implements CoordinatorRecord {}
@@ -37,10 +38,11 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   private int openBytes;
   private long uncommittedBytes;
   private long nextOffset;
-  private PartitionState partition;
+  /** The partition's metadata when this leader took over, or null until then. */
+  private @Nullable PartitionState partition;
 
   /** This leader's mapping from offsets to revisions; null until the first revision is needed. */
-  private RevisionMapping revisions;
+  private @Nullable RevisionMapping revisions;
 
   RecordGroupBuilder(
       int epoch,
@@ -51,22 +53,24 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
     this.log = log;
     this.committed = committed;
     this.sender = sender;
-    this.clock = new RecordTimestampClock(committed.timestamp, sender.nowNanos());
+    this.clock = new RecordTimestampClock(committed.lastTimestamp(), sender.nowNanos());
   }
 
+  /** Creates the group with the empty record that a new leader appends first. Once that record is committed, so are the records of all earlier leaders. */
   Group marker() {
     Record marker =
         new Record(
             -1, timestamp(), StandbyRuntimeRecords.MARKER_KEY, LengthPrefixedList.NONE, List.of());
-    return new Group(epoch, List.of(new Entry(marker, null)), 0);
+    return new Group(epoch, List.of(new Entry(marker, /* attachment= */ null)), /* estimatedBytes= */ 0);
   }
 
+  /** Starts assigning offsets at the given one, once the new leader has applied all earlier records. */
   void startAt(long offset, PartitionState state) {
     partition = state;
     nextOffset = offset;
     // Restart the clock from the log's last timestamp, which is known only now that the records of
     // all earlier leaders are applied.
-    clock = new RecordTimestampClock(committed.timestamp, sender.nowNanos());
+    clock = new RecordTimestampClock(committed.lastTimestamp(), sender.nowNanos());
   }
 
   @Override
@@ -77,14 +81,15 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   @Override
   public long nextRevision() {
     if (revisions == null) {
-      revisions = committed.revisions.next(partition, nextOffset, sender.agreedTime().earliestMs());
-      append(StandbyRuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), null);
+      if (partition == null) { throw new IllegalStateException("a leader assigns revisions only after it has taken over"); }
+revisions = committed.revisionMapping().next(partition, nextOffset, sender.agreedTime().earliestMs());
+      append(StandbyRuntimeRecords.REVISIONS_KEY, revisions.bytes(), List.of(), /* attachment= */ null);
     }
     return revisions.base() + nextOffset;
   }
 
   @Override
-  public long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment) {
+  public long append(ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers, @Nullable Object attachment) {
     if (!key.hasRemaining()) {
       throw new IllegalArgumentException("no replica can apply a record with an empty key");
     }
@@ -97,7 +102,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
   }
 
   @Override
-  public void replaceAttachment(long offset, Object attachment) {
+  public void replaceAttachment(long offset, @Nullable Object attachment) {
     long index = offset - (nextOffset - open.size());
     if (index >= 0) {
       open.set((int) index, new Entry(open.get((int) index).record(), attachment));
@@ -120,6 +125,7 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
     }
   }
 
+  /** Subtracts a group that has been committed from the count of uncommitted bytes. */
   void committed(Group group) {
     uncommittedBytes -= group.estimatedBytes();
   }
@@ -146,6 +152,6 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
 
   @Override
   public int version() {
-    return committed.version;
+    return committed.committedVersion();
   }
 }

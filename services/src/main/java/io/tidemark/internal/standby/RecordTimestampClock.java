@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.tidemark.internal.clock.AgreedTime;
 
 /**
@@ -22,11 +23,12 @@ final class RecordTimestampClock {
 
   RecordTimestampClock(long logMs, long now) {
     lastMs = logMs;
-    lastAtMs = now / 1_000_000;
+    lastAtMs = NANOSECONDS.toMillis(now);
   }
 
+  /** Returns the timestamp for the next record, in milliseconds since the epoch. */
   long next(AgreedTime agreed, long now) {
-    long nowMs = now / 1_000_000;
+    long nowMs = NANOSECONDS.toMillis(now);
     if (lastMs > agreed.latestMs() + MAX_WAIT_MS) {
       lastMs = agreed.earliestMs();
     } else {

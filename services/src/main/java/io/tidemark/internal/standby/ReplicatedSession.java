@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
@@ -8,7 +9,7 @@ import java.util.List;
 
 /**
  * The stored replies of one client's session with a partition of a state machine type or the
- * replicated journal. They let any leader answer a retried command without running it again (rules
+ * replicated journal. They let any leader respond to a retried command without running it again (rules
  * M5 and M7 in docs/internals/protocol.md). This class is immutable.
  *
  * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log
@@ -48,7 +49,7 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
       return new Replies(offset, LengthPrefixedList.copyOf(value));
     }
 
-    /** Throws if a length or the count is wrong, which would otherwise only fail a later retry. */
+    /** Checks that the stored lengths and the count of replies match the bytes, and throws otherwise. Damage would otherwise go unnoticed until a client retries. */
     void checkSizes() {
       int count = all().size();
       if (count != value.getInt(COUNT_AT)) {
@@ -62,10 +63,12 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
       return LengthPrefixedList.split(value.duplicate().position(HEADER_BYTES));
     }
 
+    /** Returns the sequence number of the first command whose reply is in this record. */
     long first() {
       return value.getLong(FIRST_AT);
     }
 
+    /** Returns the sequence number after that of the last command whose reply is in this record. */
     long next() {
       return first() + value.getInt(COUNT_AT);
     }
@@ -75,21 +78,17 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
    * Returns the session with a further record, and without the records whose replies are all
    * acknowledged.
    *
-   * @param before null if this is the session's first record that remains in the log
+   * @param before the session so far, or null if this is the session's first record that remains in the log
    */
-  static ReplicatedSession after(ReplicatedSession before, long id, Replies added) {
+  static ReplicatedSession after(@Nullable ReplicatedSession before, long id, Replies added) {
     long acknowledged = added.value().getLong(ACKNOWLEDGED_AT);
     List<Replies> kept = new ArrayList<>(2);
-    for (Replies older : before == null ? List.<Replies>of() : before.kept) {
-      if (older.next() > acknowledged) {
-        kept.add(older);
-      }
-    }
+    if (before != null) { for (Replies older : before.kept) { if (older.next() > acknowledged) { kept.add(older); } } }
     kept.add(added);
     return new ReplicatedSession(id, added.value().getLong(SECRET_AT), acknowledged, kept);
   }
 
-  /** The sequence number of the next command that has not run yet. */
+  /** Returns the sequence number of the next command that has not run yet. */
   long next() {
     return kept.get(kept.size() - 1).next();
   }
@@ -98,15 +97,16 @@ record ReplicatedSession(long id, long secret, long acknowledged, List<Replies> 
     return kept.get(0).first() < next();
   }
 
+  /** Returns the offset of the session's oldest retained record. Compaction may remove the session's earlier records. */
   long keepFrom() {
     return kept.get(0).offset();
   }
 
-  /** The size in bytes of the records that hold replies from this sequence number on. */
+  /** Returns the size in bytes of the records that hold replies from this sequence number on. */
   long bytesFrom(long number) {
     long bytes = 0;
     for (Replies each : kept) {
-      bytes += each.next() > number ? each.value().remaining() : 0;
+      if (each.next() > number) { bytes += each.value().remaining(); }
     }
     return bytes;
   }

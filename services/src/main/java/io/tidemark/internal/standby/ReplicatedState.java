@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
@@ -31,7 +32,7 @@ public interface ReplicatedState {
    * @param attachment what this leader gave to {@link ReplicatedStateLog#append}; null if the
    *     record was read from the log
    */
-  void apply(Record record, Object attachment);
+  void apply(Record record, @Nullable Object attachment);
 
   /**
    * Announces the leader epoch of the records from this offset on. The same epoch may be announced
@@ -39,35 +40,23 @@ public interface ReplicatedState {
    */
   default void epochAt(int leaderEpoch, long offset) {}
 
-  /**
-   * Called after a series of {@link #apply} calls. Answer waiting queries here, because during
-   * {@code apply} only some of a command's records may have been applied.
-   */
+  /** Finishes a series of {@link #apply} calls. Respond to waiting queries here, because during {@code apply} only some of a command's records may have been applied. */
   default void afterApply() {}
 
-  /**
-   * Called when this replica becomes the leader, after all earlier records are applied and before
-   * the first command. The state may append to the given log until it steps down.
-   */
+  /** Tells the state that its replica has become the leader. All earlier records are applied, and no command has run yet. The state may append to the given log until it steps down. */
   void lead(ReplicatedStateLog log);
 
-  /**
-   * Called when the leadership ends. Discard all changes that were appended but not applied. If
-   * they are committed after all, they arrive through {@link #apply}.
-   */
+  /** Ends the leadership, and discards all changes that were appended but not applied. If they are committed after all, they arrive through {@link #apply}. */
   void stepDown();
 
   /**
-   * Runs a command on the leader, once and in its session's order. The runtime stores the reply in
+   * Runs a command on the leader, once and in the order in which its client sent it. The runtime stores the reply in
    * the batch of the command's records, and sends it when they are committed (M6).
    *
    * @param command bytes from a client, which may be invalid
-   * @return the reply, not empty; with the records at most {@link ReplicatedStateContext#maxBytes}.
-   *     Null if nothing was done, because the command must wait for {@link
-   *     ReplicatedStateContext#askLog} or {@link ReplicatedStateContext#offload}, or for another
-   *     leader. The runtime then calls again, and the session's later commands wait
+   * @return the reply, which must not be empty and, together with the command's records, must not exceed {@link ReplicatedStateContext#maxBytes}. The result is null if there is no reply yet and nothing was done, because the command must wait for {@link ReplicatedStateContext#askLog}, {@link ReplicatedStateContext#offload} or another leader. The runtime then calls again, and the client's later commands wait
    */
-  ByteBuffer command(ByteBuffer command);
+  @Nullable ByteBuffer command(ByteBuffer command);
 
   /**
    * Encodes the error reply for a command or query that the runtime rejects. That request has had
@@ -85,13 +74,12 @@ public interface ReplicatedState {
    * Reads the committed state, on any replica.
    *
    * @param query bytes from a client, which may be invalid
-   * @param answer call it once, now or later, with at most {@link ReplicatedStateContext#maxBytes}.
-   *     Null makes the client ask again, at the leader
+   * @param answer must be called once, now or later, with a result of at most {@link ReplicatedStateContext#maxBytes}, or with null to make the client retry at the leader
    */
-  void query(ByteBuffer query, Consumer<ByteBuffer> answer);
+  void query(ByteBuffer query, Consumer<@Nullable ByteBuffer> answer);
 
   /**
-   * Waits until a record at or above an offset may have changed the answer to a query.
+   * Registers a callback for the time when a record at or above an offset may have changed the result of a query.
    *
    * @param changed the callback to run when such a record is applied, or at once if it already is
    * @return an action that cancels the watch, which the runtime calls when the watch ends for any
@@ -102,28 +90,23 @@ public interface ReplicatedState {
     return () -> {};
   }
 
-  /**
-   * Answers {@link ReplicatedStateContext#askPeer} of another replica, in the same way as a query.
-   */
-  default void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+  /** Handles a query that the state on another replica has sent with {@link ReplicatedStateContext#askPeer}. The callback works like that of {@link #query}. */
+  default void askedByPeer(ByteBuffer question, Consumer<@Nullable ByteBuffer> answer) {
     answer.accept(null);
   }
 
   /**
-   * Receives, on the leader, the bytes that a state has sent with {@link
+   * Handles, on the leader, encoded messages for this partition's state machines, which were sent with {@link
    * ReplicatedStateContext#deliver}.
    *
-   * @param answer call it once, now or later, but not after {@link #stepDown}. The runtime sends
+   * @param answer must be called once, now or later, but not after {@link #stepDown}. The runtime sends
    *     the response when all records that were appended before it are committed (E4)
    */
   default void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
     answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
   }
 
-  /**
-   * Called at least once a second, and on a leader every 50 ms while it is in use or {@link
-   * #isDueSoon}.
-   */
+  /** Does periodic work, such as firing timers. The runtime calls it at least once a second, and on a leader every 50 ms while commands are in progress or {@link #isDueSoon} is true. */
   default void timePassed() {}
 
   /** Returns whether {@link #timePassed} may have work within the next two seconds. */
@@ -147,18 +130,18 @@ public interface ReplicatedState {
     return true;
   }
 
-  /** The version of this replica's code, from 1. See {@link ReplicatedStateLog#version}. */
+  /** Returns the version of the application's code on this replica, which is at least 1. {@link ReplicatedStateLog#version} returns the version that all replicas have reached. */
   default int version() {
     return 1;
   }
 
-  /** The offset from which the cleaner must keep all records; at most {@code applied}. */
+  /** Returns the offset from which log compaction must keep all records. It must not exceed {@code applied}. */
   default long compactionLimit(long applied) {
     return applied;
   }
 
   /**
-   * The total size so far of the compactable records that are exempt from the minimum compaction
+   * Returns the total size so far of the compactable records that are exempt from the minimum compaction
    * lag ({@code KeepFromHeader.NO_LAG}). Its growth triggers compaction.
    */
   default long noLagBytes() {
@@ -182,13 +165,13 @@ public interface ReplicatedState {
     return 0;
   }
 
-  /** Identifies the code that reads the records. A checkpoint with another value is not used. */
+  /** Returns a text that identifies the code that interprets the records. A checkpoint that was saved with another text is ignored, and the log is replayed instead. */
   default String checkpointSchema() {
     return "";
   }
 
-  /** An immutable value for monitoring, which becomes part of the replica's status; or null. */
-  default Object status() {
+  /** Returns an immutable value for monitoring, which becomes part of the replica's status, or null if there is nothing to report. */
+  default @Nullable Object status() {
     return null;
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -26,20 +27,20 @@ import java.util.function.Supplier;
 public interface ReplicatedStateContext {
   PartitionId partition();
 
-  /** The nodes that have started this state machine type, and the retention times they declared. */
+  /** Returns the nodes that have started this state machine type, and the retention times they declared. */
   StateMachineHosts hosting();
 
-  /** Monotonic time in nanoseconds. */
+  /** Returns the monotonic time in nanoseconds. */
   long now();
 
-  /** All records below this offset are applied. */
+  /** Returns the offset below which all records are applied. */
   long applied();
 
-  /** Returns whether the state is complete, and close to the end of the committed log. */
+  /** Returns whether the state has applied the whole compacted part of the log, and has recently reached the local high watermark. */
   boolean isCaughtUp();
 
   /**
-   * The limit for a query's answer, and for a command's records and reply together. Count a record
+   * Returns the size limit for a query's result, and for a command's records and reply together. Count a record
    * with {@code RecordBatchBuilder.bytesOfOne}.
    */
   int maxBytes();
@@ -47,7 +48,7 @@ public interface ReplicatedStateContext {
   /**
    * Sends a request to the local replica, for example to read older records.
    *
-   * @param answer gets exactly one answer on the state's thread, unless the state was replaced
+   * @param answer receives exactly one response on the state's thread, unless the state has been discarded
    */
   <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer);
 
@@ -57,41 +58,41 @@ public interface ReplicatedStateContext {
    *
    * @param step the code to run, which receives the callback for the query's result
    */
-  void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step);
+  void runQuery(Consumer<@Nullable ByteBuffer> answer, Consumer<Consumer<@Nullable ByteBuffer>> step);
 
-  /** The brokers with the partition's other replicas. */
+  /** Returns the IDs of the brokers with the partition's other replicas. */
   List<Integer> peers();
 
   /**
-   * Sends a question to the state on another replica, which answers once it has applied the log as
+   * Sends a query to the state on another replica, which responds once it has applied the log as
    * far as this replica.
    *
-   * @param answer runs on the state's thread. It may never run, because a lost question is not
+   * @param answer runs on the state's thread. It may never run, because a lost query is not
    *     retried
    */
   void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer);
 
   /**
-   * The cluster metadata. It is kept current only for this partition and, on a state machine
+   * Returns the cluster metadata. It is kept current only for this partition and, on a state machine
    * leader, for the leaders of all state machine partitions.
    */
   MetadataImage image();
 
   /**
-   * Passes bytes to {@link ReplicatedState#delivered} on a partition's leader, perhaps repeatedly.
+   * Sends encoded messages between state machines to {@link ReplicatedState#delivered} on a partition's leader. The request is retried, so it may arrive more than once.
    *
-   * @param answer gets exactly one answer on the state's thread, unless the state was replaced
+   * @param answer receives exactly one response on the state's thread, unless the state has been discarded
    */
   void deliver(PartitionId to, ByteBuffer delivery, Consumer<SessionResponse> answer);
 
-  /** The highest version of the state's code that all replicas have reached (M17). */
+  /** Returns the highest version of the state's code that all replicas have reached (M17). */
   int version();
 
   /**
    * Runs work on another thread, where it may block.
    *
    * @param work must not throw, or touch the mutable state
-   * @param then gets the result on the state's thread, unless the state was replaced
+   * @param then gets the result on the state's thread, unless the state has been discarded
    */
   <T> void offload(Supplier<T> work, Consumer<T> then);
 
@@ -114,7 +115,7 @@ public interface ReplicatedStateContext {
    * Returns why this node's disk counts as full, or null if it has space. The runtime keeps writing
    * regardless, so the state must itself reject commands that do not free space.
    */
-  String diskFull();
+  @Nullable String diskFull();
 
   /**
    * Opens an account for this topic in the node's memory budget. The runtime closes it when it

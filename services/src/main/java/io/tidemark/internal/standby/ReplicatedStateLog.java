@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.List;
  */
 public interface ReplicatedStateLog {
   /**
-   * The offset that the next record will get. The leader steps down if the log assigns another
+   * Returns the offset that the next record will get. The leader steps down if the log assigns another
    * offset (J5).
    */
   long nextOffset();
@@ -30,18 +31,18 @@ public interface ReplicatedStateLog {
    * Appends a record. It replaces all older ones of its key, unless it has a {@code KeepFromHeader}
    * header. Do not change the buffers afterwards.
    *
-   * @param key not empty. Keys that begin with the bytes 0, 0 belong to the runtime
-   * @param value null for a tombstone
-   * @param attachment comes back with the committed record, so that the leader need not decode it
-   * @return its offset
+   * @param key the record's key, which must not be empty. Keys that begin with two zero bytes are reserved for bookkeeping records
+   * @param value the record's value, or null for a tombstone
+   * @param attachment an optional object that is passed to {@code ReplicatedState.apply} with the committed record, so that the leader need not decode the record
+   * @return the record's offset
    */
-  long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment);
+  long append(ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers, @Nullable Object attachment);
 
   /**
-   * Replaces the attachment of a record in the current group. It has no effect if the record's
+   * Replaces the object that was passed to {@link #append} along with a record of the current group. It has no effect if the record's
    * group has ended.
    */
-  void replaceAttachment(long offset, Object attachment);
+  void replaceAttachment(long offset, @Nullable Object attachment);
 
   /**
    * Ends the current group of records, whose size must not exceed {@code
@@ -49,25 +50,27 @@ public interface ReplicatedStateLog {
    */
   void endGroup();
 
-  /** The estimated size in bytes of the current group. */
+  /** Returns the estimated size in bytes of the current group. */
   int openBytes();
 
   /** Returns whether so much is uncommitted that work in the background should wait. */
   boolean isBusy();
 
-  /** The size of the ended groups that are not committed yet. */
+  /** Returns the size of the ended groups that are not committed yet. */
   long uncommittedBytes();
 
   /**
    * Creates a time slice that keeps a kind of background work from monopolizing the state's thread.
+   *
+   * @param resumed runs when the work may continue after a pause
    */
   TimeSlice newTurn(Runnable resumed);
 
-  /** The timestamp of the next record: the agreed time, in ms since the epoch (M18). */
+  /** Returns the timestamp for the next record, in milliseconds since the epoch. It follows the wall-clock time on which the nodes agree (M18). */
   long timestamp();
 
   /**
-   * The highest version of the state's code that all replicas have reached. It does not decrease
+   * Returns the highest version of the state's code that all replicas have reached. It does not decrease
    * after a rollback of that code (M17).
    */
   int version();

@@ -1,5 +1,7 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.DAYS;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.nio.ByteBuffer;
 
@@ -21,16 +23,17 @@ record RevisionMapping(int leaderEpoch, long base) {
   static final RevisionMapping NONE = new RevisionMapping(0, 0);
   static final int BYTES = Integer.BYTES + Long.BYTES;
 
-  /** The margin that is added after a known loss of records: 30 days, in microseconds. */
-  private static final long MARGIN = 30 * 86_400_000_000L;
+  /** The margin that is added after a known loss of records. */
+  private static final long MARGIN = DAYS.toMicros(30);
 
   /** Returns the mapping for the partition's new leader, whose next record gets this offset. */
   RevisionMapping next(PartitionState partition, long offset, long timeMs) {
-    boolean hasLost =
+    // A leap of the leader epoch shows that the partition was restored or recovered by force.
+boolean hasLost =
         partition.uncleanEpoch() > leaderEpoch
             || partition.leaderEpoch() - leaderEpoch >= PartitionState.EPOCH_LEAP;
     long margin = hasLost ? MARGIN : 0;
-    long byClock = timeMs * 1_000 + margin - offset;
+    long byClock = MILLISECONDS.toMicros(timeMs) + margin - offset;
     // Prefer the clock-based value, so that margins do not accumulate while the clocks are right. A
     // later restore of an older backup, which knows none of those margins, then still gets higher
     // revisions.

@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.KeepFromHeader;
@@ -26,7 +29,7 @@ import java.util.function.Consumer;
  *
  * <p>A client retries after a timeout or failover without knowing whether its command ran. It
  * therefore opens a session and gives each command a sequence number. This class stores the replies
- * in the log, answers retries from them, and expires sessions whose clients have gone silent (rules
+ * in the log, resends them for retries, and expires sessions whose clients have gone silent (rules
  * M5 to M7 in docs/internals/protocol.md).
  *
  * <p>Invariant: a command's records and its reply are in the same batch, and so are committed
@@ -60,6 +63,7 @@ final class SessionCommandProcessor {
   /** The sessions by ID, including changes that are not committed yet. */
   private final Map<Long, ReplicatedSession> sessions;
 
+  /** When this leader last served a request of each session, by session ID. */
   private final Map<Long, Long> heardAt = new LinkedHashMap<>();
 
   /**
@@ -71,7 +75,7 @@ final class SessionCommandProcessor {
   private long checkAt;
 
   /**
-   * Restarts the timeout of every session, because a new leader does not know when it was last
+   * Takes over the committed sessions. It restarts the timeout of every session, because a new leader does not know when it was last
    * used.
    */
   SessionCommandProcessor(
@@ -84,10 +88,12 @@ final class SessionCommandProcessor {
     applier.runtime.sessions.keySet().forEach(id -> heardAt.put(id, applier.now()));
   }
 
+  /** Runs a client's commands, or queues them behind the waiting requests of the same session. */
   void on(RunCommands request, Consumer<SessionResponse> answer) {
     timeSlice.run(() -> add(new PendingCommandRequest(request, answer, applier.now())));
   }
 
+  /** Runs a request unless earlier requests of its session are waiting. In that case the request replaces them if it is their retry, and otherwise joins the queue if there is room. */
   private void add(PendingCommandRequest pending) {
     RunCommands request = pending.request;
     Deque<PendingCommandRequest> before = waiting.get(request.session());
@@ -95,7 +101,7 @@ final class SessionCommandProcessor {
       if (!serve(pending)) {
         waiting.put(request.session(), new ArrayDeque<>(List.of(pending)));
       }
-    } else if (pending.replaces(before.peek())) {
+    } else if (pending.replaces(before.element())) {
       before.forEach(it -> it.answer(retry("a newer request has replaced this one")));
       before.clear();
       before.add(pending);
@@ -107,6 +113,11 @@ final class SessionCommandProcessor {
     }
   }
 
+  /**
+   * Opens a session by appending its first record, whose offset becomes the session's ID. Returns a retriable error if there is no room for another session.
+   *
+   * @param secret a number that the client has chosen, and must repeat in each request
+   */
   SessionResponse open(long secret) {
     if (sessions.size() >= MAX_SESSIONS) {
       return retry("the partition already has %s sessions".formatted(MAX_SESSIONS));
@@ -117,12 +128,12 @@ final class SessionCommandProcessor {
       return retry(applier.sessionMemory.refusal());
     }
     long id = log.nextOffset();
-    write(null, id, ReplicatedSession.Replies.of(id, secret, 0, 0, List.of()));
+    write(/* previous= */ null, id, ReplicatedSession.Replies.of(id, secret, /* acknowledgedBelow= */ 0, /* firstSequence= */ 0, List.of()));
     heardAt.put(id, applier.now());
     return new Opened(id);
   }
 
-  /** Continues the requests that wait. */
+  /** Continues the requests that were paused, for example to load data or to let the actor handle other messages. */
   void resume() {
     if (!waiting.isEmpty()) {
       timeSlice.run(() -> List.copyOf(waiting.keySet()).forEach(this::resume));
@@ -135,11 +146,12 @@ final class SessionCommandProcessor {
    */
   private void resume(long session) {
     boolean hasTurn = !timeSlice.isOver(timeSlice.now());
-    Deque<PendingCommandRequest> queue = hasTurn ? waiting.remove(session) : waiting.get(session);
-    while (!queue.isEmpty() && serve(queue.peek())) {
+    Deque<PendingCommandRequest> queue = requireNonNull(waiting.get(session), "only sessions with waiting requests are resumed");
+if (hasTurn) { waiting.remove(session); }
+    while (!queue.isEmpty() && serve(queue.element())) {
       queue.remove();
     }
-    waiting.compute(session, (same, old) -> queue.isEmpty() ? null : queue);
+    if (queue.isEmpty()) { waiting.remove(session); } else { waiting.put(session, queue); }
   }
 
   /**
@@ -149,7 +161,8 @@ final class SessionCommandProcessor {
   private boolean serve(PendingCommandRequest pending) {
     RunCommands request = pending.request;
     ReplicatedSession session = sessions.get(request.session());
-    SessionResponse refusal = refusal(request, session);
+    if (session == null) { pending.answer(rejectUnknownSession(request.session())); return true; }
+SessionResponse refusal = refusal(request, session);
     if (refusal != null) {
       pending.answer(refusal);
       return true;
@@ -167,11 +180,7 @@ final class SessionCommandProcessor {
           ReplicatedSession.Replies.of(
               log.nextOffset(), session.secret(), acknowledged, acknowledged, List.of()));
     }
-    if (pending.replies == null) {
-      pending.replies =
-          session.replies(request.firstSequence(), request.firstSequence() + commands.size());
-    }
-    List<ByteBuffer> replies = pending.replies;
+    List<ByteBuffer> replies = pending.beginOrResume(session);
     long maxKept = maxKeptBytes();
     while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < maxKept) {
       List<ByteBuffer> fresh = runGroup(pending);
@@ -192,49 +201,57 @@ final class SessionCommandProcessor {
     return true;
   }
 
+  /** Returns how many bytes of unacknowledged replies a session may retain before its further commands have to wait. The limit shrinks when memory is short. */
   private long maxKeptBytes() {
     long share =
         applier.sessionMemory.isAboveShare() ? 0 : applier.sessionMemory.limit() / KEPT_FRACTION;
     return Math.max(SessionRequest.IDLE_REPLY_BYTES, Math.min(share, MAX_KEPT_BYTES));
   }
 
+  /** Prepares a request for waiting. It lets the state load the data for the remaining commands, and sends the replies so far if they should not wait any longer. */
   private void pause(PendingCommandRequest pending) {
     long now = timeSlice.now();
-    if (!pending.hasPrefetched && !timeSlice.isOver(now)) {
-      pending.hasPrefetched = true;
-      pending
-          .commands
-          .subList(pending.replies.size(), pending.commands.size())
-          .forEach(command -> applier.guarded.prefetch(command));
+    if (!timeSlice.isOver(now)) { pending.prefetchOnce(applier.guarded::prefetch);
     }
     if (pending.needsEarlyAnswer(now)) {
       answer(pending);
     }
   }
 
+  /** Responds with as many of the request's replies so far as fit into one response. */
   private void answer(PendingCommandRequest pending) {
     pending.answer(
         Replied.of(
-            log.nextOffset(), LengthPrefixedList.fitting(pending.replies, applier.maxBytes())));
+            log.nextOffset(), LengthPrefixedList.fitting(pending.replies(), applier.maxBytes())));
   }
 
-  private SessionResponse refusal(RunCommands request, ReplicatedSession session) {
-    if (session == null && request.session() >= log.nextOffset()) {
+  /** Returns the error for a session that does not exist. If the session's ID, which is an offset, lies beyond this leader's log, it also appends a tombstone for the session. */
+private SessionResponse rejectUnknownSession(long sessionId) {
+if (sessionId >= log.nextOffset()) {
       // This leader may be deposed, and its successor may have opened the session. Appending a
       // record delays the response until a commit, so a deposed leader cannot wrongly report the
       // session as lost.
-      end(request.session());
+      end(sessionId);
       return SessionResponse.failed(
           ErrorCode.SESSION_EXPIRED, "a restore or a forced recovery has lost the session");
-    } else if (session == null || session.secret() != request.secret()) {
+    } return sessionExpiredError();
+}
+
+private SessionResponse sessionExpiredError() {
       return SessionResponse.failed(
           ErrorCode.SESSION_EXPIRED,
           "the session has ended, because its leader heard nothing from it for %s s, or because an unclean election has lost it"
-              .formatted(timeoutNanos / 1_000_000_000));
-    } else if (request.firstSequence()
-            < Math.max(session.acknowledged(), request.acknowledgedBelow())
-        || request.firstSequence() > Math.max(session.next(), request.acknowledgedBelow())
-        || request.firstSequence() > Long.MAX_VALUE / 2) {
+              .formatted(NANOSECONDS.toSeconds(timeoutNanos)));
+}
+
+/** Returns an error if the request does not have the session's secret, its sequence numbers are out of order, or too many records are uncommitted. Returns null if the request may run. */
+private @Nullable SessionResponse refusal(RunCommands request, ReplicatedSession session) {
+if (session.secret() != request.secret()) { return sessionExpiredError(); }
+long firstSequence = request.firstSequence();
+boolean isAcknowledged = firstSequence < Math.max(session.acknowledged(), request.acknowledgedBelow());
+boolean leavesGap = firstSequence > Math.max(session.next(), request.acknowledgedBelow());
+boolean mayOverflow = firstSequence > Long.MAX_VALUE / 2;
+if (isAcknowledged || leavesGap || mayOverflow) {
       return retry(
           "command %s is out of order; expected %s"
               .formatted(request.firstSequence(), session.next()));
@@ -255,21 +272,12 @@ final class SessionCommandProcessor {
     log.endGroup();
     int room = applier.maxBytes() / 12;
     List<ByteBuffer> replies = new ArrayList<>();
-    for (int i = pending.replies.size(); i < commands.size() && log.openBytes() < room; i++) {
+    for (int i = pending.replies().size(); i < commands.size() && log.openBytes() < room; i++) {
       long now = timeSlice.now();
       if (timeSlice.isOver(now)) {
         break;
       }
-      // A command whose deadline has passed is skipped. Its empty reply is stored like any other,
-      // so that a retry cannot run it later (M22).
-      ByteBuffer reply =
-          pending.isTooLate(i, now)
-              ? LengthPrefixedList.NONE
-              : applier.guarded.command(
-                  pending.request.session(),
-                  pending.request.firstSequence() + i,
-                  commands.get(i),
-                  this::requireRoom);
+      ByteBuffer reply = runCommand(pending, i, now);
       if (reply == null) {
         break;
       }
@@ -278,6 +286,16 @@ final class SessionCommandProcessor {
     }
     return replies;
   }
+
+/** Runs one of a request's commands, and returns its reply, or null if the command has to wait. */
+private @Nullable ByteBuffer runCommand(PendingCommandRequest pending, int index, long nowNanos) {
+if (pending.isTooLate(index, nowNanos)) {
+// A command whose deadline has passed is skipped. Its empty reply is stored like any other,
+// so that a retry cannot run it later (M22).
+return LengthPrefixedList.NONE; }
+long sequence = pending.request.firstSequence() + index;
+return applier.guarded.command(pending.request.session(), sequence, pending.commands.get(index), this::requireRoom);
+}
 
   /**
    * Throws if a command's records and reply do not fit into a batch. The log would reject that
@@ -290,8 +308,13 @@ final class SessionCommandProcessor {
     }
   }
 
+  /**
+   * Appends a record with a session's new replies, in the same batch as their commands' records, and returns the updated session.
+   *
+   * @param before the session so far, or null if this record opens it
+   */
   private ReplicatedSession write(
-      ReplicatedSession before, long id, ReplicatedSession.Replies added) {
+      @Nullable ReplicatedSession before, long id, ReplicatedSession.Replies added) {
     ReplicatedSession session = ReplicatedSession.after(before, id, added);
     sessions.put(id, session);
     List<Header> headers = List.of(KeepFromHeader.header(session.keepFrom()));
@@ -300,10 +323,11 @@ final class SessionCommandProcessor {
     return session;
   }
 
+  /** Forgets a session, and appends a tombstone so that all replicas forget it too. */
   private void end(long id) {
     heardAt.remove(id);
     sessions.remove(id);
-    log.append(StandbyRuntimeRecords.sessionKey(id), null, List.of(), null);
+    log.append(StandbyRuntimeRecords.sessionKey(id), /* value= */ null, List.of(), /* attachment= */ null);
     log.endGroup();
   }
 
@@ -313,10 +337,7 @@ final class SessionCommandProcessor {
       return;
     }
     checkAt = applier.now() + timeoutNanos / EXPIRY_CHECKS;
-    for (long id : List.copyOf(heardAt.keySet())) {
-      if (applier.now() - heardAt.get(id) >= timeoutNanos) {
-        end(id);
-      }
-    }
+    List<Long> expiredIds = heardAt.entrySet().stream().filter(entry -> applier.now() - entry.getValue() >= timeoutNanos).map(Map.Entry::getKey).toList();
+expiredIds.forEach(this::end);
   }
 }

@@ -1,5 +1,9 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorCore;
@@ -33,38 +37,52 @@ import java.util.function.Supplier;
  * Keeps the in-memory {@link ReplicatedState} of a state machine or journal partition up to date on
  * one replica, so that the replica can take over without first replaying the log.
  *
- * <p>Despite its name, it runs on the leader too. In both roles it applies committed records
- * ({@link LogApplier}) and serves queries ({@link StandbyReadQueue}). While its replica leads, it
- * also runs commands ({@link StandbyLeader}). All I/O is returned as effects to the enclosing
- * actor. The exact rules are M1 to M11 in docs/internals/protocol.md.
+ * <p>Replication copies a partition's records without interpreting them. A standby runs beside each
+ * replica, including the leader, and turns those records into state, such as the balances of
+ * wallets or the sequence numbers of entities. To the replica, it is just a local client:
+ *
+ * <ul>
+ *   <li>On a follower, it acts as a consumer. It fetches the records below the high watermark from
+ *       the local log, and applies them to the state ({@link LogApplier}).
+ *   <li>On the leader, it acts as a producer. It runs clients' commands, appends the resulting
+ *       records, and applies them and responds once they are committed ({@link StandbyLeader}).
+ *   <li>In both roles, it serves queries from the state ({@link StandbyReadQueue}).
+ * </ul>
+ *
+ * <p>This class decides which of these parts run, and performs no I/O. The enclosing actor passes
+ * in one input at a time: new metadata, a request, a response, a periodic tick or a deadline. Handling an input ends with {@link #advance}, which does the work that has become possible and returns the
+ * effects, such as requests to send, for the actor to execute.
+ *
+ * <p>Invariant: only committed records are applied, so truncating a divergent log after a failover
+ * never undoes any of the state. An unclean election can lose even committed records, so the state
+ * is then rebuilt. The exact rules are M1 to M11 in docs/internals/protocol.md.
  */
 public final class Standby implements CoordinatorCore {
+  private static final int FAST_TICK_MS = 10;
   private static final int LEADER_TICK_MS = 50;
   private static final int FOLLOWER_TICK_MS = 250;
-
-  /**
-   * The tick interval after a second without requests or records, so that idle partitions cost
-   * little.
-   */
   private static final int IDLE_TICK_MS = 1_000;
 
-  private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
+  /** A standby counts as idle after this time without a request or a new record. */
+  private static final long IDLE_AFTER_NANOS = SECONDS.toNanos(1);
+
+  /** How long the local replica is given to act on a change of the partition's metadata. */
+  private static final long REPLICA_TRANSITION_NANOS = SECONDS.toNanos(1);
+
+  private static final long REPEAT_LIMIT_NANOS = SECONDS.toNanos(10);
+  private static final long REPORT_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   /**
-   * The tick interval at the start of an epoch, for quick retries while the local replica has not
-   * yet learned of that epoch. The interval then grows, because the retries of hundreds of standbys
-   * would keep their replicas from starting.
-   */
-  private static final int FAST_TICK_MS = 10;
-
-  private static final long SECOND = 1_000_000_000;
-
-  /**
-   * @param self the broker's ID
-   * @param state creates an empty state
-   * @param status gets the status at each tick
-   * @param sessionTimeoutNanos a session ends after this time without a request
-   * @param diskFull see {@link ReplicatedStateContext#diskFull}
+   * Says which state a standby maintains, and which of the node's resources it uses.
+   *
+   * @param self the ID of the broker on which the standby runs
+   * @param state creates an empty state, at the start and whenever the state must be rebuilt
+   * @param status receives the standby's status at each tick
+   * @param sessionTimeoutNanos how long a silent client keeps its session, which holds the replies
+   *     for its retries
+   * @param diskFull returns why the node's disk counts as full, or null if it has space
+   * @param checkpoints where and how often the state is saved, so that a restart need not replay
+   *     the whole log
    */
   public record Setup(
       int self,
@@ -72,7 +90,7 @@ public final class Standby implements CoordinatorCore {
       Function<ReplicatedStateContext, ReplicatedState> state,
       Consumer<StandbyStatus> status,
       long sessionTimeoutNanos,
-      Supplier<String> diskFull,
+      Supplier<@Nullable String> diskFull,
       MemoryBudget memory,
       CheckpointScheduler.Setup checkpoints) {
     /** Creates a setup without disk limits, memory limits or checkpoints. */
@@ -88,42 +106,54 @@ public final class Standby implements CoordinatorCore {
           state,
           status,
           sessionTimeoutNanos,
-          () -> null,
+          /* diskFullReason= */ () -> null,
           MemoryBudget.unlimited(),
           CheckpointScheduler.Setup.NONE);
     }
   }
 
+  /**
+   * One instance of the state, with the queries that wait for it. A rebuild replaces them together.
+   *
+   * @param applier owns the state, and applies the log to it
+   * @param reads the queries that wait until enough of the log is applied
+   * @param watches the queries that wait for a change. They have their own queue, so that they
+   *     cannot crowd out ordinary reads
+   */
+  private record StateInstance(
+      LogApplier applier, StandbyReadQueue reads, StandbyReadQueue watches) {}
+
   private final Setup setup;
+
+  /** Holds the current time and metadata, tracks outgoing requests, and collects the effects. */
   private final CoordinatorRequestSender sender;
-  private final LongSupplier work;
+
   private final CheckpointScheduler checkpoints;
-  private long workAtInput;
+  private final LongSupplier work;
+  private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
 
-  /** Null until the metadata has the partition; so are the next three. */
-  private PartitionState partition;
+  /** The current instance of the state, or null until metadata with the partition has arrived. */
+  private @Nullable StateInstance current;
 
-  private LogApplier applier;
-  private StandbyReadQueue reads;
-  private StandbyReadQueue watches;
-
-  /** Null unless the metadata makes this broker the leader. */
-  private StandbyLeader leader;
+  /** The part that runs commands, or null unless this replica is taking over or leading. */
+  private @Nullable StandbyLeader leader;
 
   /**
-   * Whether applying records is suspended until the replica is in sync. After an unclean election,
-   * its log may have records that the new leader lacks.
+   * Whether the local log may have records that an unclean election has lost. They can lie below
+   * the local high watermark, so nothing is fetched until the replica has rejoined the ISR.
    */
   private boolean mayDiverge;
 
-  private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
+  /** The last compaction limit that was sent to the local replica, or −1 before the first one. */
+  private long compactionLimit = -1;
+
+  private long limitAgainAt;
+  private long nextSecond;
   private long epochAt;
   private long busyUntil;
-  private long nextSecond;
-  private long limitAgainAt;
 
-  /** The last limit that was sent to the replica; −1 before the first one. */
-  private long compactionLimit = -1;
+  /** The reading of {@link #work} when the current input began. */
+  private long workAtInput;
 
   /** Creates a standby that does not measure how long the state's handlers run. */
   public Standby(Setup setup, long firstRequestId) {
@@ -131,23 +161,30 @@ public final class Standby implements CoordinatorCore {
   }
 
   /**
-   * @param firstRequestId higher than all earlier request IDs of this actor
-   * @param work a clock in nanoseconds, which measures how long the state's handlers run
+   * Creates a standby, which starts to load its state when it receives the partition's metadata.
+   *
+   * @param firstRequestId an ID above all that the enclosing actor has used before, so that a late
+   *     response to an earlier standby cannot match a new request
+   * @param work a clock in nanoseconds that measures how long the state's handlers run, so that
+   *     slow handlers can be made to yield to other messages
    */
   public Standby(Setup setup, long firstRequestId, LongSupplier work) {
-    this.work = work;
     this.setup = setup;
+    this.work = work;
     this.sender = new CoordinatorRequestSender(setup.self(), List.of(), firstRequestId);
     this.checkpoints = new CheckpointScheduler(setup.checkpoints(), sender);
     sender.measureInputsWith(() -> work.getAsLong() - workAtInput);
   }
 
-  /** Overrides the pipelining limits in a simulation. Call this before the first input. */
+  /** Overrides, for a simulation, the limits on how many appends and how many requests for the leader's latest offset may be in flight. Call this before the first input. */
   public Standby pacedBy(RoundPacerSettings limits) {
     pacing = limits;
     return this;
   }
 
+  // Inputs
+
+  /** Sets the monotonic time and the cluster's wall-clock time for the next input. */
   @Override
   public Standby at(long now, AgreedTime time) {
     workAtInput = work.getAsLong();
@@ -156,37 +193,204 @@ public final class Standby implements CoordinatorCore {
   }
 
   /**
-   * Applies new metadata. Older metadata is ignored, and so is metadata without the partition, in
-   * which case the caller must stop this standby.
+   * Applies new cluster metadata, from which the standby learns the partition's leader, leader
+   * epoch and ISR. Outdated metadata is ignored. So is metadata without the partition, in which
+   * case the caller must stop this standby.
    */
   @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
+    PartitionState previous = sender.image().partition(setup.partition());
     PartitionState newer = image.partition(setup.partition());
     if (newer == null || image.nextOffset() < sender.image().nextOffset()) {
       return List.of();
     }
-    boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
-    boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
-    // A changed partition state may mean that the replica has restarted and forgotten the
-    // compaction limit, so resend the limit soon.
-    limitAgainAt = newer.equals(partition) ? limitAgainAt : sender.nowNanos() + SECOND;
     sender.updateImage(image);
-    partition = newer;
-    if (applier == null) {
-      load(false);
+    if (current == null) {
+      current = load(/* isRebuild= */ false);
     }
-    if (isNewEpoch) {
+
+    if (previous == null || newer.leaderEpoch() != previous.leaderEpoch()) {
+      // Even if this broker leads the new epoch too, it must take over again, because another
+      // leader may have appended records in between.
       epochAt = sender.nowNanos();
       stopLeading();
     }
-    mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
+
+    int previousUncleanEpoch = previous == null ? 0 : previous.uncleanEpoch();
+    if (newer.isr().contains(setup.self())) {
+      mayDiverge = false;
+    } else if (newer.uncleanEpoch() > previousUncleanEpoch) {
+      mayDiverge = true;
+    }
+
+    if (!newer.equals(previous)) {
+      // The local replica may have restarted, and forgotten how far it may compact its log.
+      limitAgainAt = sender.nowNanos() + REPLICA_TRANSITION_NANOS;
+    }
+
+    // Fail the requests to a former leader now, instead of waiting for their timeout.
     sender.failLostCalls();
-    applier.imageChanged();
-    return advance(true);
+    current.applier().imageChanged();
+    return advance(/* mayStartLeading= */ true);
   }
 
-  private void load(boolean isReload) {
-    applier =
+  /**
+   * Handles a request from a client or another standby. Every replica serves queries, whereas
+   * commands and all other requests need the leader.
+   */
+  @Override
+  public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
+    SessionRequest request = (SessionRequest) asked;
+    markBusy();
+    String problem = problemOf(request);
+    if (problem != null) {
+      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
+    } else if (current != null && request instanceof RunQueries queries) {
+      current.reads().add(queries, answer::accept);
+    } else if (current != null && request instanceof QueryPeer query) {
+      current.reads().add(query, answer::accept);
+    } else if (current != null && request instanceof WatchQuery watch) {
+      current.watches().add(watch, answer::accept);
+    } else if (leader != null) {
+      leader.asked(request, answer::accept);
+    } else {
+      // Like NOT_LEADER_OR_FOLLOWER for a producer, this error makes the client retry.
+      String reason = "broker %s does not lead this partition".formatted(setup.self());
+      answer.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
+    }
+    return advance(/* mayStartLeading= */ false);
+  }
+
+  /**
+   * Passes a response to the part of this standby that sent the request. This is where records are
+   * applied: on a follower when a fetch returns, and on the leader when an append is committed.
+   */
+  @Override
+  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+    if (current == null) {
+      // After a restart of the actor, responses to the previous standby can precede the metadata.
+      return List.of();
+    }
+    LogApplier applier = current.applier();
+    long before = applier.applied();
+    sender.answered(requestId, response);
+    if (applier.applied() != before) {
+      markBusy();
+    }
+    return advance(/* mayStartLeading= */ false);
+  }
+
+  /** Handles a periodic tick, which drives retries, timeouts, checkpoints and status reports. */
+  @Override
+  public List<CoordinatorRuntimeEffect> timePassed() {
+    if (current == null) {
+      return List.of();
+    }
+    LogApplier applier = current.applier();
+    sender.failLostCalls();
+    if (leader != null) {
+      leader.timePassed(partitionState().replicas());
+    }
+    applier.state.timePassed();
+    current.reads().timePassed();
+    current.watches().timePassed();
+
+    maybeSendCompactionLimit(applier);
+    if (sender.nowNanos() >= nextSecond) {
+      nextSecond = sender.nowNanos() + REPORT_INTERVAL_NANOS;
+      reportSessionUsage(applier);
+      reportVersion(applier);
+    }
+    applier.checkpointIfDue();
+    publishStatus(applier);
+    return advance(/* mayStartLeading= */ true);
+  }
+
+  /** Continues the appends and queries that were delayed until {@link #nextDeadline}. */
+  @Override
+  public List<CoordinatorRuntimeEffect> deadlineReached() {
+    return advance(/* mayStartLeading= */ false);
+  }
+
+  // Leading and following
+
+  /**
+   * Does the work that an input has made possible, and returns all effects of that input. It takes
+   * over if this broker was elected, runs the queries that are ready, and then appends new records
+   * as the leader or fetches them as a follower.
+   *
+   * @param mayLead whether a takeover may begin. Only new metadata and ticks allow it, so that a
+   *     takeover that fails at once is not repeated in a busy loop
+   */
+  private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
+    if (current == null) {
+      return sender.takeEffects();
+    }
+    String rebuildReason = current.applier().reloadReason();
+    if (rebuildReason != null) {
+      current = rebuildState(current, rebuildReason);
+    }
+    if (mayLead) {
+      maybeStartLeading(current.applier());
+    }
+
+    current.reads().advance();
+    current.watches().advance();
+    if (leader != null) {
+      leader.advance();
+      if (leader.isStopped()) {
+        // Another broker has taken over, an append has failed, or a command has thrown. If the
+        // metadata still names this broker, the next tick begins a new takeover.
+        leader = null;
+      }
+    }
+    if (!mayDiverge) {
+      // A new leader fetches too, until it has applied all records of the earlier leaders.
+      current.applier().follow();
+    }
+    return sender.takeEffects();
+  }
+
+  /** Begins a takeover if the controller has elected this broker and it is not leading yet. The new leader appends an empty record, and runs commands once it has applied the log up to that record, because its state then includes everything that earlier leaders have committed. */
+  private void maybeStartLeading(LogApplier applier) {
+    // The leader timestamps its records, so it waits until the nodes have agreed on the time.
+    if (leader == null && isElectedLeader() && sender.agreedTime().isKnown()) {
+      int leaderEpoch = partitionState().leaderEpoch();
+      leader = new StandbyLeader(leaderEpoch, applier, sender, setup.sessionTimeoutNanos(), pacing);
+    }
+  }
+
+  /**
+   * Stops running commands, discards their uncommitted changes and fails the pending requests,
+   * which clients then retry at the next leader. The committed state remains.
+   */
+  private void stopLeading() {
+    if (leader != null) {
+      leader.stop();
+      leader = null;
+    }
+  }
+
+  /** Returns whether the metadata names this broker as the leader, even if it has yet to take over. */
+  private boolean isElectedLeader() {
+    return partitionState().leader() == setup.self();
+  }
+
+  /** Returns the partition's leader, replicas and ISR. The first metadata must have arrived. */
+  private PartitionState partitionState() {
+    return sender.image().requirePartition(setup.partition());
+  }
+
+  // Creating and rebuilding the state
+
+  /**
+   * Creates an empty state, which later inputs fill from the last checkpoint and the log.
+   *
+   * @param isReload whether the state replaces an invalid one. The checkpoint may then be invalid
+   *     too, so the whole log is replayed
+   */
+  private StateInstance load(boolean isReload) {
+    LogApplier applier =
         new LogApplier(
             setup.partition(),
             sender,
@@ -195,56 +399,48 @@ public final class Standby implements CoordinatorCore {
             setup.memory(),
             checkpoints,
             isReload);
-    reads = new StandbyReadQueue(applier, sender, pacing);
-    watches = new StandbyReadQueue(applier, sender, pacing);
+    StandbyReadQueue reads = new StandbyReadQueue(applier, sender, pacing);
+    StandbyReadQueue watches = new StandbyReadQueue(applier, sender, pacing);
+    return new StateInstance(applier, reads, watches);
   }
 
-  private void stopLeading() {
-    if (leader != null) {
-      leader.stop();
-      leader = null;
+  /**
+   * Discards a state that may no longer match the log, as after an unclean election, and fails the
+   * requests that wait for it. Returns an empty state that replays the log from its start.
+   */
+  private StateInstance rebuildState(StateInstance invalid, String reason) {
+    if (invalid.applier().applied() > 0) {
+      invalid.applier().warn("loads again from the start of its log, because " + reason);
     }
+    stopLeading();
+    invalid.reads().stop();
+    invalid.watches().stop();
+    invalid.applier().freeMemory();
+    return load(/* isRebuild= */ true);
   }
 
-  @Override
-  public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
-    SessionRequest request = (SessionRequest) asked;
-    busyUntil = sender.nowNanos() + SECOND;
-    String problem = problemOf(request);
-    if (problem != null) {
-      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
-    } else if (applier != null && request instanceof RunQueries queries) {
-      reads.add(queries, answer::accept);
-    } else if (applier != null && request instanceof WatchQuery watch) {
-      watches.add(watch, answer::accept);
-    } else if (applier != null && request instanceof QueryPeer query) {
-      reads.add(query, answer::accept);
-    } else if (leader != null) {
-      leader.asked(request, answer::accept);
-    } else {
-      String reason = "broker %s does not lead this partition".formatted(setup.self());
-      answer.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
-    }
-    return advance(false);
-  }
+  // Validating requests
 
   /** Returns why a client's request is malformed, or null if it is valid. */
-  private static String problemOf(SessionRequest request) {
+  private static @Nullable String problemOf(SessionRequest request) {
     if (request instanceof RunCommands commands) {
-      return commands.acknowledgedBelow() < 0
-          ? "the acknowledged sequence number is negative"
-          : problemOfBatch(commands.payload());
+      if (commands.acknowledgedBelow() < 0) {
+        return "the acknowledged sequence number is negative";
+      }
+      return problemOfBatch(commands.payload());
     } else if (request instanceof RunQueries queries) {
-      return queries.minOffset() < 0
-          ? "the position is negative"
-          : problemOfBatch(queries.payload());
+      if (queries.minOffset() < 0) {
+        return "the position is negative";
+      }
+      return problemOfBatch(queries.payload());
     } else if (request instanceof WatchQuery watch && watch.fromOffset() < 0) {
       return "the position is negative";
     }
     return null;
   }
 
-  private static String problemOfBatch(ByteBuffer batch) {
+  /** Returns why a payload cannot be split into its commands or queries, or null if it can. */
+  private static @Nullable String problemOfBatch(ByteBuffer batch) {
     try {
       LengthPrefixedList.split(batch);
       return null;
@@ -253,163 +449,154 @@ public final class Standby implements CoordinatorCore {
     }
   }
 
-  @Override
-  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
-    if (applier == null) {
-      // After a restart of the actor, answers to the previous core can precede the metadata.
-      return List.of();
-    }
-    long before = applier.applied();
-    sender.answered(requestId, response);
-    busyUntil = applier.applied() == before ? busyUntil : sender.nowNanos() + SECOND;
-    return advance(false);
-  }
+  // Periodic reports
 
-  @Override
-  public List<CoordinatorRuntimeEffect> timePassed() {
-    if (applier == null) {
-      return List.of();
-    }
-    sender.failLostCalls();
-    if (leader != null) {
-      leader.timePassed(partition.replicas());
-    }
-    applier.state.timePassed();
-    reads.timePassed();
-    watches.timePassed();
+  /**
+   * Sends the local replica its compaction limit, the offset from which log compaction must keep
+   * every record. The limit protects records that the state has yet to apply, or that an outbox has
+   * yet to publish to another topic.
+   */
+  private void maybeSendCompactionLimit(LogApplier applier) {
     long limit = applier.state.compactionLimit(applier.applied());
     // Send no limit while the state is first loading. It does not know all outboxes yet, so
     // compaction could remove records that they still need.
     boolean hasLoaded = compactionLimit >= 0 || applier.isCaughtUp();
-    // The limit is also resent periodically, because a replica forgets it when it restarts.
-    if (hasLoaded && (limit != compactionLimit || sender.nowNanos() >= limitAgainAt)) {
+    // An unchanged limit is resent periodically, because a replica forgets it when it restarts.
+    boolean needsSending = limit != compactionLimit || sender.nowNanos() >= limitAgainAt;
+    if (hasLoaded && needsSending) {
       limitAgainAt = sender.nowNanos() + REPEAT_LIMIT_NANOS;
       compactionLimit = limit;
       sender.limitCompaction(setup.partition(), limit, applier.state.noLagBytes());
     }
-    if (sender.nowNanos() >= nextSecond) {
-      nextSecond = sender.nowNanos() + SECOND;
-      applier.sessionMemory.set(applier.runtime.sessionBytes());
-      applier.sessionMemory.report(
-          CapacityLimit.SESSIONS,
-          (double) applier.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS);
-      reportVersion();
-    }
-    applier.checkpointIfDue();
-    setup.status().accept(status());
-    return advance(true);
   }
 
-  private void reportVersion() {
-    int own = applier.state.version();
-    if (own > applier.runtime.version && partition.leader() != setup.self()) {
-      sender.ask(new ReportVersion(setup.partition(), setup.self(), own), answer -> {});
-    }
-  }
-
-  private StandbyStatus status() {
-    return new StandbyStatus(
-        sender.image().topicsById().get(setup.partition().topicId()).name(),
-        setup.partition(),
-        leader != null && leader.isActive(),
-        applier.isLoaded() && applier.state.isHealthy(),
-        applier.state.mayRunExternalCalls(),
-        applier.applied(),
-        applier.runtime.sessions.size(),
-        sender.agreedTime().earliestMs(),
-        applier.state.status());
+  /** Reports the heap usage and the number of client sessions to the node's memory budget. */
+  private static void reportSessionUsage(LogApplier applier) {
+    applier.sessionMemory.set(applier.runtime.sessionBytes());
+    double usedRatio =
+        (double) applier.runtime.sessions.size() / SessionCommandProcessor.MAX_SESSIONS;
+    applier.sessionMemory.report(CapacityLimit.SESSIONS, usedRatio);
   }
 
   /**
-   * Runs after each input to continue reloading, leading, reading and following, and returns the
-   * effects.
-   *
-   * @param mayLead whether a leader may be started now. It is false for requests and responses, so
-   *     that a leader that fails at once is not restarted in a busy loop
+   * Tells the leader if this follower runs a newer version of the application's code than the version stored in the log. In a rolling upgrade, the leader raises that version once all replicas have it (M17).
    */
-  private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
-    if (applier == null) {
-      return sender.takeEffects();
+  private void reportVersion(LogApplier applier) {
+    int own = applier.state.version();
+    if (own > applier.runtime.committedVersion() && !isElectedLeader()) {
+      // The response does not matter, because the report is repeated until the log has the version.
+      sender.ask(new ReportVersion(setup.partition(), setup.self(), own), response -> {});
     }
-    if (applier.reloadReason() != null) {
-      if (applier.applied() > 0) {
-        applier.warn("loads again from the start of its log, because " + applier.reloadReason());
-      }
-      stopLeading();
-      reads.stop();
-      watches.stop();
-      applier.freeMemory();
-      load(true);
-    }
-    if (leader == null && mayLead && sender.agreedTime().isKnown() && partition.leader() == setup.self()) {
-      leader =
-          new StandbyLeader(
-              partition.leaderEpoch(), applier, sender, setup.sessionTimeoutNanos(), pacing);
-    }
-    reads.advance();
-    watches.advance();
-    if (leader != null) {
-      leader.advance();
-      leader = leader.isStopped() ? null : leader;
-    }
-    if (!mayDiverge) {
-      applier.follow();
-    }
-    return sender.takeEffects();
   }
 
+  /**
+   * Passes this standby's status to the node, for monitoring and so that the controller can prefer
+   * replicas whose state is ready when it elects a leader (M4).
+   */
+  private void publishStatus(LogApplier applier) {
+    boolean isRunningCommands = leader != null && leader.isActive();
+    boolean isReadyToLead = applier.isLoaded() && applier.state.isHealthy();
+    StandbyStatus snapshot =
+        new StandbyStatus(
+            applier.topicName(),
+            setup.partition(),
+            isRunningCommands,
+            isReadyToLead,
+            applier.state.mayRunExternalCalls(),
+            applier.applied(),
+            applier.runtime.sessions.size(),
+            sender.agreedTime().earliestMs(),
+            applier.state.status());
+    setup.status().accept(snapshot);
+  }
+
+  // Scheduling the next deadline and tick
+
+  /** Returns when a delayed append or query can continue, or {@code NEVER} if none is delayed. */
   @Override
   public long nextDeadline() {
-    long next =
-        applier == null ? Long.MAX_VALUE : Math.min(reads.nextDeadline(), watches.nextDeadline());
+    if (current == null) {
+      return NEVER;
+    }
+    long next = Math.min(current.reads().nextDeadline(), current.watches().nextDeadline());
     return leader == null ? next : Math.min(next, leader.nextDeadline());
   }
 
-  @Override
-  public List<CoordinatorRuntimeEffect> deadlineReached() {
-    return advance(false);
-  }
-
+  /**
+   * Returns the delay until the next tick. Ticks drive retries, so they are frequent during a
+   * failover or a shutdown. They are rare on an idle partition, which then costs little CPU time.
+   */
   @Override
   public int tickMs() {
-    if (applier == null) {
+    if (current == null) {
       return FOLLOWER_TICK_MS;
     }
     if (checkpoints.isStopping()) {
       return FAST_TICK_MS;
     }
-    boolean leads = partition.leader() == setup.self();
-    long ageMs = (sender.nowNanos() - epochAt) / 1_000_000;
-    if (leads ? leader == null || !leader.isActive() : sender.nowNanos() - epochAt < SECOND) {
-      int most =
-          leads && leader == null && sender.agreedTime().isKnown() ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
-      return (int) Math.max(FAST_TICK_MS, Math.min(most, leads ? ageMs / 8 : ageMs));
+    LogApplier applier = current.applier();
+    long epochAgeNanos = sender.nowNanos() - epochAt;
+    if (isElectedLeader()) {
+      if (leader == null || !leader.isActive()) {
+        // Clients wait for the takeover, so a leader backs off more slowly than a follower.
+        boolean nextTickTakesOver = leader == null && sender.agreedTime().isKnown();
+        int most = nextTickTakesOver ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+        return failoverTickMs(epochAgeNanos / 8, most);
+      }
+      if (!leader.isIdle() || applier.state.isDueSoon()) {
+        return LEADER_TICK_MS;
+      }
+    } else if (epochAgeNanos < REPLICA_TRANSITION_NANOS) {
+      return failoverTickMs(epochAgeNanos, FOLLOWER_TICK_MS);
     }
-    if (leads && (!leader.isIdle() || applier.state.isDueSoon())) {
-      return LEADER_TICK_MS;
-    }
-    boolean isIdle = sender.nowNanos() >= busyUntil && applier.isLoaded() && !applier.state.isDueSoon();
-    return isIdle ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
+    return isIdle(applier) ? IDLE_TICK_MS : FOLLOWER_TICK_MS;
   }
 
+  /**
+   * Converts a backoff into a bounded tick interval for the start of a leader epoch. The local
+   * replica may reject requests until it has learned of the epoch too, so the first retries are
+   * quick. They then slow down, or hundreds of standbys would keep their replicas from starting.
+   */
+  private static int failoverTickMs(long backoffNanos, int maxTickMs) {
+    return (int) Math.max(FAST_TICK_MS, Math.min(maxTickMs, NANOSECONDS.toMillis(backoffNanos)));
+  }
+
+  /** Returns whether the state is up to date, has had no recent traffic, and has no work due soon. */
+  private boolean isIdle(LogApplier applier) {
+    return sender.nowNanos() >= busyUntil && applier.isLoaded() && !applier.state.isDueSoon();
+  }
+
+  private void markBusy() {
+    busyUntil = sender.nowNanos() + IDLE_AFTER_NANOS;
+  }
+
+  // Shutting down
+
+  /**
+   * Saves the state in a checkpoint before a graceful shutdown, so that the next start has little
+   * of the log to replay. The standby keeps serving requests meanwhile.
+   *
+   * @param done runs when the write has ended, or when no checkpoint will be written
+   */
   @Override
   public List<CoordinatorRuntimeEffect> prepareStop(Runnable done) {
-    if (applier == null) {
+    if (current == null) {
       done.run();
     } else {
       checkpoints.prepareStop(done);
-      applier.checkpointIfDue();
+      current.applier().checkpointIfDue();
     }
     return sender.takeEffects();
   }
 
+  /** Releases the state's memory, and fails all pending commands and queries. */
   @Override
   public void stop() {
-    if (applier != null) {
-      applier.freeMemory();
+    if (current != null) {
+      current.applier().freeMemory();
       stopLeading();
-      reads.stop();
-      watches.stop();
+      current.reads().stop();
+      current.watches().stop();
     }
   }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
@@ -36,9 +39,7 @@ import java.util.function.BiConsumer;
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;
 
-  /**
-   * A probe takes as many messages as an append, so only one in this many appends may cause one.
-   */
+  /** The minimum number of appends between two measurements of the round-trip time, each of which takes as many messages as an append. */
   private static final int APPENDS_PER_PROBE = 32;
 
   private static final class Append {
@@ -47,7 +48,7 @@ final class StandbyAppendPipeline {
     private final long startedAt;
 
     /** The replica's response; null while the produce request is outstanding. */
-    private ProduceResponse response;
+    private @Nullable ProduceResponse response;
 
     Append(List<Group> groups, long now) {
       this.groups = groups;
@@ -55,6 +56,7 @@ final class StandbyAppendPipeline {
       this.startedAt = now;
     }
 
+    /** Returns whether the replica wrote nothing because too few replicas are in sync, so that the append can safely be retried. */
     boolean isRefused() {
       return response != null && response.error() == ErrorCode.NOT_ENOUGH_REPLICAS;
     }
@@ -67,14 +69,12 @@ final class StandbyAppendPipeline {
   private final BiConsumer<List<Group>, ProduceResponse> ended;
   private final Deque<Append> inFlight = new ArrayDeque<>();
   private long inFlightBytes;
-  private long retryAt = Long.MAX_VALUE;
+  private long retryAt = NEVER;
 
-  /**
-   * For the pacer: the commands received since the last append began, and the replies that the last
-   * commit released.
-   */
+  /** The number of commands received since the last append began. */
   private int commands;
 
+  /** The number of replies that the last commit has released. */
   private int replies;
 
   /**
@@ -87,7 +87,9 @@ final class StandbyAppendPipeline {
   private int appendsUntilProbe;
 
   /**
-   * @param ended gets the results in order, except for refusals that this class retries
+   * Creates a pipeline for one leader epoch.
+   *
+   * @param ended receives the result of each append in order, except for the rejections that this class retries
    */
   StandbyAppendPipeline(
       int epoch,
@@ -102,16 +104,18 @@ final class StandbyAppendPipeline {
     this.ended = ended;
   }
 
-  /** The size at which an append counts as full, and takes no further group of records. */
+  /** Returns the size at which an append counts as full, and takes no further group of records. */
   int fullBytes() {
     return applier.maxBytes() / 6;
   }
 
+  /** Counts newly received commands, which the pacer considers when it times the next append. */
   void asked(int count) {
     commands += count;
     hasOverlapped |= !inFlight.isEmpty();
   }
 
+  /** Counts the replies that a commit has released, from which the pacer estimates how many new commands will follow. */
   void replied(int count) {
     replies += count;
   }
@@ -122,10 +126,11 @@ final class StandbyAppendPipeline {
   boolean tryStart(long uncommittedBytes) {
     long waiting = uncommittedBytes - inFlightBytes;
     return waiting > 0
-        && retryAt == Long.MAX_VALUE
+        && retryAt == NEVER
         && pacer.tryStart(commands, waiting >= fullBytes(), sender.nowNanos());
   }
 
+  /** Starts an append that writes these groups of records in one batch. */
   void add(List<Group> groups) {
     Append append = new Append(groups, sender.nowNanos());
     commands = 0;
@@ -136,6 +141,7 @@ final class StandbyAppendPipeline {
     send(append);
   }
 
+  /** Sends or resends an append to the local replica, as a produce request with {@code acks=all}. */
   private void send(Append append) {
     RecordBatchBuilder batch =
         new RecordBatchBuilder(Compression.NONE, RecordBatch.HEADER_BYTES + append.bytes);
@@ -148,21 +154,23 @@ final class StandbyAppendPipeline {
     ProduceRequest request =
         new ProduceRequest(applier.partition(), epoch, Acks.ALL, batch.build(0, -1));
     if (append != inFlight.peek()) {
+// These records build on the earlier appends, and must not be written if one of those fails.
       request = request.withExpectedOffset(append.groups.get(0).entries().get(0).record().offset());
     }
     append.response = null;
     sender.askLog(request, response -> answered(append, response));
   }
 
+  /** Stores the replica's response to an append, and reports the results of all finished appends that no unfinished append precedes. */
   private void answered(Append append, ProduceResponse response) {
     append.response = response;
     if (append.isRefused()) {
-      retryAt = sender.nowNanos() + RETRY_BACKOFF_MS * 1_000_000L;
+      retryAt = sender.nowNanos() + MILLISECONDS.toNanos(RETRY_BACKOFF_MS);
     }
-    while (!inFlight.isEmpty()
-        && inFlight.peek().response != null
-        && !inFlight.peek().isRefused()) {
-      Append oldest = inFlight.remove();
+    while (!inFlight.isEmpty()) {
+Append oldest = inFlight.element();
+if (oldest.response == null || oldest.isRefused()) { break; }
+inFlight.remove();
       inFlightBytes -= oldest.bytes;
       replies = 0;
       ended.accept(oldest.groups, oldest.response);
@@ -170,16 +178,17 @@ final class StandbyAppendPipeline {
     }
   }
 
+  /** Resends the appends that were rejected for lack of in-sync replicas, once the backoff has passed. */
   void retryRefused() {
     if (sender.nowNanos() >= retryAt) {
-      retryAt = Long.MAX_VALUE;
+      retryAt = NEVER;
       inFlight.stream().filter(Append::isRefused).forEach(this::send);
     }
   }
 
   /**
    * Measures the network round trip, to find out whether pipelining would help. Append times also
-   * depend on disks and batch sizes, so this times a leadership check instead. Call this at each
+   * depend on disks and batch sizes, so this instead times a request for which the followers only confirm the leader epoch. Call this at each
    * tick.
    */
   void probe() {
@@ -199,6 +208,7 @@ final class StandbyAppendPipeline {
     }
   }
 
+  /** Returns when a delayed append may start, or {@code NEVER} if none waits for a certain time. */
   long nextDeadline() {
     return pacer.nextDeadline(sender.nowNanos());
   }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.invariant.Invariant.STANDBY_LEADS_WITH_COMPLETE_STATE;
 
 import io.tidemark.common.ErrorCode;
@@ -45,7 +48,7 @@ final class StandbyLeader {
    * How long a replica's report of its code version counts. It expires because the replica may
    * restart with older code.
    */
-  private static final long REPORT_VALID_NANOS = 3_000_000_000L;
+  private static final long REPORT_VALID_NANOS = SECONDS.toNanos(3);
 
   private record ReportedVersion(int version, long at) {}
 
@@ -56,16 +59,19 @@ final class StandbyLeader {
   private final Coordinator<SessionRequest, SessionResponse, Group> core;
   private final Map<Long, Consumer<SessionResponse>> responseHandlers = new HashMap<>();
   private final Map<Integer, ReportedVersion> versions = new HashMap<>();
-  private RecordGroupBuilder log;
+  /** Collects the records to append. It is null only until the coordinator's constructor has run. */
+  private @Nullable RecordGroupBuilder log;
 
-  /** Null until all records up to the marker are applied. */
-  private SessionCommandProcessor sessions;
+  /** Runs the clients' commands. It is null until all records up to the marker are applied. */
+  private @Nullable SessionCommandProcessor sessions;
 
+  /** The offset of this leader's marker, or −1 until the marker is committed. */
   private long marker = -1;
   private long nextToken;
   private int writtenVersion;
   private boolean stopped;
 
+  /** Begins the takeover by appending the marker. */
   StandbyLeader(
       int epoch,
       LogApplier applier,
@@ -79,8 +85,7 @@ final class StandbyLeader {
     CoordinatorSettings settings =
         new CoordinatorSettings(
             MAX_PENDING_REPLIES,
-            appends.fullBytes(),
-            Long.MAX_VALUE,
+            appends.fullBytes(), /* rewriteBytes= */ Long.MAX_VALUE,
             StandbyAppendPipeline.RETRY_BACKOFF_MS);
     this.core =
         new Coordinator<>(
@@ -93,23 +98,31 @@ final class StandbyLeader {
     perform(core.start());
   }
 
-  int epoch() {
-    return core.epoch();
-  }
+  private RecordGroupBuilder log() {
+if (log == null) { throw new IllegalStateException("the coordinator provides its log when it is constructed"); }
+return log;
+}
 
+private SessionCommandProcessor sessions() {
+if (sessions == null) { throw new IllegalStateException("commands run only after the leader has applied its marker"); }
+return sessions;
+}
+
+  /** Returns whether this leader runs commands, that is, has applied its marker and has not stopped. */
   boolean isActive() {
     return sessions != null && !stopped;
   }
 
   /** Returns whether this leader is active and has no pending responses or uncommitted records. */
   boolean isIdle() {
-    return isActive() && responseHandlers.isEmpty() && log.nextOffset() == applier.applied();
+    return isActive() && responseHandlers.isEmpty() && log().nextOffset() == applier.applied();
   }
 
   boolean isStopped() {
     return stopped;
   }
 
+  /** Handles a request that needs the leader, such as a client's commands, and responds once the resulting records are committed. A follower's report of its code version gets a response at once. */
   void asked(SessionRequest request, Consumer<SessionResponse> answer) {
     if (request instanceof ReportVersion report) {
       versions.put(report.brokerId(), new ReportedVersion(report.version(), sender.nowNanos()));
@@ -118,8 +131,8 @@ final class StandbyLeader {
     }
     long token = nextToken++;
     responseHandlers.put(token, answer);
-    appends.asked(
-        request instanceof DeliverMessages ? 1 : LengthPrefixedList.count(request.payload()));
+    int commandCount = request instanceof DeliverMessages ? 1 : LengthPrefixedList.count(request.payload());
+appends.asked(commandCount);
     decide(() -> perform(core.on(token, request, sender.nowNanos())));
   }
 
@@ -133,50 +146,60 @@ final class StandbyLeader {
       stop();
     } else if (sessions == null && marker >= 0 && applier.applied() > marker) {
       if (applier.isComplete() && !stopped) {
-        perform(core.read(List.of(), marker + 1, sender.nowNanos()));
+        // The state is already up to date, so tell the coordinator that it has nothing to replay.
+perform(core.read(List.of(), marker + 1, sender.nowNanos()));
       }
     }
     if (isActive()) {
       if (applier.takeWakeUp()) {
-        decide(sessions::resume);
+        decide(sessions()::resume);
       }
-      log.endGroup();
+      log().endGroup();
     }
     if (!stopped) {
       perform(core.timePassed(sender.nowNanos(), sender.agreedTime().earliestMs()));
       appends.retryRefused();
     }
-    while (isActive() && appends.tryStart(log.uncommittedBytes())) {
+    while (isActive() && appends.tryStart(log().uncommittedBytes())) {
       perform(core.appendNext());
     }
   }
 
+  /** Returns when {@link #advance} must run to start a delayed append. */
   long nextDeadline() {
     return appends.nextDeadline();
   }
 
+  /** Does the leader's periodic work. It expires client sessions, resumes waiting commands, and records a code version that all of the given replicas have reached. */
   void timePassed(List<Integer> replicas) {
     if (!isActive()) {
       return;
     }
-    log.endGroup();
+    log().endGroup();
     appends.probe();
-    sessions.timePassed();
-    decide(sessions::resume);
-    int lowest = applier.state.version();
+    sessions().timePassed();
+    decide(sessions()::resume);
+    maybeRaiseVersion(replicas);
+}
+
+/** Appends the lowest version of the application's code that any replica runs, if it is higher than the version in the log (M17). */
+private void maybeRaiseVersion(List<Integer> replicas) {
+int lowest = applier.state.version();
     for (int replica : replicas) {
-      ReportedVersion reported = versions.get(replica);
-      if (replica != sender.self) {
-        boolean isValid = reported != null && sender.nowNanos() - reported.at() < REPORT_VALID_NANOS;
-        lowest = Math.min(lowest, isValid ? reported.version() : 0);
+      if (replica != sender.self) { lowest = Math.min(lowest, reportedVersionOf(replica));
       }
     }
-    if (lowest > Math.max(writtenVersion, log.version())) {
+    if (lowest > Math.max(writtenVersion, log().version())) {
       writtenVersion = lowest;
       ByteBuffer value = ByteBuffer.allocate(Integer.BYTES).putInt(0, lowest);
-      log.append(StandbyRuntimeRecords.VERSION_KEY, value, List.of(), null);
-    }
-  }
+      log().append(StandbyRuntimeRecords.VERSION_KEY, value, List.of(), /* attachment= */ null); } }
+
+/** Returns the code version that a follower has recently reported, or 0 if there is no recent report. */
+private int reportedVersionOf(int replica) {
+ReportedVersion reported = versions.get(replica);
+if (reported == null || sender.nowNanos() - reported.at() >= REPORT_VALID_NANOS) { return 0; }
+return reported.version();
+}
 
   /**
    * Runs commands, and stops this leader if they throw, so that a command's partial changes are not
@@ -191,9 +214,7 @@ final class StandbyLeader {
     }
   }
 
-  /**
-   * Discards the state's uncommitted changes (M2), and returns to applying records from the log.
-   */
+  /** Ends the leadership. It discards the state's uncommitted changes (M2), fails the pending requests, and lets the replica return to fetching records from its log. */
   void stop() {
     if (isActive()) {
       applier.state.stepDown();
@@ -203,19 +224,21 @@ final class StandbyLeader {
     perform(core.stop());
   }
 
+  /** Executes the coordinator's appends and responses. Its requests to read the log are ignored, because {@link LogApplier} already does that. */
   private void perform(List<CoordinatorEffect<SessionResponse, Group>> effects) {
     for (CoordinatorEffect<SessionResponse, Group> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<SessionResponse, Group> append) {
         appends.add(append.records());
       } else if (effect instanceof CoordinatorEffect.Reply<SessionResponse, Group> reply) {
         appends.replied(LengthPrefixedList.count(reply.response().replies()));
-        responseHandlers.remove(reply.token()).accept(reply.response());
+        requireNonNull(responseHandlers.remove(reply.token()), "each request gets exactly one response").accept(reply.response());
       } else if (!(effect instanceof CoordinatorEffect.Read)) {
         throw new IllegalArgumentException("unexpected effect " + effect);
       }
     }
   }
 
+  /** Handles the result of an append. Committed records are applied, which releases their responses. A failed append of the marker is retried, and any other failure stops this leader. */
   private void produced(List<Group> groups, ProduceResponse response) {
     ErrorCode error = response.error();
     if (stopped) {
@@ -230,14 +253,15 @@ final class StandbyLeader {
       core.appendRefused(sender.nowNanos());
     } else if (error == ErrorCode.NONE && response.baseOffset() == applier.applied()) {
       for (Group group : groups) {
-        log.committed(group);
+        log().committed(group);
         group.entries().forEach(it -> applier.apply(it.record(), it.attachment()));
       }
       applier.state.afterApply();
-      log.endGroup();
+      log().endGroup();
       perform(core.appended(response.baseOffset()));
     } else {
-      if (!error.isRetriable()) {
+      // The records may be missing, or at other offsets than the state assumes. Only the log can tell.
+if (!error.isRetriable()) {
         applier.warn(
             "its append for offset %s ended with %s; it reads the result from its log, and goes on"
                 .formatted(applier.applied(), response));
@@ -253,7 +277,7 @@ final class StandbyLeader {
   private final class Requests implements CoordinatorShard<SessionRequest, SessionResponse, Group> {
     @Override
     public Group started() {
-      return log.marker();
+      return log().marker();
     }
 
     @Override
@@ -264,12 +288,12 @@ final class StandbyLeader {
           applier.applied(),
           firstOffset,
           applier.isComplete());
-      log.startAt(firstOffset + 1, sender.image().partition(applier.partition()));
+      log().startAt(firstOffset + 1, sender.image().requirePartition(applier.partition()));
       sessions =
           new SessionCommandProcessor(
-              applier, log, new TimeSlice(sender, applier::wakeUp), sessionTimeoutNanos);
+              applier, log(), new TimeSlice(sender, applier::wakeUp), sessionTimeoutNanos);
       applier.setLeading(true);
-      applier.state.lead(log);
+      applier.state.lead(log());
     }
 
     @Override
@@ -278,15 +302,15 @@ final class StandbyLeader {
       // ended groups, and could otherwise reveal uncommitted changes.
       Consumer<SessionResponse> afterCommit =
           response -> {
-            log.endGroup();
+            log().endGroup();
             answer.accept(response);
           };
       if (request instanceof RunCommands commands) {
-        sessions.on(commands, afterCommit);
+        sessions().on(commands, afterCommit);
       } else if (request instanceof DeliverMessages delivery) {
         applier.state.delivered(delivery.payload().slice(), afterCommit);
       } else if (request instanceof OpenSession open) {
-        afterCommit.accept(sessions.open(open.secret()));
+        afterCommit.accept(sessions().open(open.secret()));
       } else {
         throw new IllegalArgumentException("unexpected request to a leader: " + request);
       }

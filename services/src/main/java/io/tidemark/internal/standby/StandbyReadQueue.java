@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -29,7 +32,7 @@ import java.util.function.Consumer;
 
 /**
  * Delays queries on one replica of a state machine or journal partition until the replica has
- * applied enough of the log to answer them.
+ * applied enough of the log to serve them.
  *
  * <p>For a linearizable read, it asks the leader for the latest committed offset, and waits until
  * the log is applied that far. Reads share such a request, which is called a round. A local read,
@@ -49,16 +52,16 @@ final class StandbyReadQueue {
   private static final int MAX_OPEN = 2 * SessionRequest.MAX_WATCHES;
 
   private static final long MAX_OPEN_BYTES = 32 << 20;
-  private static final long TIMEOUT_NANOS = 5_000_000_000L;
+  private static final long TIMEOUT_NANOS = SECONDS.toNanos(5);
 
   /**
    * The timeout of a query that is already running. It is longer, because on a slow disk a retry
    * would be no faster.
    */
-  private static final long QUERY_TIMEOUT_NANOS = 30_000_000_000L;
+  private static final long QUERY_TIMEOUT_NANOS = SECONDS.toNanos(30);
 
   /**
-   * The most unanswered queries of one request. If more state machines were loaded at once, they
+   * The maximum number of unfinished queries of one request. If more state machines were loaded at once, they
    * could be passivated again before a response has room for their results.
    */
   private static final int MAX_LOADING = 64;
@@ -67,20 +70,26 @@ final class StandbyReadQueue {
    * After this wait, a local read asks the leader for the latest offset, in case the offset that
    * its client named was lost and will never be applied.
    */
-  private static final long DOUBT_NANOS = 250_000_000;
+  private static final long DOUBT_NANOS = MILLISECONDS.toNanos(250);
 
+  /** A request with one or more queries, from its arrival until its response. */
   private static final class Read {
     private final SessionRequest request;
     private final List<ByteBuffer> queries;
     private final Consumer<SessionResponse> answer;
     private final long arrivedAt;
+    /** The offset up to which the log must be applied before the queries run. */
     private long offset;
+    /** Whether the offset comes from the leader rather than from the client. */
     private boolean isConfirmed;
 
     /** Cancels the watch; null unless this read has started to wait for a change. */
-    private Runnable endWatch;
+    private @Nullable Runnable endWatch;
 
-    private ByteBuffer[] answers;
+    /** The result of each query. An element is null while the query runs, or if the client must repeat it. */
+private final ByteBuffer[] results;
+
+private boolean hasStarted;
     private int answered;
     private long answerBytes;
 
@@ -92,6 +101,7 @@ final class StandbyReadQueue {
         long now) {
       this.request = request;
       this.queries = queries;
+this.results = new ByteBuffer[queries.size()];
       this.answer = answer;
       this.arrivedAt = now;
       this.offset = offset;
@@ -105,11 +115,15 @@ final class StandbyReadQueue {
   private final LogApplier applier;
   private final CoordinatorRequestSender sender;
   private final TimeSlice timeSlice;
+  /** All reads that have no response yet, in the order of their arrival. */
   private final Set<Read> open = new LinkedHashSet<>();
+  /** The reads that wait for the log to be applied, with the lowest required offset first. */
   private final Queue<Read> behind =
       new PriorityQueue<>(
           Comparator.<Read>comparingLong(it -> it.offset).thenComparingLong(it -> it.arrivedAt));
+  /** The watches whose query is ready to run, because the state has changed or their wait has ended. */
   private final Set<Read> changed = new LinkedHashSet<>();
+  /** The reads that wait for the next request for the leader's latest offset. */
   private List<Read> unconfirmed = new ArrayList<>();
   private final RoundPacer pacer;
   private final LocalReadBarrier barrier;
@@ -130,23 +144,27 @@ final class StandbyReadQueue {
     this.timeSlice = new TimeSlice(sender, () -> {});
   }
 
+  /** Queues a client's linearizable or local queries. */
   void add(RunQueries request, Consumer<SessionResponse> answer) {
     List<ByteBuffer> queries = LengthPrefixedList.split(request.payload());
     add(new Read(request, queries, request.minOffset(), answer, sender.nowNanos()));
   }
 
+  /** Queues a query that runs when its result may have changed, or when its wait has ended. */
   void add(WatchQuery request, Consumer<SessionResponse> answer) {
     add(
         new Read(
             request, List.of(request.payload().slice()), request.fromOffset(), answer, sender.nowNanos()));
   }
 
+  /** Queues a query from another replica, which runs once this replica has applied the log as far as the sender. */
   void add(QueryPeer request, Consumer<SessionResponse> answer) {
     add(
         new Read(
             request, List.of(request.payload().slice()), request.minOffset(), answer, sender.nowNanos()));
   }
 
+  /** Queues a read, or rejects it if the state is still loading or too many reads are waiting. */
   private void add(Read read) {
     SessionRequest request = read.request;
     Consumer<SessionResponse> answer = read.answer;
@@ -167,7 +185,7 @@ final class StandbyReadQueue {
       open.add(read);
       openBytes += request.payload().remaining();
       boolean isLocal = read.acceptsStaleData() || request instanceof QueryPeer;
-      (isLocal ? behind : unconfirmed).add(read);
+      if (isLocal) { behind.add(read); } else { unconfirmed.add(read); }
       needsHighWatermark |= read.acceptsStaleData() && read.offset > applier.applied();
     }
   }
@@ -179,7 +197,7 @@ final class StandbyReadQueue {
     if (!open.isEmpty()) {
       applier.batching.queryWaits(sender.nowNanos());
     }
-    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, false, sender.nowNanos())) {
+    if ((needsHighWatermark || !unconfirmed.isEmpty()) && pacer.tryStart(0, /* hasFullSize= */ false, sender.nowNanos())) {
       List<Read> round = unconfirmed;
       unconfirmed = new ArrayList<>();
       needsHighWatermark = false;
@@ -191,7 +209,7 @@ final class StandbyReadQueue {
             response -> pacer.dropped(startedAt));
       } else {
         sender.ask(
-            new ListOffsetsRequest(applier.partition(), -1, Position.LATEST, -1),
+            new ListOffsetsRequest(applier.partition(), /* leaderEpoch= */ -1, Position.LATEST, /* timestamp= */ -1),
             response -> confirmed(round, startedAt, response));
       }
     }
@@ -201,11 +219,12 @@ final class StandbyReadQueue {
   }
 
   private boolean hasWork() {
-    return applier.isComplete()
-        && barrier.isOpen()
-        && (!changed.isEmpty() || !behind.isEmpty() && behind.peek().offset <= applier.applied());
+    if (!applier.isComplete() || !barrier.isOpen()) { return false; }
+boolean hasReachedOffset = !behind.isEmpty() && behind.element().offset <= applier.applied();
+return !changed.isEmpty() || hasReachedOffset;
   }
 
+  /** Runs the reads that are ready, until none is left or the actor must yield to other messages. */
   private void work() {
     while (hasWork() && !timeSlice.isOver(timeSlice.now())) {
       if (changed.isEmpty()) {
@@ -218,10 +237,12 @@ final class StandbyReadQueue {
     }
   }
 
+  /** Returns when {@link #advance} must run to start a delayed round or to release delayed local reads. */
   long nextDeadline() {
     return Math.min(pacer.nextDeadline(sender.nowNanos()), barrier.nextDeadline());
   }
 
+  /** Makes the reads of a round wait for the offset that the leader has returned, or fails them if the request failed. */
   private void confirmed(List<Read> round, long startedAt, ListOffsetsResponse response) {
     if (response.error() == ErrorCode.NONE) {
       pacer.ended(startedAt, 0, 0, sender.nowNanos());
@@ -241,8 +262,10 @@ final class StandbyReadQueue {
     }
   }
 
+  /** Starts a read whose required offset is applied. A watch now begins to wait for a change, and any other read runs its queries. */
   private void begin(Read read) {
-    if (!(read.request instanceof WatchQuery watch)
+    // A watch also runs at once if its client has no result yet, or one from records that were lost.
+if (!(read.request instanceof WatchQuery watch)
         || watch.fromOffset() == 0
         || watch.fromOffset() > read.offset) {
       query(read);
@@ -252,11 +275,13 @@ final class StandbyReadQueue {
     }
   }
 
+  /** Runs a read's queries against the state. The first query always runs. Later ones are left for the client to repeat if the response is full, too many are unfinished, or they take too long. */
   private void query(Read read) {
-    if (read.answers != null || !open.contains(read)) {
+    if (read.hasStarted || !open.contains(read)) {
       return;
     }
-    read.answers = new ByteBuffer[read.queries.size()];
+    read.hasStarted = true;
+
     if (read.queries.isEmpty()) {
       finish(read, Replied.of(applier.applied(), List.of()));
     }
@@ -280,15 +305,15 @@ final class StandbyReadQueue {
    * Collects one query's result, and responds when all have finished. Results that do not fit into
    * the response are dropped, and the client repeats those queries.
    */
-  private void answered(Read read, int index, ByteBuffer answer) {
+  private void answered(Read read, int index, @Nullable ByteBuffer answer) {
     if (answer != null && (index == 0 || read.answerBytes <= applier.maxBytes())) {
-      read.answers[index] = answer;
+      read.results[index] = answer;
       read.answerBytes += answer.remaining();
     }
-    if (++read.answered < read.answers.length) {
+    if (++read.answered < read.results.length) {
       return;
     }
-    List<ByteBuffer> first = Arrays.stream(read.answers).takeWhile(Objects::nonNull).toList();
+    List<ByteBuffer> first = Arrays.stream(read.results).takeWhile(Objects::nonNull).toList();
     if (first.isEmpty() || !applier.isComplete()) {
       String reason = "broker %s cannot serve this state now".formatted(sender.self);
       fail(read, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason);
@@ -299,12 +324,14 @@ final class StandbyReadQueue {
     }
   }
 
+  /** Returns whether a local read has waited so long for its client's minimum offset that the leader should be asked whether the offset still exists. */
   private boolean isDoubtful(Read read) {
     return read.acceptsStaleData()
         && !read.isConfirmed
         && sender.nowNanos() - read.arrivedAt >= DOUBT_NANOS;
   }
 
+  /** Fails the reads that have timed out, releases the watches whose wait has ended, and adds stalled local reads to the next round. */
   void timePassed() {
     if (unconfirmed.addAll(behind.stream().filter(this::isDoubtful).toList())) {
       behind.removeIf(this::isDoubtful);
@@ -314,8 +341,9 @@ final class StandbyReadQueue {
             .takeWhile(it -> sender.nowNanos() - it.arrivedAt >= SessionRequest.WATCH_NANOS)
             .toList();
     for (Read read : late) {
-      boolean hasBegun = read.answers != null && !(read.request instanceof QueryPeer);
-      if (sender.nowNanos() - read.arrivedAt >= (hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS)) {
+      boolean hasBegun = read.hasStarted && !(read.request instanceof QueryPeer);
+      long timeoutNanos = hasBegun ? QUERY_TIMEOUT_NANOS : TIMEOUT_NANOS;
+if (sender.nowNanos() - read.arrivedAt >= timeoutNanos) {
         fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %s is behind".formatted(sender.self));
       } else if (read.endWatch != null) {
         changed.add(read);
@@ -328,6 +356,7 @@ final class StandbyReadQueue {
     }
   }
 
+  /** Fails all open reads with an error that makes their clients retry. */
   void stop() {
     List.copyOf(open).forEach(it -> fail(it, ErrorCode.NOT_COORDINATOR, "the replica has stopped"));
   }
@@ -336,6 +365,7 @@ final class StandbyReadQueue {
     finish(read, SessionResponse.failed(error, reason));
   }
 
+  /** Sends a read's response and cancels its watch, unless the read already has a response. */
   private void finish(Read read, SessionResponse response) {
     if (open.remove(read)) {
       openBytes -= read.request.payload().remaining();

@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -31,15 +32,21 @@ public final class StandbyRuntimeRecords {
   static final ByteBuffer REVISIONS_KEY = key(REVISIONS, 0).asReadOnlyBuffer();
 
   final Map<Long, ReplicatedSession> sessions = new LinkedHashMap<>();
-  int version = 1;
-  long timestamp;
-  RevisionMapping revisions = RevisionMapping.NONE;
+  private int version = 1;
+private long timestamp;
+private RevisionMapping revisions = RevisionMapping.NONE;
 
-  /** The leader epoch of the partition's last unclean election when this state was created. */
-  int uncleanEpoch;
+StandbyRuntimeRecords() {}
 
-  StandbyRuntimeRecords() {}
+/** Returns the highest version of the application's code that, according to the log, all replicas have reached. */
+int committedVersion() { return version; }
 
+/** Returns the timestamp of the last applied record, ignoring the empty record with which each leader starts. */
+long lastTimestamp() { return timestamp; }
+
+RevisionMapping revisionMapping() { return revisions; }
+
+  /** Creates the key for a kind of bookkeeping record, with room for further bytes after the prefix. */
   private static ByteBuffer key(byte kind, int moreBytes) {
     return ByteBuffer.allocate(PREFIX_BYTES + moreBytes).put(PREFIX_BYTES - 1, kind);
   }
@@ -54,25 +61,26 @@ public final class StandbyRuntimeRecords {
    * keys begin with a zero, a kind and another zero.
    */
   public static boolean isBookkeeping(Record record) {
-    ByteBuffer key = record.key();
+    ByteBuffer key = record.requireKey();
     int start = key.position();
-    return isOwn(record) || key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
+    boolean belongsToNoMachine = key.remaining() > 2 && key.get(start) == 0 && key.get(start + 2) == 0;
+return isOwn(record) || belongsToNoMachine;
   }
 
   /** Returns whether the record is one of this class's, rather than the replicated state's. */
   private static boolean isOwn(Record record) {
-    ByteBuffer key = record.key();
+    ByteBuffer key = record.requireKey();
     return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == 0;
   }
 
   /**
    * Applies a bookkeeping record, or returns false if the replicated state must apply the record.
    */
-  boolean apply(Record record, Object attachment) {
-    ByteBuffer key = record.key();
+  boolean apply(Record record, @Nullable Object attachment) {
+    ByteBuffer key = record.requireKey();
     // Ignore the timestamp of a leader's first record. It is written before the earlier records are
     // all applied, so it could move the time backwards.
-    timestamp = key.equals(MARKER_KEY) ? timestamp : record.timestamp();
+    if (!key.equals(MARKER_KEY)) { timestamp = record.timestamp(); }
     if (!isOwn(record)) {
       return false;
     }
@@ -87,15 +95,17 @@ public final class StandbyRuntimeRecords {
         add(id, record.offset(), record.value());
       }
     } else if (kind == VERSION) {
-      version = Math.max(version, record.value().getInt(record.value().position()));
+      ByteBuffer value = record.requireValue();
+version = Math.max(version, value.getInt(value.position()));
     } else if (kind == REVISIONS) {
-      revisions = RevisionMapping.get(record.value().duplicate());
+      revisions = RevisionMapping.get(record.requireValue().duplicate());
     } else if (kind != MARKER) {
       throw NewerFormatException.ofKind("record of the runtime", kind);
     }
     return true;
   }
 
+  /** Adds a record with stored replies to a client session, and creates the session if it is new. */
   private void add(long id, long offset, ByteBuffer value) {
     sessions.put(
         id,
@@ -103,11 +113,12 @@ public final class StandbyRuntimeRecords {
             sessions.get(id), id, ReplicatedSession.Replies.read(offset, value)));
   }
 
-  /** The estimated heap size of the sessions, in bytes. */
+  /** Returns the estimated heap size of the sessions, in bytes. */
   long sessionBytes() {
     return sessions.values().stream().mapToLong(it -> SESSION_BYTES + it.bytesFrom(0)).sum();
   }
 
+  /** Encodes the last timestamp, the version, the revision mapping and all sessions for a checkpoint. */
   ByteBuffer checkpoint() {
     int bytes = 1 + Long.BYTES + Integer.BYTES + RevisionMapping.BYTES;
     for (ReplicatedSession session : sessions.values()) {
@@ -127,7 +138,7 @@ public final class StandbyRuntimeRecords {
     return out.flip();
   }
 
-  /** Throws if the checkpoint is malformed. */
+  /** Loads what {@link #checkpoint} has encoded, and throws if the bytes are malformed. */
   void restore(ByteBuffer checkpoint) {
     ByteBuffer in = checkpoint.duplicate();
     NewerFormatException.check("checkpoint of sessions", in.get(), CHECKPOINT_VERSION);

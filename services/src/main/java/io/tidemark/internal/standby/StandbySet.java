@@ -1,5 +1,7 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -24,11 +26,13 @@ import java.util.stream.Stream;
  * with their logs, so that the controller can prefer them as leaders.
  */
 public final class StandbySet {
-  private static final long LOADED_NANOS = 3_000_000_000L;
+  private static final long LOADED_NANOS = SECONDS.toNanos(3);
 
   /**
+   * What the node must do to bring its standbys in line with the metadata.
+   *
    * @param stopped the standbys to stop
-   * @param told the standbys that get {@link StandbySet#image}; start those that do not run
+   * @param told the standbys to which {@link StandbySet#image} must be sent, after starting any that are not running
    */
   public record Changes(List<PartitionId> stopped, List<PartitionId> told) {}
 
@@ -48,15 +52,16 @@ public final class StandbySet {
     this.incarnation = incarnation;
   }
 
+  /** Notes that the application has started the state machine type or journal that this topic stores, and returns the standbys to start. */
   public Changes host(String topic) {
     topics.add(topic);
     return imageChanged(image);
   }
 
-  /** Ignores older metadata. */
+  /** Applies new cluster metadata, and returns which standbys to stop, start or update. Outdated metadata is ignored. */
   public Changes imageChanged(MetadataImage newer) {
     MetadataImage before = image;
-    image = newer.nextOffset() < image.nextOffset() ? image : newer;
+    if (newer.nextOffset() >= image.nextOffset()) { image = newer; }
     boolean hasNewRoutes = !running.isEmpty() && !routesIn(before).equals(routesIn(image));
     List<PartitionId> stopped =
         running.keySet().stream().filter(partitionId -> !isHere(partitionId)).toList();
@@ -88,7 +93,7 @@ public final class StandbySet {
     return image.partitionsOf(topic).stream().filter(id -> mayStart || running.containsKey(id));
   }
 
-  /** The leader epoch of each partition to which machines can send messages. */
+  /** Returns the leader epoch of each partition to which state machines can send messages. */
   private static Map<PartitionId, Integer> routesIn(MetadataImage image) {
     Map<PartitionId, Integer> epochs = new HashMap<>();
     for (String topic : image.hostings().keySet()) {
@@ -96,15 +101,16 @@ public final class StandbySet {
         image
             .partitionsOf(topic)
             .forEach(
-                partitionId -> epochs.put(partitionId, image.partition(partitionId).leaderEpoch()));
+                partitionId -> epochs.put(partitionId, image.requirePartition(partitionId).leaderEpoch()));
       }
     }
     return epochs;
   }
 
+  /** Returns whether this node leads the partition and it stores state machines. Its standby then sends their messages, and must know the leaders of other partitions. */
   private boolean sendsMessages(PartitionId id) {
-    return image.partition(id).leader() == self
-        && TopicName.isOfMachines(image.topicsById().get(id.topicId()).name());
+    return image.requirePartition(id).leader() == self
+        && TopicName.isOfMachines(image.requireTopic(id.topicId()).name());
   }
 
   private boolean isHere(PartitionId partition) {
@@ -115,12 +121,12 @@ public final class StandbySet {
   /** Returns whether metadata that concerns this standby has changed since it was last sent any. */
   private boolean hasNews(PartitionId id) {
     MetadataImage told = running.getOrDefault(id, MetadataImage.EMPTY);
-    String topic = image.topicsById().get(id.topicId()).name();
-    return !image.partition(id).equals(told.partition(id))
+    String topic = image.requireTopic(id.topicId()).name();
+    return !image.requirePartition(id).equals(told.partition(id))
         || !image.brokers().equals(told.brokers())
         || image.backups().pausesSideEffects() != told.backups().pausesSideEffects()
         || !image.hosting(topic).equals(told.hosting(topic))
-        || !image.topicsById().get(id.topicId()).equals(told.topicsById().get(id.topicId()));
+        || !image.requireTopic(id.topicId()).equals(told.topicsById().get(id.topicId()));
   }
 
   /**
@@ -135,25 +141,25 @@ public final class StandbySet {
       calling.remove(status.partition());
     }
     if (status.loaded() && running.containsKey(status.partition())) {
-      loadedUntil.put(status.partition(), status.leads() ? Long.MAX_VALUE : now + LOADED_NANOS);
+      loadedUntil.put(status.partition(), status.leads() ? NEVER : now + LOADED_NANOS);
     } else {
       loadedUntil.remove(status.partition());
     }
   }
 
-  /** The partitions whose standbys could lead at once. */
+  /** Returns the partitions whose standbys could lead at once. */
   public List<PartitionId> loaded(long now) {
     return running.keySet().stream()
         .filter(partitionId -> loadedUntil.getOrDefault(partitionId, now) > now)
         .toList();
   }
 
-  /** The partitions whose standbys may be running external calls. */
+  /** Returns the partitions whose standbys may be running external calls. */
   public List<PartitionId> calling() {
     return List.copyOf(calling);
   }
 
-  /** The newest metadata. */
+  /** Returns the newest metadata. */
   public MetadataImage image() {
     return image;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 
 /**
@@ -14,7 +15,7 @@ import io.tidemark.internal.protocol.PartitionId;
  * @param atMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken while
  *     one of the application's handlers blocks
  * @param state further monitoring data that is specific to state machines or to the journal, from
- *     {@code ReplicatedState.status}
+ *     {@code ReplicatedState.status}, or null if there is none
  */
 public record StandbyStatus(
     String topic,
@@ -25,4 +26,4 @@ public record StandbyStatus(
     long applied,
     int sessions,
     long atMs,
-    Object state) {}
+    @Nullable Object state) {}

@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.UnexpectedServerError;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -13,7 +14,7 @@ import java.util.function.IntConsumer;
  *
  * <p>A command may throw after it has appended records, so the leader must drop its uncommitted
  * changes and resume from the committed state, and clients retry their commands. This class
- * remembers the failed command and answers its retry with an error. Otherwise that command would
+ * remembers the failed command and rejects its retry. Otherwise that command would
  * make the leader drop its uncommitted changes again and again.
  */
 final class StateExceptionGuard {
@@ -35,9 +36,10 @@ final class StateExceptionGuard {
    * Runs a command, or rejects the retry of a command that threw. If this method throws, the leader
    * must drop its uncommitted changes.
    *
-   * @param checkSize gets the size of the reply, and may throw
+   * @param checkSize receives the size of the reply, and throws if the reply is too large
+   * @return the reply, or null if the command has done nothing and has to wait
    */
-  ByteBuffer command(long session, long number, ByteBuffer command, IntConsumer checkSize) {
+  @Nullable ByteBuffer command(long session, long number, ByteBuffer command, IntConsumer checkSize) {
     String reason = failed.isEmpty() ? null : failed.get(new Command(session, number));
     if (reason != null) {
       return state.refusal(UnexpectedServerError.ERROR, reason);
@@ -55,6 +57,7 @@ final class StateExceptionGuard {
     }
   }
 
+  /** Lets the state load the data for a queued command in advance. An exception is only reported. */
   void prefetch(ByteBuffer command) {
     try {
       state.prefetch(command.duplicate());
@@ -63,13 +66,15 @@ final class StateExceptionGuard {
     }
   }
 
-  void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+  /** Runs a query, and responds with an error if the state throws. */
+  void query(ByteBuffer query, Consumer<@Nullable ByteBuffer> answer) {
     runQuery(answer, it -> state.query(query.duplicate(), it));
   }
 
-  void runQuery(Consumer<ByteBuffer> answer, Consumer<Consumer<ByteBuffer>> step) {
+  /** Runs one step of a query, and responds with an error if the step throws. At most one response is sent, even if the step throws after it has responded. */
+  void runQuery(Consumer<@Nullable ByteBuffer> answer, Consumer<Consumer<@Nullable ByteBuffer>> step) {
     boolean[] isAnswered = {false};
-    Consumer<ByteBuffer> once =
+    Consumer<@Nullable ByteBuffer> once =
         result -> {
           if (!isAnswered[0]) {
             isAnswered[0] = true;
@@ -84,10 +89,8 @@ final class StateExceptionGuard {
     }
   }
 
-  /**
-   * Passes on another replica's question. If the state throws, the question is left to time out.
-   */
-  void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+  /** Runs a query from another replica. If the state throws, the query is left to time out. */
+  void askedByPeer(ByteBuffer question, Consumer<@Nullable ByteBuffer> answer) {
     try {
       state.askedByPeer(question.duplicate(), answer);
     } catch (RuntimeException e) {
@@ -95,7 +98,7 @@ final class StateExceptionGuard {
     }
   }
 
-  /** Starts a watch. If the state throws, the query runs when the watch times out. */
+  /** Registers a callback for changes to a query's result, and returns an action that cancels it. If the state throws, the query runs only when its wait for a change times out. */
   Runnable watch(ByteBuffer query, long offset, Runnable changed) {
     try {
       return state.watch(query.duplicate(), offset, changed);

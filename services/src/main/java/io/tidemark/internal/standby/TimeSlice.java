@@ -1,5 +1,6 @@
 package io.tidemark.internal.standby;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 
 /**
@@ -9,7 +10,7 @@ import io.tidemark.internal.coordinator.CoordinatorRequestSender;
  * docs/internals/protocol.md). A running handler is never interrupted.
  */
 public final class TimeSlice {
-  public static final long NANOS = 20_000_000;
+  public static final long NANOS = MILLISECONDS.toNanos(20);
 
   private final CoordinatorRequestSender sender;
   private final Runnable resumed;
@@ -17,6 +18,8 @@ public final class TimeSlice {
   private long beganAt;
 
   /**
+   * Creates an unused time slice for one kind of work.
+   *
    * @param resumed runs when the work may continue after a pause
    */
   public TimeSlice(CoordinatorRequestSender sender, Runnable resumed) {
@@ -50,11 +53,12 @@ public final class TimeSlice {
     return used >= NANOS;
   }
 
-  /** The current monotonic time, including the time spent on the current input so far. */
+  /** Returns the current monotonic time, including the time spent on the current input so far. */
   long now() {
     return sender.nowNanos() + sender.nanosSinceInput();
   }
 
+  /** Returns whether the time is used up, counting the call of {@link #run} that is in progress. */
   boolean isOver(long now) {
     return used + now - beganAt >= NANOS;
   }

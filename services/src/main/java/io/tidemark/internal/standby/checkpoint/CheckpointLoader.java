@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby.checkpoint;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.protocol.PartitionId;
@@ -31,29 +34,37 @@ public final class CheckpointLoader {
    * How long to wait for the high watermark to reach the checkpoint. Without enough replicas it may
    * stay lower, and the log is then replayed so that local reads still work.
    */
-  private static final long COMMIT_WAIT_NANOS = 60_000_000_000L;
+  private static final long COMMIT_WAIT_NANOS = MINUTES.toNanos(1);
 
   /** The empty state that waits for the checkpoint. */
   public interface Target {
     /** Identifies this state's log and schema, which the stored checkpoint must match. */
     StateCheckpoint.Origin origin();
 
+    /**
+     * Fills the state from a checkpoint that matches the log.
+     *
+     * @param cleaned how far the log has been compacted
+     */
     void restore(StateCheckpoint checkpoint, FetchResponse.Cleaned cleaned);
 
     /**
+     * Makes the state replay the whole log.
+     *
      * @param reason why the checkpoint is unusable; null if there is no checkpoint
      */
-    void startWithoutCheckpoint(String reason);
+    void startWithoutCheckpoint(@Nullable String reason);
   }
 
   private final PartitionId partition;
   private final CoordinatorRequestSender sender;
   private final CheckpointStore store;
   private final Target target;
-  private StateCheckpoint candidate;
+  /** The checkpoint that is being compared with the log, or null until it has been read from disk. */
+  private @Nullable StateCheckpoint candidate;
   private boolean isBusy;
   private long retryAt;
-  private long giveUpAt = Long.MAX_VALUE;
+  private long giveUpAt = NEVER;
 
   public CheckpointLoader(
       PartitionId partition,
@@ -66,19 +77,21 @@ public final class CheckpointLoader {
     this.target = target;
   }
 
-  /** Call this after each input, until the target has got the result. */
+  /** Starts the next step, which is to read the checkpoint or to compare it with the log. Call this after each input, until the target has received the result. */
   public void advance() {
     if (isBusy || sender.nowNanos() < retryAt) {
       return;
     }
     isBusy = true;
-    if (candidate == null) {
+    StateCheckpoint checkpoint = candidate;
+if (checkpoint == null) {
       sender.offload(store::read, this::wasRead);
     } else {
-      fetch(candidate.origin().offset(), this::checkCommitted);
+      fetch(checkpoint.origin().offset(), response -> checkCommitted(checkpoint, response));
     }
   }
 
+  /** Keeps the checkpoint from disk for further checks if it belongs to this log and this code. Otherwise the whole log is replayed. */
   private void wasRead(Optional<StateCheckpoint> found) {
     if (found.isEmpty()) {
       target.startWithoutCheckpoint(null);
@@ -92,9 +105,10 @@ public final class CheckpointLoader {
     }
   }
 
+  /** Fetches the batch at an offset from the local log, and passes a successful response to the callback. After an error, it retries later or abandons the checkpoint. */
   private void fetch(long offset, Consumer<FetchResponse> then) {
     sender.askLog(
-        FetchRequest.reader(partition, -1, offset, 0, 1),
+        FetchRequest.reader(partition, /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1),
         response -> {
           ErrorCode error = response.error();
           if (error == ErrorCode.NONE) {
@@ -109,15 +123,17 @@ public final class CheckpointLoader {
         });
   }
 
-  private void checkCommitted(FetchResponse response) {
-    long offset = candidate.origin().offset();
+  /** Fetches the last batch that the checkpoint covers if the high watermark has reached the checkpoint, and waits otherwise. */
+  private void checkCommitted(StateCheckpoint checkpoint,FetchResponse response) {
+    long offset = checkpoint.origin().offset();
     if (response.highWatermark() < offset) {
       awaitCommit();
     } else {
-      fetch(offset - 1, this::checkLastBatch);
+      fetch(offset - 1, lastBatch -> checkLastBatch(checkpoint, lastBatch));
     }
   }
 
+  /** Schedules another check of the high watermark, or abandons the checkpoint after a minute of waiting. */
   private void awaitCommit() {
     giveUpAt = Math.min(giveUpAt, sender.nowNanos() + COMMIT_WAIT_NANOS);
     if (sender.nowNanos() < giveUpAt) {
@@ -127,18 +143,20 @@ public final class CheckpointLoader {
     }
   }
 
+  /** Lets a later input repeat the comparison with the log. Repeating it at once would be a busy loop. */
   private void retry() {
     isBusy = false;
     retryAt = sender.nowNanos() + 1;
   }
 
-  private void checkLastBatch(FetchResponse response) {
-    if (response.cleaned().tombstonesRemovedBelow() > candidate.origin().offset()) {
+  /** Restores the checkpoint if the last batch that it covers has the expected leader epoch, and compaction has removed no later tombstone. */
+  private void checkLastBatch(StateCheckpoint checkpoint,FetchResponse response) {
+    if (response.cleaned().tombstonesRemovedBelow() > checkpoint.origin().offset()) {
       target.startWithoutCheckpoint("compaction has removed deletions that followed it");
     } else if (!response.records().hasRemaining()) {
       awaitCommit();
-    } else if (beginsWithEpoch(response.records(), candidate.origin().leaderEpoch())) {
-      target.restore(candidate, response.cleaned());
+    } else if (beginsWithEpoch(response.records(), checkpoint.origin().leaderEpoch())) {
+      target.restore(checkpoint, response.cleaned());
     } else {
       target.startWithoutCheckpoint("the log has other records than those it was built from");
     }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.standby.checkpoint;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -31,26 +34,31 @@ public final class CheckpointScheduler {
    * Once the log is compacted beyond a checkpoint, the checkpoint is deleted unless it is replaced
    * in this time.
    */
-  private static final long REPLACE_WITHIN_NANOS = 30_000_000_000L;
+  private static final long REPLACE_WITHIN_NANOS = SECONDS.toNanos(30);
 
-  private static final long RETRY_NANOS = 10_000_000_000L;
-  private static final long POLL_NANOS = 2_000_000_000L;
-  private static final long NEVER = Long.MAX_VALUE;
+  private static final long RETRY_NANOS = SECONDS.toNanos(10);
+  private static final long POLL_NANOS = SECONDS.toNanos(2);
+  
 
   /**
-   * @param store null for a replica without checkpoints
-   * @param intervalBytes the least size of the keys and values between two periodic checkpoints
+   * Says where and how often a replica writes checkpoints.
+   *
+   * @param store holds the checkpoint, or is null for a replica without checkpoints
+   * @param intervalBytes the minimum size of the keys and values that are applied between two periodic checkpoints
    */
-  public record Setup(CheckpointStore store, long intervalBytes) {
+  public record Setup(@Nullable CheckpointStore store, long intervalBytes) {
     public static final Setup NONE = new Setup(null, 0);
   }
 
   /** The state that is saved. */
   public interface Source {
+    /** Returns the offset below which all records are applied. */
     long applied();
 
+    /** Returns whether the state is valid and has applied the whole compacted part of the log. Until then, it may be inconsistent. */
     boolean isComplete();
 
+    /** Returns whether the state is complete and has recently reached the high watermark. */
     boolean isCaughtUp();
 
     /** Estimates the heap that {@link #capture} takes. */
@@ -74,21 +82,21 @@ public final class CheckpointScheduler {
   private boolean isInvalid;
   private boolean isBusy;
 
-  /** Null unless a graceful stop waits for its checkpoint. */
-  private Runnable stopping;
+  /** The callback of a graceful shutdown that waits for its checkpoint to begin, or null if there is none. */
+  private @Nullable Runnable stopping;
 
   public CheckpointScheduler(Setup setup, CoordinatorRequestSender sender) {
     this.setup = setup;
     this.sender = sender;
   }
 
-  /** Returns null for a replica without checkpoints. */
-  public CheckpointLoader newLoader(PartitionId partition, CheckpointLoader.Target target) {
-    return setup.store() == null
-        ? null
-        : new CheckpointLoader(partition, sender, setup.store(), target);
+  /** Creates the loader that restores the stored checkpoint at startup, or returns null for a replica without checkpoints. */
+  public @Nullable CheckpointLoader newLoader(PartitionId partition, CheckpointLoader.Target target) {
+    CheckpointStore store = setup.store();
+return store == null ? null : new CheckpointLoader(partition, sender, store, target);
   }
 
+  /** Records the offset of the checkpoint from which the state was loaded. */
   public void restored(long offset) {
     stored = offset;
   }
@@ -100,20 +108,22 @@ public final class CheckpointScheduler {
     isInvalid = true;
   }
 
+  /** Counts the size of an applied record towards the next periodic checkpoint. */
   public void applied(int bytes) {
     bytesSince += bytes;
   }
 
+  /** Records how far the log is compacted, according to a fetch response. */
   public void observe(FetchResponse.Cleaned cleaned) {
     cleanedTo = cleaned.highWatermark();
   }
 
-  /** Asks how far the log is compacted. Only a leader needs this, because it does not fetch. */
+  /** Requests from the local replica how far the log is compacted, at most every two seconds. Only a leader needs this, because a follower learns it from its regular fetches. */
   public void pollLog(PartitionId partition, long applied) {
     if (stored > 0 && sender.nowNanos() >= pollAt && stored < applied) {
       pollAt = NEVER;
       sender.askLog(
-          FetchRequest.reader(partition, -1, applied, 0, 1),
+          FetchRequest.reader(partition, /* leaderEpoch= */ -1, applied, /* maxWaitMs= */ 0, /* maxBytes= */ 1),
           response -> {
             pollAt = sender.nowNanos() + POLL_NANOS;
             if (response.error() == ErrorCode.NONE) {
@@ -124,13 +134,16 @@ public final class CheckpointScheduler {
   }
 
   /**
-   * @param done runs when the checkpoint is written, or when there is nothing to write
+   * Makes {@link #advance} write a checkpoint for a graceful shutdown.
+   *
+   * @param done runs when the write has ended, or when no checkpoint will be written
    */
   public void prepareStop(Runnable done) {
     stopping = done;
     retryAt = 0;
   }
 
+  /** Returns whether a graceful shutdown is waiting for its checkpoint to begin. */
   public boolean isStopping() {
     return stopping != null;
   }
@@ -140,19 +153,20 @@ public final class CheckpointScheduler {
     if (isBusy) {
       return;
     }
-    if (setup.store() == null || sender.nowNanos() < retryAt) {
+    CheckpointStore store = setup.store();
+if (store == null || sender.nowNanos() < retryAt) {
       takeStop().run();
       return;
     }
     boolean isPassed = stored > 0 && stored < cleanedTo;
-    deleteAt = isPassed ? Math.min(deleteAt, sender.nowNanos() + REPLACE_WITHIN_NANOS) : NEVER;
+    if (isPassed) { deleteAt = Math.min(deleteAt, sender.nowNanos() + REPLACE_WITHIN_NANOS); } else { deleteAt = NEVER; }
     if (isInvalid || sender.nowNanos() >= deleteAt) {
-      delete();
+      delete(store);
     } else if (!state.isComplete() || state.applied() <= stored || state.applied() < cleanedTo) {
       takeStop().run();
     } else if ((isStopping() || isPassed || hasGrown(state))
         && memory.admits(state.checkpointBytes())) {
-      write(state, memory);
+      write(store, state, memory);
     }
   }
 
@@ -166,40 +180,44 @@ public final class CheckpointScheduler {
         && state.isCaughtUp();
   }
 
+  /** Removes and returns the callback of a waiting shutdown, or an action that does nothing if there is none. */
   private Runnable takeStop() {
     Runnable done = stopping == null ? () -> {} : stopping;
     stopping = null;
     return done;
   }
 
-  private void write(Source state, MemoryAccount memory) {
+  /** Copies the state, and writes the copy as a checkpoint on another thread. */
+  private void write(CheckpointStore store,Source state, MemoryAccount memory) {
     long offset = state.applied();
     bytesSince = 0;
     Runnable done = takeStop();
     memory.set(state.checkpointBytes());
     Supplier<StateCheckpoint> copy = state.capture();
     run(
-        () -> setup.store().write(copy.get()),
+        () -> store.write(copy.get()),
         succeeded -> {
           memory.set(0);
-          // Even a failed write may have left a file. Assume that a checkpoint exists, so that it
-          // is replaced or deleted after the next compaction.
-          stored = succeeded ? offset : Math.max(stored, 1);
-          deleteAt = succeeded ? NEVER : deleteAt;
+          if (succeeded) { stored = offset; deleteAt = NEVER; } else {
+// Even a failed write may have left a file. Assume that a checkpoint exists, so that
+// it is replaced or deleted after the next compaction.
+stored = Math.max(stored, 1); }
           done.run();
         });
   }
 
-  private void delete() {
+  /** Deletes the stored checkpoint on another thread. A failed deletion is retried later. */
+  private void delete(CheckpointStore store) {
     isInvalid = false;
     run(
-        setup.store()::delete,
+        store::delete,
         succeeded -> {
           stored = 0;
           isInvalid |= !succeeded;
         });
   }
 
+  /** Runs a write or deletion on another thread, and tells the callback whether it succeeded. A failure delays the next operation. */
   private void run(Supplier<Boolean> work, Consumer<Boolean> then) {
     isBusy = true;
     sender.offload(
