@@ -138,7 +138,6 @@ class ManifestCaptureAttemptTest extends QuietPort {
 
   @Test
   void a_deleted_topic_without_uploads_is_left_out_only_if_no_backup_has_it() {
-    apply(new MetadataRecord.ClusterNamed(new UUID(2, 2)));
     LogRange range = new LogRange(0, 1, LeaderEpochs.EMPTY.assign(0, 0));
     LogRange empty = new LogRange(0, 0, LeaderEpochs.EMPTY);
     BackupManifest waiting =
