@@ -33,7 +33,7 @@ public final class CustomDispatchers {
 
   CustomDispatchers() {}
 
-  /** Notes the actor's dispatcher, if the actor is a sharded entity or a singleton. */
+  /** Remembers the custom dispatcher of a starting actor, if the actor is a sharded entity or a singleton. */
   public static void entityStarts(ActorRef actor) {
     if (actor instanceof ActorRefWithCell entity
         && entity.underlying() instanceof ActorCell cell
@@ -46,6 +46,7 @@ public final class CustomDispatchers {
     }
   }
 
+  /** Remembers the prefix of a dispatcher's thread names, and warns once if those threads have small stacks. Dispatchers that Akka or Tidemark also use are ignored. */
   private void add(ActorSystem system, String dispatcher, ActorRef entity) {
     // The streams that Akka and Tidemark start must run without a lease, in order to obtain one.
     boolean shared =
@@ -62,6 +63,7 @@ public final class CustomDispatchers {
     }
   }
 
+  /** Returns whether the current thread belongs to a custom dispatcher on which an entity has started. */
   boolean ownsCurrentThread() {
     if (threadPrefixes.isEmpty()) {
       return false;

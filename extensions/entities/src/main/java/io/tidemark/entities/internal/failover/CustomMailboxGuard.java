@@ -36,23 +36,27 @@ final class CustomMailboxGuard {
   /** The actors whose mailbox checks the lease. */
   private final Set<ActorRef> wrapped = ConcurrentHashMap.newKeySet();
 
-  /** Stays false if the application uses the replicated journal without fast failover. */
+  /** Whether fast failover has registered a shard or singleton manager. It stays false if the application uses the replicated journal without fast failover. */
   private volatile boolean active;
 
+  /** Records that the actor's own mailbox checks the lease, so that its dispatcher need not. */
   void mailboxCreated(ActorRef owner) {
     wrapped.add(owner);
     checksLease(owner);
   }
 
+  /** Forgets an actor that has stopped. */
   void mailboxClosed(ActorRef owner) {
     wrapped.remove(owner);
     unchecked.remove(owner);
   }
 
+  /** Returns whether the dispatcher must check the lease for an entity or its descendant, because the actor's mailbox does not. */
   boolean needsDispatcherCheck(ActorRef actor) {
     return active && !wrapped.contains(actor);
   }
 
+  /** Registers a new shard or singleton manager, so that {@link #refuseUnprotected} examines its first entity. */
   void parentCreated(ActorRefWithCell parent) {
     active = true;
     unchecked.add(parent);
@@ -66,6 +70,7 @@ final class CustomMailboxGuard {
     }
   }
 
+  /** Adds an actor to those that are suspended whenever the node has no lease. */
   synchronized void add(ActorRefWithCell actor) {
     running.add(actor);
   }

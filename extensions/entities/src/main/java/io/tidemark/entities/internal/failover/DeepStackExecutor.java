@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * slow write cause a {@code StackOverflowError}, on which Akka exits the JVM.
  */
 public final class DeepStackExecutor extends ExecutorServiceConfigurator {
-  /** Only the part of a stack that is actually used occupies physical memory. */
+  /** The size of each thread's stack. Only the part of a stack that is actually used occupies physical memory. */
   private static final long STACK_BYTES = 16 << 20;
 
   private static final class EntityThread extends Thread {
@@ -28,7 +28,7 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
 
   private final ThreadPoolExecutorConfigurator pools;
 
-  /** Called by Akka with the dispatcher's configuration. */
+  /** Creates the executor from the dispatcher's configuration. Akka calls this constructor through reflection. */
   public DeepStackExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     pools =

@@ -31,6 +31,7 @@ final class DowningProviderSwitch {
   private final DowningProvider provider;
   private final EntityLeaseGate gate;
   private final Duration margin;
+  /** The provider's actor that this class has started, or null while the controller quorum decides. */
   private @Nullable ActorRef running;
   private boolean stoppedOriginal;
 
@@ -52,6 +53,7 @@ final class DowningProviderSwitch {
     }
   }
 
+  /** Stops the downing provider if the rule leaves downing to the controller quorum, and otherwise starts it. The removal margin applies only while the provider runs. */
   void follow(DowningRule rule) {
     // Wait until this node has joined, because before that Akka's cluster daemon may not have
     // created the provider's actor, and the stop message would be lost.

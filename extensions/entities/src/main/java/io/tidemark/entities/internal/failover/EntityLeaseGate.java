@@ -69,6 +69,7 @@ public final class EntityLeaseGate implements Extension {
     return Id.INSTANCE.get(system);
   }
 
+  /** Makes entities need the lease from now on. Until this call, the gate is always open. */
   void enable() {
     enabled = true;
   }
@@ -89,9 +90,7 @@ public final class EntityLeaseGate implements Extension {
     return customMailboxes;
   }
 
-  /**
-   * How long the entities of a member that is removed now must wait before they start elsewhere.
-   */
+  /** Returns how long the entities of a member that is removed now must wait before they start elsewhere. */
   Duration removalMargin() {
     return removalMargin;
   }
@@ -100,11 +99,12 @@ public final class EntityLeaseGate implements Extension {
     removalMargin = margin;
   }
 
+  /** Returns whether entities may handle messages now, because the lease is valid or is not enforced yet. */
   public boolean isOpen() {
     return !enabled || (closesAt - System.nanoTime() > 0 && !ended);
   }
 
-  /** Returns whether the actor may handle a message now; if not, it is woken when it may. */
+  /** Returns whether the actor may handle a message now. If not, the actor is woken when the lease is renewed. */
   boolean admits(ActorRef actor) {
     if (isOpen()) {
       return true;
@@ -116,6 +116,11 @@ public final class EntityLeaseGate implements Extension {
     return isOpen();
   }
 
+  /**
+   * Sets the lease's expiry time, and wakes the waiting actors if the lease is valid. A time in the past closes the gate.
+   *
+   * @param nanoTime a value of {@link System#nanoTime}
+   */
   void openUntil(long nanoTime) {
     closesAt = nanoTime;
     customMailboxes.enforce(this::isOpen);
@@ -128,7 +133,7 @@ public final class EntityLeaseGate implements Extension {
     }
   }
 
-  /** Returns whether that node, which may be this one, should get shards. */
+  /** Returns whether a shard coordinator may allocate shards to the given node, which may be the local node. */
   boolean isReady(Address node) {
     if (node.hasLocalScope()) {
       // If no other node is ready either, as at cluster startup, rejecting the local shard region
@@ -138,6 +143,7 @@ public final class EntityLeaseGate implements Extension {
     return !enabled || readyOthers.contains(hostPort(node));
   }
 
+  /** Sets the {@code host:port} addresses of the other members that can run entities. */
   void othersAreReady(Set<String> addresses) {
     readyOthers = addresses;
   }

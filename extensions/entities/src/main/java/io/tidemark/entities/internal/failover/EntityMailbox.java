@@ -31,7 +31,7 @@ public final class EntityMailbox
 
   private final Config config;
 
-  /** Called by Akka with the mailbox's configuration. */
+  /** Creates the mailbox type from its configuration. Akka calls this constructor through reflection. */
   public EntityMailbox(ActorSystem.Settings settings, Config config) {
     this.config = config;
   }
@@ -62,7 +62,7 @@ public final class EntityMailbox
     }
   }
 
-  /** Puts another queue behind the {@link EntityLeaseGate}. */
+  /** Wraps another message queue, and makes it appear empty while the node has no lease. */
   public static final class Messages
       implements UnboundedDequeBasedMessageQueueSemantics, MessageQueue {
     private final ActorRef owner;

@@ -34,9 +34,8 @@ final class EntityTree {
    * Tidemark's replicas and the shard coordinators are exempt, because they must always run.
    */
   static boolean hasEntities(ActorRefWithCell parent) {
-    return is(parent, Shard.class)
-        ? !parent.path().parent().name().equals(ReplicaSharding.KEY.name())
-        : is(parent, ClusterSingletonManager.class)
+    if (is(parent, Shard.class)) { return !parent.path().parent().name().equals(ReplicaSharding.KEY.name()); }
+return is(parent, ClusterSingletonManager.class)
             && !is(parent.getParent(), ClusterShardingGuardian.class);
   }
 

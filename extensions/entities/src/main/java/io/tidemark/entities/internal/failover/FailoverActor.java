@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.failover;
 
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.entities.internal.failover.EntityLeaseGate.hostPort;
 
 import akka.actor.AbstractActorWithTimers;
@@ -57,9 +58,7 @@ import scala.Option;
 final class FailoverActor extends AbstractActorWithTimers {
   private static final Duration TICK = Duration.ofMillis(50);
 
-  /**
-   * Added to the failure detector's timeout, to allow for heartbeat intervals, gossip and pauses.
-   */
+  /** The time by which the stable period of {@link KeepMajorityFallback} exceeds the failure detector's timeout, to allow for heartbeat intervals, gossip and pauses. */
   private static final Duration STABLE_MARGIN = Duration.ofSeconds(7);
 
   private record Started(Node tidemark) {}
@@ -79,8 +78,8 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final FailoverCore core;
   private final FailoverDurationTracker durations;
 
-  @SuppressWarnings("NullAway.Init") // Null until the node has started.
-  private Node tidemark;
+  /** The Tidemark node, or null until it has started. */
+private @Nullable Node tidemark;
 
   FailoverActor() {
     Config config = getContext().getSystem().settings().config();
@@ -104,10 +103,7 @@ final class FailoverActor extends AbstractActorWithTimers {
             now());
   }
 
-  /**
-   * Waits for the node's start on another thread, because this actor may have to run the downing
-   * provider in the meantime.
-   */
+  /** Starts the periodic tick, and waits for the Tidemark node on another thread, because this actor may have to run the downing provider before the node has started. */
   @Override
   public void preStart() {
     FatalFailureMonitor.get(getContext().getSystem()).watch(getSelf());
@@ -162,7 +158,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
   }
 
-  /** Only logs the failure. Without a node there is no lease, so no entity can run. */
+  /** Logs that the Tidemark node has failed to start. Nothing else is needed, because without a node there is no lease, so no entity can run. */
   private void onNotStarted(akka.actor.Status.Failure failure) {
     log.error(
         "Entities do not run: Tidemark has not started: {}",
@@ -177,6 +173,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     timePassed();
   }
 
+  /** Records a member's departure for the measurement of downtime, and quarantines a member that was downed and removed. */
   private void onMemberChanged(MemberEvent event) {
     long uid = event.member().uniqueAddress().longUid();
     MemberStatus status = event.member().status();
@@ -195,6 +192,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     }
   }
 
+  /** Lets the core decide on the current membership and time, carries out its effects, and publishes the lease's expiry time to the entities' mailboxes. */
   private void timePassed() {
     gate.customMailboxes().refuseUnprotected();
     if (cluster.isTerminated()) {
@@ -205,18 +203,21 @@ final class FailoverActor extends AbstractActorWithTimers {
     ClusterMembershipView view = membership.read();
     perform(core.timePassed(view, now()));
     provider.follow(core.rule());
-    gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
+    // Without a lease, the expiry can be Long.MIN_VALUE, which would overflow in the gate.
+gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
     gate.othersAreReady(core.ready(view));
-    durations.takeComplete().forEach(it -> FailoverReporter.report(it, tidemark.failovers()));
+    durations.takeComplete().forEach(it -> FailoverReporter.report(it, startedNode().failovers()));
   }
 
+  /** Returns the addresses of the controller quorum's voters, or an empty list until the node has started. */
   private List<String> voters() {
     return tidemark == null ? List.of() : tidemark.voterAddresses();
   }
 
+  /** Returns the broker ID of the active controller, or -1 if it is unknown. */
   private int controllerId() {
-    return tidemark.broker().image().brokers().values().stream()
-        .filter(broker -> tidemark.isController(broker.address()))
+    return startedNode().broker().image().brokers().values().stream()
+        .filter(broker -> startedNode().isController(broker.address()))
         .mapToInt(RegisteredBroker::id)
         .findAny()
         .orElse(-1);
@@ -230,7 +231,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     timePassed();
   }
 
-  /** Ignores a quarantine by a system outside this cluster, which cannot take over any entities. */
+  /** Shuts this node down if another cluster member has quarantined it. A quarantine by an actor system outside this cluster is ignored, because that system cannot take over any entities. */
   private void onQuarantined(ThisActorSystemQuarantinedEvent event) {
     boolean byMember =
         membership.read().others().stream()
@@ -245,7 +246,7 @@ final class FailoverActor extends AbstractActorWithTimers {
       if (effect instanceof FailoverEffect.Confirm confirm) {
         confirm(confirm);
       } else if (effect instanceof FailoverEffect.Revoke revoke) {
-        tidemark.broker().control(Caller.APPLICATION, revoke.request(), answer -> {});
+        startedNode().broker().control(Caller.APPLICATION, revoke.request(), answer -> {});
       } else if (effect instanceof FailoverEffect.Down down) {
         down(down.member());
       } else if (effect instanceof FailoverEffect.ShutDownNode) {
@@ -271,11 +272,10 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void confirm(FailoverEffect.Confirm confirm) {
     ActorRef self = getSelf();
-    tidemark
-        .broker()
+    startedNode().broker()
         .control(
             Caller.APPLICATION,
-            new ConfirmSession(tidemark.brokerId(), confirm.incarnation()),
+            new ConfirmSession(startedNode().brokerId(), confirm.incarnation()),
             answer -> self.tell(new Confirmed(confirm.requestId(), answer), ActorRef.noSender()));
   }
 
@@ -319,7 +319,14 @@ final class FailoverActor extends AbstractActorWithTimers {
     }
   }
 
+  /** Returns the nanoseconds since this actor was created, because the core needs times that are never negative. */
   private long now() {
     return System.nanoTime() - origin;
   }
+
+/** Returns the Tidemark node, for work that follows from its metadata and so cannot precede its start. */
+private Node startedNode() {
+if (tidemark == null) { throw new IllegalStateException("metadata arrives only after the node has started"); }
+return tidemark;
+}
 }

@@ -63,7 +63,9 @@ final class FailoverSettingsCheck implements SettingsCheck {
   }
 
   /**
-   * @throws IllegalArgumentException when entities would not be stopped in time
+   * Checks the Akka settings without which an entity or singleton could run on two nodes at once.
+   *
+   * @throws IllegalArgumentException if one of these settings has been overridden with an unsafe value
    */
   static void check(Config config) {
     HostSettingsCheck.requireEntry(
@@ -180,6 +182,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
     return found.isDefined() ? found.get() : Deploy.local();
   }
 
+  /** Returns whether the mailbox with this ID checks the lease. An empty ID stands for the default mailbox, which does. */
   private static boolean checksLease(Config config, String mailbox) {
     String type = mailbox + ".mailbox-type";
     return mailbox.isEmpty()

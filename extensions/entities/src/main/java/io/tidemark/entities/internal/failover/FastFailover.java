@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 public final class FastFailover extends AbstractExtensionId<FastFailover.Started> {
   private static final Logger LOG = EscapingLogger.of(FastFailover.class);
 
-  /** The extension has no operations. */
+  /** The instance that Akka requires of every extension. It has no operations. */
   public record Started() implements Extension {}
 
   @Override
@@ -37,6 +37,7 @@ public final class FastFailover extends AbstractExtensionId<FastFailover.Started
     return new Started();
   }
 
+  /** Makes this node's entities depend on the lease, and starts the actor that renews the lease. */
   private static void start(ExtendedActorSystem system) {
     Config config = system.settings().config();
     FailoverSettingsCheck.warnings(config, system.provider().deployer()).forEach(LOG::warn);

@@ -30,9 +30,7 @@ public final class InheritedDispatcher extends MessageDispatcherConfigurator
   private final MessageDispatcher usual;
   private final MessageDispatcher forEntities;
 
-  /**
-   * Called by Akka, also for other dispatchers that configure no type. They keep their own threads.
-   */
+  /** Creates the ordinary dispatcher and the entities' dispatcher. Akka also calls this constructor for every other dispatcher that configures no type, which then uses its own threads for all actors. */
   public InheritedDispatcher(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     usual = new LeaseCheckingDispatcher(this, this);
@@ -43,11 +41,9 @@ public final class InheritedDispatcher extends MessageDispatcherConfigurator
             .getConfig("tidemark.entities.dispatcher")
             .withValue("id", ConfigValueFactory.fromAnyRef(ID))
             .withFallback(config);
-    forEntities =
-        config.getString("id").equals(Dispatchers.DefaultDispatcherId())
-            ? new LeaseCheckingDispatcher(
-                this, new DispatcherConfigurator(likeEntities, prerequisites))
-            : usual;
+    if (config.getString("id").equals(Dispatchers.DefaultDispatcherId())) {
+forEntities = new LeaseCheckingDispatcher(this, new DispatcherConfigurator(likeEntities, prerequisites));
+} else { forEntities = usual; }
   }
 
   @Override

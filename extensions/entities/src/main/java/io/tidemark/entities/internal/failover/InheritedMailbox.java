@@ -39,33 +39,33 @@ import scala.Option;
 public abstract class InheritedMailbox
     implements MailboxType, ProducesMessageQueue<EntityMailbox.Messages> {
 
-  /** For {@code akka.actor.default-mailbox}. */
+  /** Replaces {@code akka.actor.default-mailbox}, the default mailbox of classic actors. */
   public static final class ForClassic extends InheritedMailbox {
-    /** Called by Akka with the mailbox's configuration. */
+    /** Creates the mailbox type. Akka calls this constructor through reflection. */
     public ForClassic(ActorSystem.Settings settings, Config config) {
       super(new UnboundedMailbox());
     }
   }
 
-  /** For classic actors with a stash. */
+  /** Replaces the default mailbox of classic actors with a stash. */
   public static final class ForStash extends InheritedMailbox {
-    /** Called by Akka with the mailbox's configuration. */
+    /** Creates the mailbox type. Akka calls this constructor through reflection. */
     public ForStash(ActorSystem.Settings settings, Config config) {
       super(new UnboundedDequeBasedMailbox());
     }
   }
 
-  /** For typed actors. */
+  /** Replaces the default mailbox of typed actors. */
   public static final class ForTyped extends InheritedMailbox {
-    /** Called by Akka with the mailbox's configuration. */
+    /** Creates the mailbox type. Akka calls this constructor through reflection. */
     public ForTyped(ActorSystem.Settings settings, Config config) {
       super(new SingleConsumerOnlyUnboundedMailbox());
     }
   }
 
-  /** For streams, also those that an entity starts with another materializer than its own. */
+  /** Replaces the mailbox of the actors that run streams. It also pauses a stream that an entity has started with the system's materializer, although that stream is not the entity's child. */
   public static final class ForStreams extends InheritedMailbox {
-    /** Called by Akka with the mailbox's configuration. */
+    /** Creates the mailbox type. Akka calls this constructor through reflection. */
     public ForStreams(ActorSystem.Settings settings, Config config) {
       super(new SingleConsumerOnlyUnboundedMailbox());
     }
@@ -73,8 +73,8 @@ public abstract class InheritedMailbox
     @Override
     boolean needsLease(ActorRef actor) {
       return super.needsLease(actor)
-          || actor instanceof RepointableActorRef stream
-              && stream.dispatcher().id().equals(InheritedDispatcher.ID);
+          || (actor instanceof RepointableActorRef stream
+              && stream.dispatcher().id().equals(InheritedDispatcher.ID));
     }
   }
 
@@ -111,10 +111,12 @@ public abstract class InheritedMailbox
         : queue;
   }
 
+  /** Returns whether the actor must pause while this node has no lease for running entities. */
   boolean needsLease(ActorRef actor) {
     return EntityTree.contains(actor);
   }
 
+  /** Creates an ordinary queue for a shard, which tells {@link CustomMailboxGuard} when the shard has stopped. */
   private static MessageQueue shardQueue(EntityLeaseGate gate) {
     return new UnboundedDequeBasedMailbox.MessageQueue() {
       @Override

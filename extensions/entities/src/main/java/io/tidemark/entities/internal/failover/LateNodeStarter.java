@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 final class LateNodeStarter extends AbstractActor {
   private static final Logger LOG = EscapingLogger.of(LateNodeStarter.class);
 
-  /** Starts this actor at most once, and never blocks. */
+  /** Spawns this actor if the actor system has the fast failover role but no Tidemark node yet. The method never blocks, and further calls have no effect. */
   static void watch(ExtendedActorSystem system) {
     Config config = system.settings().config();
     if (AutoStartPolicy.isClustered(config)

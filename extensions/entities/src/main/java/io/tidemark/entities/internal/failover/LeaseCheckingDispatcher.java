@@ -26,9 +26,10 @@ import scala.concurrent.duration.Duration;
  * pause of the process the entities may wake up before the timer does.
  */
 final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxGuard.ChecksLease {
-  /** Holds null until the first actor starts whose lease this dispatcher must check. */
+  /** The source of the lease's state. It holds null until the first actor starts for which this dispatcher must check the lease. */
   private final AtomicReference<EntityLeaseGate> gate;
 
+  /** Creates a dispatcher that belongs to {@code owner}, with the settings and the executor of {@code like}. */
   LeaseCheckingDispatcher(MessageDispatcherConfigurator owner, MessageDispatcherConfigurator like) {
     this(owner, like, new AtomicReference<>());
   }
@@ -56,7 +57,7 @@ final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxG
     return gate.get() == null ? super.throughput() : 1;
   }
 
-  /** Akka calls this before it runs the actor for the first time. */
+  /** Begins to check the lease for a new actor, if it is an entity or an entity's descendant and has a custom mailbox. Akka calls this method before it runs the actor for the first time. */
   @Override
   public void register(ActorCell cell) {
     super.register(cell);

@@ -62,6 +62,7 @@ record MembershipReader(Cluster cluster) {
     return others;
   }
 
+  /** Returns which member cannot reach which other member, according to the failure detectors of all members. */
   private Set<ClusterMembershipView.Observation> observations() {
     Set<ClusterMembershipView.Observation> unreachable = new HashSet<>();
     for (Reachability.Record observation :

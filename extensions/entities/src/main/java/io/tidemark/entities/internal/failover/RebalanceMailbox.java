@@ -26,7 +26,7 @@ import scala.Option;
 public final class RebalanceMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedDequeBasedMailbox.MessageQueue> {
 
-  /** Called by Akka with the mailbox's configuration. */
+  /** Creates the mailbox type. Akka calls this constructor through reflection. */
   public RebalanceMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override

@@ -30,7 +30,7 @@ public final class ShardCoordinatorMailbox
 
   private static final Object INITIALIZED = ShardCoordinator$Internal$StateInitialized$.MODULE$;
 
-  /** Called by Akka with the mailbox's configuration. */
+  /** Creates the mailbox type. Akka calls this constructor through reflection. */
   public ShardCoordinatorMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override
@@ -42,14 +42,19 @@ public final class ShardCoordinatorMailbox
       @Override
       public void enqueue(ActorRef receiver, Envelope envelope) {
         Object message = envelope.message();
-        if (message == INITIALIZED && initialized
-            || message instanceof ShardCoordinator$Internal$Register register
+        if (message == INITIALIZED && initialized) {
+// The coordinator has already received this message early, right after its state.
+return;
+}
+if ( message instanceof ShardCoordinator$Internal$Register register
                 && !gate.isReady(register.shardRegion().path().address())) {
+// The region's node has no lease yet. The region will register again.
           return;
         }
         super.enqueue(receiver, envelope);
         if (message instanceof Replicator.GetSuccess<?>) {
-          initialized = true;
+          // The coordinator has read its state, so skip its wait for terminated regions.
+initialized = true;
           super.enqueue(receiver, Envelope.apply(INITIALIZED, receiver, system.get()));
         }
       }

@@ -27,6 +27,7 @@ public final class DurableStateOperations {
     this.payloads = new PayloadSerialization(stores.system());
   }
 
+  /** Reads the state for an entity's recovery, after the entity's earlier writes have finished. */
   public CompletionStage<GetObjectResult<Object>> get(String id) {
     return stores
         .pool()
@@ -78,6 +79,7 @@ public final class DurableStateOperations {
         .deliver(changeInOrder(id, it -> it.delete(id, revision, System.currentTimeMillis())));
   }
 
+  /** Runs a write or a deletion after the entity's earlier operations have finished. */
   private CompletionStage<Done> changeInOrder(
       String id, Function<StateStore, CompletionStage<Void>> change) {
     return stores.call(

@@ -40,7 +40,7 @@ public final class EventEnvelopeFactory {
     this.adapters = Persistence.get(system).adaptersFor(plugin.writePluginId());
   }
 
-  /** Returns a function for each event that the adapter yields. The caller supplies the offset. */
+  /** Deserializes a stored event and applies its event adapter. For each resulting event, it returns a function that builds the envelope from the query's offset. */
   @SuppressWarnings("unchecked")
   public <E> List<Function<Offset, EventEnvelope<E>>> of(StreamId id, StoredEvent stored) {
     String entity = id.persistenceId();
@@ -53,7 +53,7 @@ public final class EventEnvelopeFactory {
         .toList();
   }
 
-  /** Wraps an adapter's {@link Error}, because Akka would exit the JVM if a stream threw it. */
+  /** Applies the event adapter to a deserialized event. An {@link Error} from the adapter is wrapped in an exception, because Akka would exit the JVM if a stream threw it. */
   private EventSeq adapt(String entity, Object event, StoredEvent stored) {
     try {
       return adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
@@ -112,7 +112,7 @@ public final class EventEnvelopeFactory {
         id.slice());
   }
 
-  /** Returns envelopes whose offset is the event's sequence number. */
+  /** Returns the envelopes for a stored event, with the event's sequence number as their offset. An event adapter can make any number of envelopes out of one event. */
   public <E> List<EventEnvelope<E>> numbered(StreamId id, StoredEvent stored) {
     Offset offset = Offset.sequence(stored.sequenceNr());
     return this.<E>of(id, stored).stream().map(it -> it.apply(offset)).toList();

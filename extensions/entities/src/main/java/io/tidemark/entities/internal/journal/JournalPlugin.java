@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.journal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.ActorRefWithCell;
@@ -48,7 +49,7 @@ public final class JournalPlugin extends AbstractActor {
    */
   public static final String MIGRATION = "tidemark-migration-";
 
-  /** Akka's replay has no backpressure, so it pauses while this many pages wait in the mailbox. */
+  /** How many pages of events may wait in a recovering actor's mailbox before the replay pauses. Akka's replay protocol has no backpressure of its own. */
   private static final int MAX_QUEUED_PAGES = 4;
 
   private static final Duration QUEUE_CHECK = Duration.ofMillis(10);
@@ -61,7 +62,7 @@ public final class JournalPlugin extends AbstractActor {
   private final JournalStores stores;
   private final PersistentEventConverter converter;
 
-  /** Called by Akka through reflection. */
+  /** Creates the plugin from its configuration. Akka calls this constructor through reflection. */
   public JournalPlugin(Config settings, String pluginId) {
     stores =
         JournalStores.of(
@@ -87,6 +88,7 @@ public final class JournalPlugin extends AbstractActor {
         .build();
   }
 
+  /** Begins to track the sequence numbers of a persistent actor that has started or restarted, until the actor terminates. */
   private EntityIncarnation newIncarnation(ActorRef actor, String persistenceId) {
     CustomDispatchers.entityStarts(actor);
     EntityIncarnation fresh = new EntityIncarnation(persistenceId);
@@ -94,13 +96,20 @@ public final class JournalPlugin extends AbstractActor {
     return fresh;
   }
 
-  private void write(WriteMessages request) {
-    WriteBatch batch = new WriteBatch(request);
-    String id = batch.persistenceId();
-    EntityIncarnation known = stores.incarnations().get(request.persistentActor());
-    boolean continues = known != null && (id == null || id.equals(known.persistenceId()));
-    EntityIncarnation writer =
-        continues ? known : newIncarnation(request.persistentActor(), id == null ? "" : id);
+  /**
+ * Returns the tracked sequence numbers of a writing actor, and begins to track them if the actor has not recovered this entity.
+ *
+ * @param persistenceId null for a request without events, which does not name its entity
+ */
+private EntityIncarnation incarnationOf(ActorRef actor, @Nullable String persistenceId) {
+EntityIncarnation current = stores.incarnations().get(actor);
+if (current != null && (persistenceId == null || persistenceId.equals(current.persistenceId()))) { return current; }
+return newIncarnation(actor, persistenceId == null ? "" : persistenceId);
+}
+
+private void write(WriteMessages request) {
+WriteBatch batch = new WriteBatch(request);
+EntityIncarnation writer = incarnationOf(request.persistentActor(), batch.persistenceId());
     ActorRef self = self();
     // The actor can send its next batch after the first reply. Replying inside the sequenced task
     // keeps the replies to two batches from interleaving.
@@ -125,10 +134,10 @@ public final class JournalPlugin extends AbstractActor {
             .call(
                 sequencer,
                 id,
-                started ->
-                    to == Long.MAX_VALUE
-                        ? started.events().head(id).thenApply(StreamHead::number)
-                        : CompletableFuture.completedFuture(to))
+                started -> {
+if (to == Long.MAX_VALUE) { return started.events().head(id).thenApply(StreamHead::number); }
+return CompletableFuture.completedFuture(to);
+})
             .thenCompose(last -> stores.call(started -> started.events().delete(id, last, since)));
     stores.writes().track(id, deleted);
     deleted
@@ -152,10 +161,10 @@ public final class JournalPlugin extends AbstractActor {
         .read(
             sequencer,
             id,
-            started ->
-                onlyReads
-                    ? started.events().head(id)
-                    : recovery.withoutPermit(actor.recover(started.events(), from - 1, known)))
+            started -> {
+if (onlyReads) { return started.events().head(id); }
+return recovery.withoutPermit(actor.recover(started.events(), from - 1, known));
+})
         .thenCompose(
             head ->
                 stores
@@ -177,13 +186,18 @@ public final class JournalPlugin extends AbstractActor {
         .thenRun(() -> publish(request));
   }
 
+  /** Publishes a handled request on the event stream if {@code akka.persistence.publish-plugin-commands} is enabled, as Akka's plugin tests require. */
   private void publish(Object request) {
     if (publishes) {
       system.classicSystem().eventStream().publish(request);
     }
   }
 
-  /** Passes the pages of a replay to the recovering actor. */
+  /**
+   * Reads the remaining pages of a replay, and sends their events to the recovering actor.
+   *
+   * @param maxQueued the next page is read only when the actor's mailbox has at most this many messages
+   */
   private CompletionStage<Void> deliver(
       ReplayMessages request,
       RecoveryAttempt recovery,
@@ -216,6 +230,7 @@ public final class JournalPlugin extends AbstractActor {
             stores.serializers());
   }
 
+  /** Deserializes up to {@code max} events of one page, and sends them to the recovering actor in order. */
   private CompletionStage<Void> send(
       ReplayMessages request, RecoveryAttempt recovery, List<StoredEvent> events, long max) {
     CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
@@ -234,6 +249,7 @@ public final class JournalPlugin extends AbstractActor {
     return sent;
   }
 
+  /** Polls the actor's mailbox, and completes {@code room} when it has at most {@code maxQueued} messages. */
   private void awaitRoom(ActorRef actor, int maxQueued, CompletableFuture<Void> room) {
     if (actor instanceof ActorRefWithCell local
         && local.underlying().numberOfMessages() > maxQueued) {

@@ -73,6 +73,7 @@ public record JournalPluginSettings(
         !config.hasPath(skipMigrated) || read.isOn(skipMigrated));
   }
 
+  /** Reads a journal's name from the setting at this path, and returns the topic that stores the journal. */
   private static String topicOf(SettingsReader read, String path) {
     String name = read.text(path);
     if (name.equals(DEFAULT_JOURNAL)) {
@@ -84,6 +85,7 @@ public record JournalPluginSettings(
     return TopicName.JOURNAL + "." + name;
   }
 
+  /** Returns the plugin's setting {@code write-plugin}, or the plugin's own ID if it has no such setting. */
   private static String writePluginOf(Config config, String pluginId) {
     String path = pluginId + "." + WRITE_PLUGIN;
     if (config.hasPath(path)) {

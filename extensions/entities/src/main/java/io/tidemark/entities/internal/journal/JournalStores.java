@@ -78,6 +78,7 @@ public final class JournalStores {
                 .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
   }
 
+  /** Blocks until the Tidemark node has started, and then creates the journal's stores. */
   private Started start() {
     TidemarkClient client = Tidemark.get(system).client();
     NodeJournal streams = Node.of(system).journals().of(journal);
@@ -125,12 +126,12 @@ public final class JournalStores {
     return journal;
   }
 
-  /** For the application's serializers and event adapters, which may block. */
+  /** Returns the executor for the application's serializers and event adapters, which may block. */
   public Executor serializers() {
     return serializers;
   }
 
-  /** Runs the application's handlers, and completes each stage that the application gets. */
+  /** Returns the thread pool that runs the application's handlers, and completes the stages that are returned to the application. */
   public ElasticThreadPool pool() {
     return pool;
   }
@@ -146,7 +147,7 @@ public final class JournalStores {
     return incarnations;
   }
 
-  /** See {@link EntityIncarnation#since}. */
+  /** Returns the log offset as of which the actor's state is current, so that the leader can reject the actor's writes if its entity has been purged since. For an unknown actor, it returns {@link JournalCommand#ANY}, which disables that check. */
   long since(ActorRef actor, String persistenceId) {
     EntityIncarnation known = incarnations.get(actor);
     return known != null && known.persistenceId().equals(persistenceId)
@@ -154,7 +155,7 @@ public final class JournalStores {
         : JournalCommand.ANY;
   }
 
-  /** Runs the call on {@link #serializers}. */
+  /** Runs an operation on {@link #serializers}, where it may block, as soon as the node has started. */
   <T> CompletionStage<T> callAsync(Function<Started, CompletionStage<T>> call) {
     return unwrapped(started.thenComposeAsync(call, serializers));
   }
@@ -168,10 +169,7 @@ public final class JournalStores {
     return unwrapped(order.run(persistenceId, () -> callAsync(call)));
   }
 
-  /**
-   * Like the ordered {@code call}, but without a thread switch, for a call that starts with none of
-   * the application's code.
-   */
+  /** Runs an operation after the entity's earlier operations in the given sequencer, without switching threads. The operation must therefore not call the application's code directly, which could block. */
   <T> CompletionStage<T> read(
       PerEntitySequencer order, String persistenceId, Function<Started, CompletionStage<T>> call) {
     return unwrapped(order.run(persistenceId, () -> started.thenCompose(call)));
@@ -182,6 +180,7 @@ public final class JournalStores {
     return unwrapped(started.thenCompose(call));
   }
 
+  /** Returns a stage that fails with the original exception instead of a {@code CompletionException} around it. */
   private static <T> CompletionStage<T> unwrapped(CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
     stage.whenComplete(

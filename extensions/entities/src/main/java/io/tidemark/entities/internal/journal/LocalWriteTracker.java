@@ -32,6 +32,7 @@ final class LocalWriteTracker {
     write.whenComplete((result, failure) -> finished.incrementAndGet(counter));
   }
 
+  /** Returns the current count of finished writes, which a recovery later passes to {@link #validate}. */
   Stamp stamp(String persistenceId) {
     return new Stamp(this, persistenceId, finished.get(counterOf(persistenceId)));
   }

@@ -77,22 +77,18 @@ public final class PayloadSerialization {
     }
   }
 
-  /** Deserializes a value. A synchronous serializer's failure is thrown directly. */
+  /** Deserializes a value without blocking a thread on an {@link AsyncSerializer}. The failure of any other serializer is thrown directly. */
   public CompletionStage<Object> readAsync(String persistenceId, SerializedPayload payload) {
     Option<Serializer> known = serialization.serializerByIdentity().get(payload.serializerId());
-    return known.isDefined() && known.get() instanceof AsyncSerializer async
-        ? withTimeout(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
+    if (known.isDefined() && known.get() instanceof AsyncSerializer async) { return withTimeout(() -> async.fromBinaryAsync(bytesOf(payload), payload.manifest()))
             .exceptionally(
                 e -> {
                   throw unreadable(persistenceId, payload, FailureCauses.cause(e));
-                })
-        : CompletableFuture.completedFuture(read(persistenceId, payload));
+                }); }
+return CompletableFuture.completedFuture(read(persistenceId, payload));
   }
 
-  /**
-   * Adds a timeout, because a serializer that never completes would block all later operations of
-   * the entity, including its next recovery.
-   */
+  /** Calls an asynchronous serializer with a timeout, because a serializer that never completes would block all later operations of the entity, including its next recovery. */
   private <T> CompletionStage<T> withTimeout(Supplier<Future<T>> call) {
     Future<T> result =
         Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);

@@ -19,6 +19,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * because it does not extend {@code AsyncWriteJournal}.
  */
 record PersistentEventConverter(PayloadSerialization payloads, EventAdapters adapters) {
+  /** Applies the event adapter to an event that is being persisted, extracts its tags, and serializes it. */
   CompletionStage<StoredEvent> stored(PersistentRepr repr) {
     EventAdapter adapter = adapters.get(repr.payload().getClass());
     boolean adapts =

@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
  * the search has read, which saves a request.
  */
 final class RecoveryAttempt {
+  /** Tells the actor that manages the permits that another recovery may use this recovery's permit. */
   record Lend(RecoveryAttempt attempt) implements NoSerializationVerificationNeeded {}
 
+  /** Requests a lent permit back. The future completes when the recovery may continue. */
   record Reclaim(RecoveryAttempt attempt, CompletableFuture<Void> granted)
       implements NoSerializationVerificationNeeded {}
 
@@ -33,6 +35,7 @@ final class RecoveryAttempt {
   private final @Nullable ActorRef lendTo;
   private volatile Supplier<CompletionStage<Long>> newestSnapshot =
       () -> CompletableFuture.completedFuture(0L);
+  /** The highest deleted sequence number that {@link #requireNoGap} has last checked, which saves a snapshot lookup for each further page. */
   private volatile long checkedTo;
   private boolean hasEnded;
   private volatile Optional<StampedHeads> heads = Optional.empty();
@@ -40,7 +43,9 @@ final class RecoveryAttempt {
   private record StampedHeads(EntityHeads heads, LocalWriteTracker.Stamp stamp) {}
 
   /**
-   * @param lendTo the actor that manages the permits, or null if nobody was waiting for one
+   * Begins a recovery of the given persistent actor.
+   *
+   * @param lendTo the actor that manages the permits, or null if this recovery keeps its permit throughout, because no other recovery was waiting for a permit
    */
   RecoveryAttempt(ActorRef actor, @Nullable ActorRef lendTo) {
     this.actor = actor;
@@ -85,6 +90,8 @@ final class RecoveryAttempt {
   }
 
   /**
+   * Records that the actor recovers from snapshots, and how {@link #requireNoGap} can find a snapshot that the actor has missed.
+   *
    * @param newest looks up the sequence number of the snapshot that the actor would load now, or 0
    *     if there is none
    */
@@ -100,7 +107,7 @@ final class RecoveryAttempt {
     heads = Optional.of(new StampedHeads(read, stamp));
   }
 
-  /** Returns the remembered heads, unless they may lack one of this node's writes. */
+  /** Returns the entity's last sequence numbers and offsets as the snapshot lookup has read them. The result is empty if none were kept, or if this node may have written events of the entity since. */
   Optional<EntityHeads> validHeads(String persistenceId, LocalWriteTracker writes) {
     return heads.filter(it -> writes.validate(persistenceId, it.stamp())).map(StampedHeads::heads);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.journal;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -33,13 +34,14 @@ import java.util.function.IntSupplier;
  */
 final class RecoveryPermits<A> {
   private static final int MAX_EXTRA_PER_PERMIT = 9;
-  private static final long RECENT_NANOS = 1_000_000_000L;
+  /** For how long a finished recovery allows one additional recovery to start. */
+  private static final long RECENT_NANOS = SECONDS.toNanos(1);
 
   /**
    * How long a recovery waits to get its permit back before it may exceed the limit. This is below
    * Akka's default {@code recovery-event-timeout} of 30 s.
    */
-  private static final long MAX_RECLAIM_NANOS = 20_000_000_000L;
+  private static final long MAX_RECLAIM_NANOS = SECONDS.toNanos(20);
 
   private final int max;
   private final IntSupplier stalled;
@@ -50,6 +52,8 @@ final class RecoveryPermits<A> {
   private final Deque<Long> finishedAt = new ArrayDeque<>();
 
   /**
+   * Creates the given number of permits.
+   *
    * @param stalled returns how many recoveries wait for an unavailable partition
    */
   RecoveryPermits(int max, IntSupplier stalled) {
@@ -57,17 +61,19 @@ final class RecoveryPermits<A> {
     this.stalled = stalled;
   }
 
+  /** Queues an entity for a permit, which it gets from a later call of {@link #grant}. */
   void request(A entity) {
     waiting.add(entity);
   }
 
+  /** Frees the entity's permit for other recoveries while the entity waits for a lookup. */
   void lend(A entity) {
     if (holding.remove(entity)) {
       lending.add(entity);
     }
   }
 
-  /** Returns whether the entity must wait for {@link #grant}, because it had lent its permit. */
+  /** Queues an entity to get its lent permit back, and returns whether it must now wait for {@link #grant}. An entity that has not lent its permit need not wait. */
   boolean reclaim(A entity, long now) {
     boolean hadLent = lending.remove(entity);
     if (hadLent) {
@@ -86,11 +92,12 @@ final class RecoveryPermits<A> {
     }
   }
 
+  /** Returns whether any entity is waiting for a permit. */
   boolean isContended() {
     return !waiting.isEmpty() || !reclaimingSince.isEmpty();
   }
 
-  /** Returns the entities that get a permit now, for the first time or again. */
+  /** Assigns the free permits, and returns the entities that have received one. Entities that want a lent permit back come before new recoveries. */
   List<A> grant(long now) {
     while (finishedAt.size() > (long) MAX_EXTRA_PER_PERMIT * max
         || (!finishedAt.isEmpty() && now - finishedAt.element() > RECENT_NANOS)) {

@@ -71,12 +71,13 @@ public final class RecoveryPermitsMailbox
     }
   }
 
-  /** Called by Akka with the mailbox's configuration. */
+  /** Creates the mailbox type. Akka calls this constructor through reflection. */
   public RecoveryPermitsMailbox(ActorSystem.Settings settings, Config config) {}
 
   /**
-   * @param recoveries returns how many recoveries are waiting for unavailable partitions, and
-   *     should therefore not count towards the limit
+   * Exempts a journal's stalled recoveries from the concurrency limit.
+   *
+   * @param recoveries returns how many recoveries are waiting for unavailable partitions
    */
   static void exempt(ClassicActorSystemProvider system, IntSupplier recoveries) {
     Id.INSTANCE.get(system).permits().tell(new Exempt(recoveries), ActorRef.noSender());
@@ -170,6 +171,7 @@ public final class RecoveryPermitsMailbox
       Optional.ofNullable(reclaiming.remove(actor)).ifPresent(it -> it.complete(null));
     }
 
+    /** Assigns the free permits, and starts or resumes the recoveries that have received one. */
     private void grant() {
       for (ActorRef next : permits.grant(System.nanoTime())) {
         CompletableFuture<Void> reclaimed = reclaiming.remove(next);
@@ -180,7 +182,8 @@ public final class RecoveryPermitsMailbox
           next.tell(RecoveryPermitter.RecoveryPermitGranted$.MODULE$, self());
         }
       }
-      if (permits.isContended() && !timers().isTimerActive(CHECK)) {
+      // A permit can become available without any message, for example when a recovery stalls.
+if (permits.isContended() && !timers().isTimerActive(CHECK)) {
         timers().startSingleTimer(CHECK, new Check(), CHECK);
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.journal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRefWithCell;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -36,8 +37,8 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   private final String pluginId;
   private final JournalPluginSettings settings;
 
-  /** Null as long as {@link #connectUnlessUnitTest} has seen only a unit test. */
-  private JournalStores stores;
+  /** The journal's stores, or null for as long as the plugin appears to run in a unit test. */
+  private @Nullable JournalStores connectedStores;
 
   private final PayloadSerialization payloads = new PayloadSerialization(system);
 
@@ -47,29 +48,16 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
     connectUnlessUnitTest();
   }
 
-  /**
-   * Returns false if a unit test has replaced only the default journal, as
-   * EventSourcedBehaviorTestKit does. The plugin then acts like Akka without a snapshot store,
-   * instead of starting a node.
-   */
-  private boolean connectUnlessUnitTest() {
-    if (stores == null) {
+  /** Returns the journal's stores, and starts the Tidemark node if necessary. It returns null if a unit test has replaced only the default journal, as {@code EventSourcedBehaviorTestKit} does. The plugin then acts like Akka without a snapshot store, instead of starting a node. */
+  private @Nullable JournalStores connectUnlessUnitTest() { if (connectedStores == null) {
       Config config = system.settings().config();
       if (AutoStartPolicy.hasTestJournal(config)
           && config.getString("akka.persistence.snapshot-store.plugin").equals(pluginId)
           && !isDurableJournalRunning()) {
-        return false;
-      }
-      stores = JournalStores.of(system, settings);
-    }
-    return true;
+        return null; } connectedStores = JournalStores.of(system, settings); } return connectedStores;
   }
 
-  /**
-   * An entity can choose a durable journal even if the default is in memory. Hiding its snapshot
-   * would lose the events that it has deleted. Akka starts an entity's journal, as a sibling of
-   * this actor, before it asks for the snapshot.
-   */
+  /** Returns whether a journal plugin other than a test journal is running. An entity can choose such a journal even if the default is in memory, and hiding its snapshot would then lose the events that it has deleted. Akka starts an entity's journal, as a sibling of this actor, before it requests the snapshot. */
   private boolean isDurableJournalRunning() {
     return ((ActorRefWithCell) context().parent())
         .children()
@@ -91,7 +79,8 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    if (!connectUnlessUnitTest()) {
+    JournalStores stores = connectUnlessUnitTest();
+if (stores == null) {
       return Futures.successful(Optional.empty());
     }
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, sender());
@@ -111,14 +100,12 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
                     .snapshots()
                     .loadForRecovery(
                         persistenceId, rangeOf(criteria), remember, recovery::withoutPermit)
-                    .thenCompose(found -> selected(persistenceId, found))));
+                    .thenCompose(found -> selected(stores, persistenceId, found))));
   }
 
-  private CompletionStage<Optional<SelectedSnapshot>> selected(
-      String id, Optional<Snapshot> found) {
-    return found.isEmpty()
-        ? CompletableFuture.completedFuture(Optional.empty())
-        : stores.callAsync(it -> deserialize(id, found.get()));
+  private CompletionStage<Optional<SelectedSnapshot>> selected(JournalStores stores, String id, Optional<Snapshot> found) {
+if (found.isEmpty()) { return CompletableFuture.completedFuture(Optional.empty()); }
+return stores.callAsync(it -> deserialize(id, found.get()));
   }
 
   private CompletionStage<Optional<SelectedSnapshot>> deserialize(String id, Snapshot snapshot) {
@@ -135,7 +122,8 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
-    if (!connectUnlessUnitTest()) {
+    JournalStores stores = connectUnlessUnitTest();
+if (stores == null) {
       return refuseInUnitTest();
     }
     String id = metadata.persistenceId();
@@ -174,7 +162,8 @@ public final class SnapshotPlugin extends AtomicSnapshotStore {
   }
 
   private Future<Void> delete(String persistenceId, SnapshotRange range) {
-    if (!connectUnlessUnitTest()) {
+    JournalStores stores = connectUnlessUnitTest();
+if (stores == null) {
       return refuseInUnitTest();
     }
     long since = stores.since(sender(), persistenceId);

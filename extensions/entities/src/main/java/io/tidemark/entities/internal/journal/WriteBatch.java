@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.journal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ActorRef;
 import akka.persistence.AtomicWrite;
 import akka.persistence.JournalProtocol;
@@ -43,11 +44,12 @@ final class WriteBatch {
             .toList();
   }
 
-  /** Returns null if the request has no events, but only {@code defer} calls. */
-  String persistenceId() {
+  /** Returns the persistence ID of the request's events, or null if the request has only {@code defer} calls. */
+  @Nullable String persistenceId() {
     return writes.isEmpty() ? null : writes.get(0).persistenceId();
   }
 
+  /** Serializes the request's atomic writes, and appends those that were not rejected to the journal. */
   CompletionStage<Void> store(
       EventStore store, EntityIncarnation writer, PersistentEventConverter converter) {
     if (writes.isEmpty()) {
@@ -62,7 +64,7 @@ final class WriteBatch {
                 writer.write(store, from, to, entries.stream().filter(Objects::nonNull).toList()));
   }
 
-  /** Completes with null for a rejected write. */
+  /** Serializes one atomic write. If that fails, the write is recorded as rejected, and the stage completes with null. */
   private CompletionStage<Entry> entryOf(
       AtomicWrite write, EventStore store, PersistentEventConverter converter) {
     return CompletableFuture.completedFuture(CollectionConverters.asJava(write.payload()))
@@ -79,9 +81,11 @@ final class WriteBatch {
   }
 
   /**
-   * @param failure null after a success
+   * Sends the persistent actor the result of the whole request, and then a reply for each event and each {@code defer}.
+   *
+   * @param failure why the request has failed, or null after a success
    */
-  void reply(Throwable failure, ActorRef journal) {
+  void reply(@Nullable Throwable failure, ActorRef journal) {
     ActorRef actor = request.persistentActor();
     actor.tell(
         failure == null
@@ -101,7 +105,7 @@ final class WriteBatch {
     }
   }
 
-  private Object replyTo(PersistentRepr event, Throwable failure, Throwable rejection) {
+  private Object replyTo(PersistentRepr event, @Nullable Throwable failure, @Nullable Throwable rejection) {
     int instance = request.actorInstanceId();
     if (failure != null) {
       return new JournalProtocol.WriteMessageFailure(event, failure, instance);

@@ -35,6 +35,7 @@ public record ClusterMembershipView(
   /** The member with the uid {@code observer} gets no heartbeats from {@code subject}. */
   public record Observation(long observer, long subject) {}
 
+  /** Returns the UIDs of the other members that meet the condition. */
   Set<Long> uids(Predicate<OtherMember> which) {
     return others.stream().filter(which).map(OtherMember::uid).collect(Collectors.toSet());
   }

@@ -26,9 +26,12 @@ final class DowningRuleSelector {
   private final Set<Long> removedByProvider = new HashSet<>();
   private Set<Long> lastUnreachable = Set.of();
   private DowningRule rule = DowningRule.QUORUM;
+  /** When a member last lacked fast failover or was unreachable. It is not updated while the quorum decides. */
   private long unsettledAt;
 
   /**
+   * Creates a selector that begins with the rule {@code QUORUM}.
+   *
    * @param stableAfterNanos the resolver's {@code stable-after}, which is also the removal margin
    */
   DowningRuleSelector(long stableAfterNanos) {
@@ -39,6 +42,7 @@ final class DowningRuleSelector {
     return rule;
   }
 
+  /** Chooses the rule for the current membership, and records which members the downing provider has removed. */
   void timePassed(ClusterMembershipView cluster, long now) {
     if (rule == DowningRule.QUORUM && cluster.plain().isEmpty()) {
       return;
@@ -51,9 +55,7 @@ final class DowningRuleSelector {
     }
     if (cluster.plain().containsValue(PlainStatus.UP)) {
       rule = DowningRule.PROVIDER;
-    } else {
-      rule = now - unsettledAt <= stableAfterNanos ? DowningRule.TRANSITION : DowningRule.QUORUM;
-    }
+    } else if (now - unsettledAt <= stableAfterNanos) { rule = DowningRule.TRANSITION; } else { rule = DowningRule.QUORUM; }
     unreachable.holdsFor(rule == DowningRule.TRANSITION ? missing : Set.of(), now);
     // A node that was downed sees all members disappear, and must not count them as removed and
     // revoke their leases.
@@ -74,7 +76,7 @@ final class DowningRuleSelector {
   }
 
   /**
-   * Returns the uids of the members that the provider has removed, and forgets those whose lease
+   * Returns the UIDs of the members that the provider has removed, and forgets those whose lease
    * needs no revocation.
    */
   Set<Long> removedByProvider(Predicate<Long> needsRevocation) {

@@ -39,6 +39,8 @@ public final class EndedSessions {
   }
 
   /**
+   * Creates an instance that knows no brokers yet.
+   *
    * @param sessionNanos the session timeout, which must be the same on all nodes
    */
   public EndedSessions(long sessionNanos) {
@@ -73,10 +75,12 @@ public final class EndedSessions {
 
   
 
+  /** Records by when an incarnation's last lease expires, unless an earlier time is already known. */
   private void ended(UUID incarnation, long at) {
     overAt.merge(incarnation, at, Math::min);
   }
 
+  /** Returns whether the incarnation's lease has expired and can never be renewed. */
   public boolean isOver(UUID incarnation, long now) {
     Long at = overAt.get(incarnation);
     return at != null && now >= at;

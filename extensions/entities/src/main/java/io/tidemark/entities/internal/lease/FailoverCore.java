@@ -1,5 +1,8 @@
 package io.tidemark.entities.internal.lease;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
 import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
 import io.tidemark.entities.internal.lease.FailoverEffect.Confirm;
@@ -38,7 +41,7 @@ import java.util.function.Predicate;
  * lack fast failover (see {@link DowningRuleSelector}).
  */
 public final class FailoverCore {
-  private static final long REVOKE_AGAIN_NANOS = 200_000_000;
+  private static final long REVOKE_AGAIN_NANOS = MILLISECONDS.toNanos(200);
 
   /** For how many session timeouts a member counts as starting after it has joined. */
   private static final int STARTING_SESSIONS = 8;
@@ -47,9 +50,11 @@ public final class FailoverCore {
   private static final int STARTING_GRACE_SESSIONS = 2;
 
   /**
-   * @param uid of this actor system
-   * @param address its {@code host:port}
-   * @param sessionNanos the session timeout, the same on all nodes
+   * This node's identity and the timeouts of fast failover.
+   *
+   * @param uid the UID of this node's actor system
+   * @param address the actor system's {@code host:port}
+   * @param sessionNanos the session timeout, which is the same on all nodes
    * @param stableAfterNanos the split-brain resolver's {@code stable-after}
    */
   public record Setup(
@@ -72,8 +77,11 @@ public final class FailoverCore {
   private final Map<Long, UUID> incarnations = new HashMap<>();
 
   private final Set<Long> downed = new HashSet<>();
+  /** The UIDs of the members for which this node has already logged that its network link to them is broken. */
   private final Set<Long> reportedLinks = new HashSet<>();
+  /** Measures for how long this node has known each member that registered after it. */
   private final MemberConditionTimer joinedLater = new MemberConditionTimer();
+  /** Measures for how long each member has been fenced with an expired session. */
   private final MemberConditionTimer silent = new MemberConditionTimer();
   private final MemberConditionTimer unreachable = new MemberConditionTimer();
   private final MemberConditionTimer unreachableFromHere = new MemberConditionTimer();
@@ -83,12 +91,15 @@ public final class FailoverCore {
 
   private long seenAt;
   private long seenOffset;
+  /** When this node last requested a revocation, or -1 if it never has. */
   private long revokedAt = -1;
 
   /** This node's incarnation ID, or null until the quorum has accepted its registration. */
-  private UUID registered;
+  private @Nullable UUID registered;
 
   /**
+   * Creates the core of a node that has not registered with the controller yet.
+   *
    * @param now a monotonic time in nanoseconds, not negative, as in all methods
    */
   public FailoverCore(
@@ -110,7 +121,7 @@ public final class FailoverCore {
    * Applies committed metadata. Older versions, which a node sees when it rereads its log, are
    * ignored.
    *
-   * @param offset up to which the brokers are known
+   * @param offset the offset of this metadata in the metadata log
    */
   public List<FailoverEffect> metadataChanged(
       long offset, Collection<RegisteredBroker> newer, long now) {
@@ -128,10 +139,9 @@ public final class FailoverCore {
       return shutDown("it was unregistered, or another process has registered with its id");
     }
     registered = self == null ? null : self.incarnation();
-    return self != null && self.revoked()
-        ? shutDown(
-            "its lease was revoked, because its heartbeats stopped or another node cannot reach it")
-        : List.of();
+    if (self != null && self.revoked()) { return shutDown(
+            "its lease was revoked, because its heartbeats stopped or another node cannot reach it"); }
+return List.of();
   }
 
   /** Handles the controller's response to a lease renewal ({@link Confirm}). */
@@ -144,6 +154,7 @@ public final class FailoverCore {
     return shutDown("another node has removed this one from the Akka cluster");
   }
 
+  /** Ends this node's lease permanently, and returns the effects that shut the node down. Further calls return no effects. */
   private List<FailoverEffect> shutDown(String reason) {
     if (lease.isOver()) {
       return List.of();
@@ -152,29 +163,31 @@ public final class FailoverCore {
     String message =
         "Node %s (%s) terminates its actor system: %s. Other nodes run its entities. Start it again";
     return List.of(
-        new Report(true, message.formatted(node.brokerId(), node.address(), reason)),
+        Report.warning( message.formatted(node.brokerId(), node.address(), reason)),
         new ShutDownNode());
   }
 
+  /** Returns whether the controller quorum or the application's downing provider currently downs failed members. */
   public DowningRule rule() {
     return selector.rule();
   }
 
-  /** The addresses of the members that may get shards, because entities can run there. */
+  /** Returns the addresses of the other members that may get shards, because entities can run there. */
   public Set<String> ready(ClusterMembershipView cluster) {
     Set<String> ready = new HashSet<>();
     for (OtherMember member : cluster.others()) {
-      PlainStatus plain = cluster.plain().get(member.uid());
-      // A joining member without fast failover gets no shards. Members that do not know it yet
-      // would take its entities over without the removal margin.
-      if (plain != null
-          ? plain != PlainStatus.JOINING
-          : rule() == DowningRule.PROVIDER || is(member, RegisteredBroker::mayHoldLease)) {
-        ready.add(member.address());
-      }
-    }
-    return ready;
-  }
+      if (canHostShards(member, cluster)) { ready.add(member.address()); } }
+return ready; }
+
+private boolean canHostShards(OtherMember member, ClusterMembershipView cluster) {
+PlainStatus statusWithoutFailover = cluster.plain().get(member.uid());
+if (statusWithoutFailover != null) {
+// A joining member without fast failover gets no shards. Members that do not know it yet
+// would take its entities over without the removal margin.
+return statusWithoutFailover != PlainStatus.JOINING;
+}
+return rule() == DowningRule.PROVIDER || is(member, RegisteredBroker::mayHoldLease);
+}
 
   /**
    * Returns the time at which this node's entities must pause unless it is extended, or a negative
@@ -191,14 +204,14 @@ public final class FailoverCore {
     };
   }
 
-  /** Makes the decisions that are due. Call it about every 50 ms and after each metadata change. */
+  /** Renews this node's lease when that is due, and decides whether to revoke other members' leases, to down them, or to shut this node down. Call it about every 50 ms and after each metadata change. */
   public List<FailoverEffect> timePassed(ClusterMembershipView cluster, long now) {
     List<FailoverEffect> effects = new ArrayList<>();
     if (lease.isOver()) {
       return effects;
     }
-    if (registered != null) {
-      lease.due(now).ifPresent(id -> effects.add(new Confirm(id, registered)));
+    UUID incarnation = registered;
+if (incarnation != null) { lease.due(now).ifPresent(id -> effects.add(new Confirm(id, incarnation)));
     }
     boolean leased = lease.isValid(now);
     cluster.uids(this::hasSuccessor).forEach(fallback::replaced);
@@ -231,6 +244,7 @@ public final class FailoverCore {
     return effects;
   }
 
+  /** Takes the next step towards removing each failed member from the Akka cluster, unless the keep-majority fallback considers that unsafe yet. */
   private void takeOver(ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     for (OtherMember member : cluster.others()) {
       if (fallback.removes(member)) {
@@ -266,20 +280,24 @@ public final class FailoverCore {
   private void revokeRemoved(boolean leased, long now, List<FailoverEffect> effects) {
     for (long uid : selector.removedByProvider(this::canRenewLease)) {
       if (leased) {
-        revoke(brokers.get(uid), brokers.get(node.uid()), now, effects);
+        revoke(registeredBroker(uid), registeredBroker(node.uid()), now, effects);
       }
     }
   }
 
-  private boolean canRenewLease(long uid) {
+  /** Returns the registration of an actor system that is known to have one. This node has one while its lease is valid, because losing the registration ends the lease. */
+private RegisteredBroker registeredBroker(long uid) {
+RegisteredBroker broker = brokers.get(uid);
+if (broker == null) { throw new IllegalStateException("actor system %s can hold a lease, so it must be registered".formatted(uid)); }
+return broker;
+}
+
+private boolean canRenewLease(long uid) {
     RegisteredBroker broker = brokers.get(uid);
     return broker != null && !broker.revoked();
   }
 
-  /**
-   * Times the other members' failures, but only while this node has a lease. Without one, the fault
-   * may be this node's own.
-   */
+  /** Updates the timers that measure how long other members have been fenced or unreachable. They run only while this node has a lease, because otherwise the fault may be this node's own. */
   private void observe(ClusterMembershipView cluster, boolean leased, long now) {
     silent.holdsFor(cluster.uids(it -> leased && is(it, RegisteredBroker::isSilent)), now);
     unreachable.holdsFor(cluster.uids(it -> leased && !it.reachable()), now);
@@ -288,6 +306,7 @@ public final class FailoverCore {
         cluster.uids(it -> observed.contains(new Observation(node.uid(), it.uid()))), now);
   }
 
+  /** Returns whether the member is a registered broker that meets the condition. */
   private boolean is(OtherMember member, Predicate<RegisteredBroker> condition) {
     RegisteredBroker broker = brokers.get(member.uid());
     return broker != null && condition.test(broker);
@@ -303,6 +322,7 @@ public final class FailoverCore {
         && brokers.values().stream().anyMatch(it -> it.address().equals(member.address()));
   }
 
+  /** Returns whether the member's lease has expired and can never be renewed. */
   private boolean isOver(OtherMember member, long now) {
     UUID incarnation = incarnations.get(member.uid());
     return incarnation != null && sessions.isOver(incarnation, now);
@@ -313,9 +333,10 @@ public final class FailoverCore {
    * counts only while this node's own lease shows that its metadata is recent.
    */
   private boolean isLost(OtherMember member, boolean leased, long now) {
-    return isOver(member, now) || leased && is(member, RegisteredBroker::isSilent);
+    return isOver(member, now) || (leased && is(member, RegisteredBroker::isSilent));
   }
 
+  /** Downs a member that certainly runs no entities any more. If a failed member could still renew its lease, this requests the lease's revocation instead. */
   private void downOrRevoke(
       OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
     RegisteredBroker broker = brokers.get(member.uid());
@@ -326,14 +347,13 @@ public final class FailoverCore {
         down(member, "it is unreachable, and the controller quorum does not know it", effects);
       }
     } else if (!broker.revoked() && lease.isValid(now)) {
-      revokeIfFailed(member, cluster, now, effects);
+      revokeIfFailed(member, broker, cluster, now, effects);
     }
   }
 
-  private void revokeIfFailed(
-      OtherMember member, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
-    RegisteredBroker broker = brokers.get(member.uid());
-    RegisteredBroker self = brokers.get(node.uid());
+  /** Requests the revocation of a member's lease if the member has failed. If only the network link between the member and this node is broken, one of the two loses its lease, possibly this node. */
+  private void revokeIfFailed(OtherMember member, RegisteredBroker broker, ClusterMembershipView cluster, long now, List<FailoverEffect> effects) {
+RegisteredBroker self = registeredBroker(node.uid());
     if (broker.fenced()) {
       // Being fenced does not justify a revocation by itself. A broker that was wrongly reported
       // dead keeps its session, and a new broker stays fenced until it has read the metadata,
@@ -343,14 +363,14 @@ public final class FailoverCore {
         revoke(broker, self, now, effects);
       }
     } else if (unreachableFromHere.hasLasted(member, unreachableTimeoutNanos)) {
-      RegisteredBroker loser = PartialPartitionResolver.loser(self, member, cluster, brokers);
+      RegisteredBroker loser = PartialPartitionResolver.loser(self, broker, member, cluster, brokers);
       if (reportedLinks.add(member.uid())) {
         String message =
             "Node %s has not reached node %s for %s s, although both reach the controller."
                 + " Node %s will be downed. Check the network between them";
-        long seconds = unreachableTimeoutNanos / 1_000_000_000;
+        long seconds = NANOSECONDS.toSeconds(unreachableTimeoutNanos);
         effects.add(
-            new Report(true, message.formatted(self.id(), broker.id(), seconds, loser.id())));
+            Report.warning( message.formatted(self.id(), broker.id(), seconds, loser.id())));
       }
       revoke(loser, loser.equals(self) ? broker : self, now, effects);
     }
@@ -372,8 +392,9 @@ public final class FailoverCore {
   }
 
   /**
-   * Requests a revocation. All requests of one tick are sent, followed by a pause that protects the
-   * controller from repetitions.
+   * Requests that the controller revoke a broker's lease. All requests of one tick are sent, followed by a pause that protects the controller from repetitions.
+   *
+   * @param successor a broker that stays in the cluster and can take the entities over
    */
   private void revoke(
       RegisteredBroker broker, RegisteredBroker successor, long now, List<FailoverEffect> effects) {
@@ -388,13 +409,13 @@ public final class FailoverCore {
       if (!is(member, RegisteredBroker::shuttingDown)) {
         String message =
             "Node %s removes %s from the cluster: %s. Its entities move to other nodes";
-        effects.add(new Report(true, message.formatted(node.brokerId(), member.address(), reason)));
+        effects.add(Report.warning( message.formatted(node.brokerId(), member.address(), reason)));
       }
       effects.add(new Down(member));
     }
   }
 
-  /** The uid of the actor system in which that incarnation of a broker runs. */
+  /** Returns the UID of the actor system in which that incarnation of a broker runs. */
   public static long uidOf(UUID incarnation) {
     return incarnation.getLeastSignificantBits();
   }

@@ -24,7 +24,7 @@ public final class FailoverDurationTracker {
 
   /** A failover that is complete. */
   public record Measured(RegisteredBroker broker, int controllerId, long downtimeNanos) {
-    /** Whether the process may still run: the controller or another node did not hear from it. */
+    /** Returns whether the node was removed because the controller or another node stopped hearing from it, rather than because its process exited. */
     public boolean silent() {
       return broker.fenced() ? broker.expired() : broker.revoked();
     }
@@ -54,9 +54,11 @@ public final class FailoverDurationTracker {
    * @param from when the previous controller last renewed this node's lease
    * @param to when the new controller first renewed it
    */
-  private record Election(int replaced, long from, long to) {}
+  private record Election(int replaced, long from, long to) {
+static final Election NONE = new Election(/* replaced= */ -1, /* from= */ 0, /* to= */ 0);
+}
 
-  private Election election = new Election(-1, 0, 0);
+  private Election election = Election.NONE;
 
   public FailoverDurationTracker(long sessionNanos) {
     this.sessionNanos = sessionNanos;
@@ -71,6 +73,7 @@ public final class FailoverDurationTracker {
     confirmedAt = now;
   }
 
+  /** Compares the brokers with the previous metadata, and records which of them have failed or returned. */
   public void metadataChanged(Collection<RegisteredBroker> newer, int controller, long now) {
     for (RegisteredBroker broker : newer) {
       RegisteredBroker before = brokers.put(broker.id(), broker);
@@ -103,6 +106,7 @@ public final class FailoverDurationTracker {
     return wasReplaced ? election.from() : now - sessionNanos;
   }
 
+  /** Records that a broker has lost its lease permanently, and keeps the earliest estimate of when it failed. */
   private void fenced(RegisteredBroker broker, int controller, long failedAt) {
     Failure failure = failureOf(FailoverCore.uidOf(broker.incarnation()));
     failure.fenced = broker;
@@ -115,7 +119,7 @@ public final class FailoverDurationTracker {
     failureOf(uid).left = true;
   }
 
-  /** Akka has removed a member. */
+  /** Records that Akka has removed a member from the cluster, which ends the downtime of its entities. */
   public void removed(long uid, long now) {
     failureOf(uid).removedAt = now;
   }
@@ -136,6 +140,7 @@ public final class FailoverDurationTracker {
     return complete;
   }
 
+  /** Returns what is known about a member's failure, and creates the entry if necessary. If too many failures are unreported, the oldest is forgotten. */
   private Failure failureOf(long uid) {
     if (open.size() > MAX_OPEN) {
       open.remove(open.keySet().iterator().next());

@@ -23,5 +23,9 @@ public sealed interface FailoverEffect {
   record ShutDownNode() implements FailoverEffect {}
 
   /** Logs a message. */
-  record Report(boolean warning, String message) implements FailoverEffect {}
+  record Report(boolean warning, String message) implements FailoverEffect {
+static Report info(String message) { return new Report(false, message); }
+
+static Report warning(String message) { return new Report(true, message); }
+}
 }

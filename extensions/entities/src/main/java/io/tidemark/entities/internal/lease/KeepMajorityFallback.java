@@ -1,5 +1,7 @@
 package io.tidemark.entities.internal.lease;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,25 +29,31 @@ import java.util.function.Supplier;
  */
 public final class KeepMajorityFallback {
   /** The longest process pause after which this node still trusts its view of the other members. */
-  private static final long PAUSE_NANOS = 2_000_000_000L;
+  private static final long PAUSE_NANOS = SECONDS.toNanos(2);
 
-  /** Nodes that one network partition isolates are fenced within this time of each other. */
-  private static final long FENCING_SPREAD_NANOS = 600_000_000;
+  /** The time within which the controller fences all the nodes that one network partition has isolated. */
+  private static final long FENCING_SPREAD_NANOS = MILLISECONDS.toNanos(600);
 
   private final long uid;
   private final String address;
   private final Supplier<List<String>> voters;
   private final long stableNanos;
+  /** The UIDs of the members that have certainly exited, because a new process has their address. */
   private final Set<Long> dead = new HashSet<>();
+  /** The UIDs of the members that the quorum considers dead or, while this node has no lease, that are unreachable. */
   private Set<Long> missing = Set.of();
+  /** Whether some member is not a voter. Only then can the larger side lack the quorum. */
   private boolean enabled;
   private boolean runsWithoutLease;
   private boolean outnumbered;
   private boolean hasOlder;
   private long seenAt;
+  /** When a further member last went missing. */
   private long missingSince;
+  /** Since when the conditions for running without a lease have held, with the same members missing. */
   private long stableSince;
   private long outnumberedSince;
+  /** When this node last had a valid lease, or -1 if it has never had one. */
   private long leasedAt = -1;
   private long firstLeasedAt = Long.MAX_VALUE;
 
@@ -63,6 +71,7 @@ public final class KeepMajorityFallback {
 
   /** What an overruled node can tell about whether the other side has removed it. */
   private enum Outlook {
+    /** The network has not healed yet, or this node is not overruled. */
     CUT_OFF,
     /**
      * Most former members are reachable, so they have not removed this node: a removal would have
@@ -77,6 +86,8 @@ public final class KeepMajorityFallback {
   }
 
   /**
+   * Creates the fallback for the node with the given actor system UID and address.
+   *
    * @param voters returns the voters' addresses
    * @param stableNanos the stable period, which must exceed the time that Akka's failure detector
    *     needs
@@ -99,6 +110,8 @@ public final class KeepMajorityFallback {
   }
 
   /**
+   * Determines which side of a network partition this node is on, and from that whether its entities may run without a lease or must pause.
+   *
    * @param lost selects the members that the controller quorum considers dead
    */
   void timePassed(
@@ -107,7 +120,7 @@ public final class KeepMajorityFallback {
     // With a lease, rely only on the quorum, because a single node with broken links can mark many
     // healthy members as unreachable.
     missing = cluster.uids(lost.or(it -> !leased && !it.reachable()));
-    missingSince = before.containsAll(missing) ? missingSince : now;
+    if (!before.containsAll(missing)) { missingSince = now; }
     dead.retainAll(cluster.uids(it -> true));
     List<String> voting = voters.get();
     enabled =
@@ -126,20 +139,21 @@ public final class KeepMajorityFallback {
             && !cluster.suspects(uid)
             && isMajority
             && now - seenAt <= PAUSE_NANOS;
-    stableSince = mayRun && missing.equals(before) ? stableSince : now;
+    if (!mayRun || !missing.equals(before)) { stableSince = now; }
     runsWithoutLease = mayRun && (runsWithoutLease || now - stableSince >= stableNanos);
 
-    outnumberedSince = outnumbered ? outnumberedSince : now;
+    if (!outnumbered) { outnumberedSince = now; }
     outnumbered = (enabled || leased) && 2 * silent > ownSideSize + missing.size();
     if (overruledBy.isEmpty() && isOverruledAfter(now - outnumberedSince)) {
       overruledBy = cluster.uids(it -> true);
     }
-    updateOutlook(cluster, isMajority || leased && !outnumbered, now);
+    boolean hasNetworkHealed = isMajority || (leased && !outnumbered);
+updateOutlook(cluster, hasNetworkHealed, now);
 
     long unleased = leasedAt < 0 ? 0 : now - leasedAt;
     if (outnumbered || !leased || unleased >= stableNanos / 2) {
-      cautiousUntil =
-          Math.max(cautiousUntil, now + (outnumbered ? stableNanos : caution(unleased)));
+      long delayNanos = outnumbered ? stableNanos : caution(unleased);
+cautiousUntil = Math.max(cautiousUntil, now + delayNanos);
     }
     if (leased) {
       leasedAt = now;
@@ -156,6 +170,7 @@ public final class KeepMajorityFallback {
     return Math.min(stableNanos, 2 * unleasedNanos);
   }
 
+  /** Determines whether the larger side may have removed this overruled node, and lets the node resume once it is clear that it was not removed. */
   private void updateOutlook(ClusterMembershipView cluster, boolean hasNetworkHealed, long now) {
     Set<Long> answering = cluster.uids(it -> it.up() && it.reachable());
     answering.retainAll(overruledBy);
@@ -164,7 +179,8 @@ public final class KeepMajorityFallback {
     if (!overruledBy.isEmpty() && hasNetworkHealed) {
       seen = areMost(answering.size(), overruledBy.size()) ? Outlook.KEPT : Outlook.UNKNOWN;
     }
-    outlookSince = seen == outlook && now - seenAt <= PAUSE_NANOS ? outlookSince : now;
+    // A long process pause restarts the wait, because this node has observed nothing meanwhile.
+if (seen != outlook || now - seenAt > PAUSE_NANOS) { outlookSince = now; }
     outlook = seen;
     // Wait a stable period before resuming, because a member can appear reachable before the news
     // arrives that it has removed this node.
@@ -181,15 +197,12 @@ public final class KeepMajorityFallback {
     return outnumberedNanos >= 2 * stableNanos;
   }
 
-  /**
-   * Returns whether this node and {@code some} others are a majority. Neither count includes this
-   * node.
-   */
+  /** Returns whether this node and the reachable members together are a majority. Neither argument counts this node. */
   private static boolean areMost(int some, int all) {
     return 2 * (1 + some) > 1 + all;
   }
 
-  /** Until when entities may run without a lease; negative when they may not. */
+  /** Returns until when entities may run without a lease, or a negative value if they may not. */
   long runsUntil() {
     return runsWithoutLease ? seenAt + PAUSE_NANOS : -1;
   }
@@ -207,6 +220,7 @@ public final class KeepMajorityFallback {
     return outlook == Outlook.UNKNOWN && seenAt - outlookSince >= stableNanos;
   }
 
+  /** Returns whether to down a member without the quorum, because this node has been on the larger side, and the member missing, for three stable periods. */
   boolean removes(OtherMember member) {
     return runsWithoutLease
         && !blocks()
@@ -220,8 +234,10 @@ public final class KeepMajorityFallback {
    */
   boolean protects(OtherMember member) {
     boolean isNew = seenAt - firstLeasedAt < stableNanos;
-    boolean isUnsure = enabled && (isNew && hasOlder || mayLoseMore(seenAt - missingSince));
-    return blocks() || !dead.contains(member.uid()) && (seenAt < cautiousUntil || isUnsure);
+    boolean isUnsure = enabled && ((isNew && hasOlder) || mayLoseMore(seenAt - missingSince));
+    boolean mayBeAlive = !dead.contains(member.uid());
+boolean isTooEarly = seenAt < cautiousUntil || isUnsure;
+return blocks() || (mayBeAlive && isTooEarly);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.lease;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.entities.internal.lease.FailoverEffect.Report;
 import java.util.List;
 
@@ -10,10 +11,11 @@ import java.util.List;
  * changes are reported, and pauses of less than a second (ten seconds at startup) are ignored.
  */
 final class LeaseStatusReporter {
-  /** Shorter waits for the first lease are not logged. */
-  private static final long START_NANOS = 10_000_000_000L;
+  /** How long a starting node may wait for its first lease before that is logged. */
+  private static final long START_NANOS = SECONDS.toNanos(10);
 
-  private static final long PAUSE_NANOS = 1_000_000_000;
+  /** How long a node may be without its lease before that is logged. */
+  private static final long PAUSE_NANOS = SECONDS.toNanos(1);
 
   private final int brokerId;
   private boolean ran;
@@ -27,11 +29,12 @@ final class LeaseStatusReporter {
     this.pausedSince = now;
   }
 
+  /** Adds a log message if entities have started or resumed, or if they have been without a lease for too long. */
   void lease(boolean isValid, long now, List<FailoverEffect> out) {
     if (isValid) {
       if (!ran || pauseReported) {
         String message = "Entities run on node %s: the controller quorum has confirmed its session";
-        out.add(new Report(false, message.formatted(brokerId)));
+        out.add(Report.info( message.formatted(brokerId)));
       }
       ran = true;
       pauseReported = false;
@@ -41,10 +44,11 @@ final class LeaseStatusReporter {
       String message =
           "Entities wait on node %s: no controller quorum confirms its session. They"
               + " resume when this node can reach a majority of the voters";
-      out.add(new Report(true, message.formatted(brokerId)));
+      out.add(Report.warning( message.formatted(brokerId)));
     }
   }
 
+  /** Adds a log message if fast failover has become inactive because some members lack it, or has become active again. */
   void rule(DowningRule rule, ClusterMembershipView cluster, List<FailoverEffect> out) {
     boolean inactive = rule != DowningRule.QUORUM;
     if (inactive && !reportedInactive) {
@@ -55,14 +59,15 @@ final class LeaseStatusReporter {
               .toList();
       String message =
           "Fast failover is inactive on node %s, because the members %s do not include entity-failover.conf. The application's downing provider decides until all members do";
-      out.add(new Report(false, message.formatted(brokerId, plain)));
+      out.add(Report.info( message.formatted(brokerId, plain)));
     } else if (!inactive && reportedInactive) {
       String message = "Fast failover is active on node %s, because all members have it now";
-      out.add(new Report(false, message.formatted(brokerId)));
+      out.add(Report.info( message.formatted(brokerId)));
     }
     reportedInactive = inactive;
   }
 
+  /** Adds a warning if the keep-majority fallback has begun to pause this node's entities, or to run them without a controller quorum. */
   void fallback(KeepMajorityFallback fallback, long now, List<FailoverEffect> out) {
     String message = "";
     if (fallback.blocks()) {
@@ -75,7 +80,7 @@ final class LeaseStatusReporter {
           "Entities continue on node %s without a controller quorum, because it reaches most members. Failover is now as slow and as safe as Akka's own. Start the missing voters";
     }
     if (!message.isEmpty() && !message.equals(reportedFallback)) {
-      out.add(new Report(true, message.formatted(brokerId)));
+      out.add(Report.warning( message.formatted(brokerId)));
     }
     reportedFallback = message;
   }

@@ -19,6 +19,7 @@ final class MemberConditionTimer {
     members.forEach(uid -> since.putIfAbsent(uid, nowNanos));
   }
 
+  /** Returns whether, at the last update, the condition had held for the member for at least the given time. */
   boolean hasLasted(OtherMember member, long nanos) {
     Long start = since.get(member.uid());
     return start != null && now - start >= nanos;

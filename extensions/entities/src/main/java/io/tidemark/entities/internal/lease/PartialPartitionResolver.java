@@ -23,14 +23,15 @@ final class PartialPartitionResolver {
    * fault, and the older member may run singletons. If the two nodes choose differently, the
    * controller accepts only one choice.
    *
-   * @param brokers by uid
+   * @param other the registration of the node that this node cannot reach
+   * @param member that other node as a member of the Akka cluster
+   * @param brokers all registered brokers, by the UID of their actor system
    */
   static RegisteredBroker loser(
-      RegisteredBroker self,
+      RegisteredBroker self, RegisteredBroker other,
       OtherMember member,
       ClusterMembershipView cluster,
       Map<Long, RegisteredBroker> brokers) {
-    RegisteredBroker other = brokers.get(member.uid());
     int ownLinks = brokenLinks(self, cluster, brokers);
     int otherLinks = brokenLinks(other, cluster, brokers);
     if (ownLinks != otherLinks) {

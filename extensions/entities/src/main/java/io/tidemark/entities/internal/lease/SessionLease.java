@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.lease;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
 import java.util.ArrayDeque;
@@ -22,9 +23,9 @@ import java.util.OptionalLong;
  */
 public final class SessionLease {
   /** The renewal interval, short enough to allow a second attempt before the lease expires. */
-  private static final long RENEW_NANOS = 400_000_000;
+  private static final long RENEW_NANOS = MILLISECONDS.toNanos(400);
 
-  private static final long RETRY_NANOS = 100_000_000;
+  private static final long RETRY_NANOS = MILLISECONDS.toNanos(100);
 
   /** The safety margin as a divisor: the lease is a tenth shorter than the session timeout. */
   private static final int MARGIN = 10;
@@ -44,7 +45,7 @@ public final class SessionLease {
   private boolean over;
 
   /**
-   * Returns a request ID if a renewal is due. The caller must then send a {@code ConfirmSession}.
+   * Starts a renewal if one is due, and returns its request ID. The caller must then send a {@code ConfirmSession}.
    *
    * @param now monotonic time in nanoseconds, not negative
    */
@@ -66,7 +67,7 @@ public final class SessionLease {
       if (renewal.id() == id) {
         pendingRenewals.remove(renewal);
         if (response instanceof SessionConfirmed confirmed) {
-          renew(renewal.at(), confirmed.timeoutMs() * 1_000_000);
+          renew(renewal.at(), MILLISECONDS.toNanos(confirmed.timeoutMs()));
         } else {
           dueAt = Math.min(dueAt, now + RETRY_NANOS);
         }
@@ -75,10 +76,7 @@ public final class SessionLease {
     }
   }
 
-  /**
-   * The lease begins when the request was sent, because the controller may have received it
-   * immediately and answered late.
-   */
+  /** Extends the lease, counting from when the request was sent, because the controller may have received it immediately and responded late. */
   private void renew(long askedAt, long timeoutNanos) {
     endsAt = Math.max(endsAt, askedAt + timeoutNanos - timeoutNanos / MARGIN);
   }
@@ -92,7 +90,7 @@ public final class SessionLease {
     return over;
   }
 
-  /** When the lease ends if it is not renewed; a time in the past when there is no lease. */
+  /** Returns when the lease expires unless it is renewed, or a time in the past if there is no lease. */
   public long endsAt() {
     return over ? Long.MIN_VALUE : endsAt;
   }
