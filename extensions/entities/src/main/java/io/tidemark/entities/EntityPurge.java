@@ -54,14 +54,17 @@ final class EntityPurge {
     this.projections = ProjectionOffsets.get(stores.system());
   }
 
+  /** Erases the entity at once, even if outboxes or projections have yet to process its events. */
   CompletionStage<Done> withoutWaiting() {
     return erase(LastRecords.ANY).thenCompose(erased -> awaitRunningQueries());
   }
 
+  /** Erases the entity once all outboxes and projections have processed its records. If they have not done so within the timeout, the stage fails and nothing is erased. */
   CompletionStage<Done> afterReaders(Duration timeout) {
     return attempt(timeout, FIRST_PAUSE);
   }
 
+  /** Erases the entity if all readers have passed its last records, and otherwise retries after the backoff. */
   private CompletionStage<Done> attempt(Duration timeout, Duration pause) {
     return lastOffsetOf(StreamId.Kind.EVENTS)
         .thenCombine(lastOffsetOf(StreamId.Kind.STATE), LastRecords::new)
@@ -84,6 +87,7 @@ final class EntityPurge {
         .thenApply(StreamHead::offset);
   }
 
+  /** Returns a description of each outbox and projection that has yet to process the entity's last records. */
   private CompletionStage<List<String>> readersBehind(LastRecords last) {
     return outboxes
         .outboxesBehind(last.events())
@@ -103,13 +107,14 @@ final class EntityPurge {
         .formatted(String.join(", ", readers));
   }
 
+  /** Erases the entity, or starts over if it has written since its last offsets were read. */
   private CompletionStage<Done> eraseOrRetry(LastRecords last, Duration timeout, Duration pause) {
     return erase(last)
         .thenCompose(
             erased -> erased ? awaitRunningQueries() : continueAfterNewWrite(timeout, pause));
   }
 
-  /** An entity that never stops writing can still be purged if nothing reads its events. */
+  /** Continues a purge that was rejected because the entity has written again. If no outbox or projection could need the new events, the entity is erased unconditionally, so that an entity that never stops writing can still be purged. Otherwise, the purge is retried. */
   private CompletionStage<Done> continueAfterNewWrite(Duration timeout, Duration pause) {
     return outboxes
         .outboxesBehind(Long.MAX_VALUE)
@@ -128,6 +133,11 @@ final class EntityPurge {
             });
   }
 
+  /**
+   * Makes another attempt after the backoff, or fails if the purge has timed out.
+   *
+   * @param obstacle why the last attempt did not succeed, for the timeout's error message
+   */
   private CompletionStage<Done> retry(Duration timeout, Duration pause, String obstacle) {
     Duration remaining = timeout.minusNanos(System.nanoTime() - startedAt);
     if (remaining.isNegative()) {
@@ -146,7 +156,7 @@ final class EntityPurge {
     return ForeignStages.detach(paused).thenCompose(done -> attempt(timeout, nextPause));
   }
 
-  /** Returns false, without erasing anything, if the entity has newer records than expected. */
+  /** Sends the purge command to the partition's leader, and returns whether the entity was erased. Nothing is erased if the entity has newer records than expected. */
   private CompletionStage<Boolean> erase(LastRecords expected) {
     return stores
         .call(started -> started.states().get(persistenceId))
@@ -160,6 +170,7 @@ final class EntityPurge {
         .thenCompose(purge -> stores.call(started -> started.events().purge(purge)));
   }
 
+  /** Waits until no running query on any node can emit the erased data from its buffers. */
   private CompletionStage<Done> awaitRunningQueries() {
     return SharedJournalReader.of(stores).outwaitLeases();
   }

@@ -118,6 +118,11 @@ final class JournalDurableStateStore
         it -> true);
   }
 
+  /**
+   * Scans the journal for the durable states that pass the filter, and emits their latest revisions.
+   *
+   * @param matches checks each revision again, because a newer revision may have another tag than the record that the scan found
+   */
   private Source<DurableStateChange<Object>, NotUsed> select(
       ScanFilter filter, Offset from, QueryMode mode, Predicate<State> matches) {
     return new OffsetQuery(stores, filter, from, mode)
@@ -125,7 +130,7 @@ final class JournalDurableStateStore
             () -> {
               LatestRevisionLoader newest = new LatestRevisionLoader(stores);
               return found ->
-                  newest.of(found).thenApply(it -> changeOf(found.entry(), it.filter(matches)));
+                  newest.of(found).thenApply(it -> changeOf(found.requireRecord(), it.filter(matches)));
             });
   }
 
@@ -139,6 +144,7 @@ final class JournalDurableStateStore
         .page(afterId, limit, id -> !id.entityType().equals(ProjectionStore.ENTITY_TYPE));
   }
 
+  /** Deserializes a state, and returns a function that builds its update or deletion once the query's offset is known. The list is empty if there is no state to emit. */
   private List<Function<Offset, DurableStateChange<Object>>> changeOf(
       ScannedRecord entry, Optional<State> found) {
     if (found.isEmpty()) {

@@ -28,6 +28,8 @@ public final class JournalOffset extends Offset {
   }
 
   /**
+   * Converts the offset that the application has passed to a query into the query's start for an inclusive range of slices.
+   *
    * @throws IllegalArgumentException if the offset comes from another kind of journal, or does not
    *     cover all requested slices
    */
@@ -47,18 +49,22 @@ public final class JournalOffset extends Offset {
     return new JournalOffset(QueryPosition.fromBytes(bytes));
   }
 
+  /** Returns where a query resumes, by partition. */
   Map<Integer, QueryStartPosition> starts() {
     return position.starts();
   }
 
+  /** Returns how many elements a resumed query must skip in the record just before {@code after}, because it has already emitted them. */
   int emitted(int partition, LogPosition after) {
     return position.emitted(partition, after);
   }
 
+  /** Returns a copy with a new position in one partition. See {@link QueryPosition#with}. */
   JournalOffset with(int partition, LogPosition after, int emitted) {
     return new JournalOffset(position.with(partition, after, emitted));
   }
 
+  /** Returns whether the query has emitted the whole record at this log offset. */
   boolean isAfter(int partition, long offset) {
     return position.isAfter(partition, offset);
   }

@@ -12,13 +12,10 @@ import java.nio.ByteBuffer;
 final class JournalOffsetSerializer extends SerializerWithStringManifest {
   private static final String VERSION = "1";
 
-  /** Called by Akka through reflection. */
+  /** Creates the serializer. Akka calls this constructor through reflection. */
   public JournalOffsetSerializer() {}
 
-  /**
-   * The ID has only two digits, because the JDBC offset store has just four characters for the ID,
-   * a colon and the manifest.
-   */
+  /** Returns the serializer's ID. It has only two digits, because Akka's JDBC offset store has just four characters for the ID, a colon and the manifest. */
   @Override
   public int identifier() {
     return 77;

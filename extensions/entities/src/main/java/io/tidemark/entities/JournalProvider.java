@@ -20,7 +20,7 @@ final class JournalProvider implements ReadJournalProvider, DurableStateStorePro
   private final JournalStores stores;
   private final JournalPluginSettings settings;
 
-  /** Called by Akka through reflection. */
+  /** Creates the provider for one plugin. Akka calls this constructor through reflection. */
   public JournalProvider(ExtendedActorSystem system, Config config, String pluginId) {
     this.system = Adapter.toTyped(system);
     this.settings = JournalPluginSettings.of(system.settings().config(), config, pluginId);

@@ -123,14 +123,19 @@ public class JournalQueries
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
       String id, long from, long to) {
-    return byId(id, from, to, false).map(JournalQueries::untyped);
+    return byId(id, from, to, /* live= */ false).map(JournalQueries::untyped);
   }
 
   @Override
   public Source<EventEnvelope, NotUsed> eventsByPersistenceId(String id, long from, long to) {
-    return byId(id, from, to, true).map(JournalQueries::untyped);
+    return byId(id, from, to, /* live= */ true).map(JournalQueries::untyped);
   }
 
+  /**
+   * Emits one entity's events in an inclusive range of sequence numbers, and fails if the entity is purged meanwhile.
+   *
+   * @param live whether to wait for events that have not been written yet
+   */
   private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> byId(
       String persistenceId, long from, long to, boolean live) {
     StreamId id = StreamId.Kind.EVENTS.of(persistenceId);
@@ -179,6 +184,11 @@ public class JournalQueries
         it -> true);
   }
 
+  /**
+   * Scans the journal for the records that pass the filter, and emits their events.
+   *
+   * @param matches selects events within a record, because the events of one atomic write can have different tags
+   */
   private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> select(
       ScanFilter filter, Offset offset, QueryMode mode, Predicate<StoredEvent> matches) {
     SharedJournalReader reader = SharedJournalReader.of(stores);
@@ -187,12 +197,12 @@ public class JournalQueries
             () ->
                 found ->
                     reader
-                        .eventsOf(found.entry(), skipsMigrated)
+                        .eventsOf(found.requireRecord(), skipsMigrated)
                         .thenApply(
                             events ->
                                 events.stream()
                                     .filter(matches)
-                                    .flatMap(it -> envelopes.<E>of(found.entry().id(), it).stream())
+                                    .flatMap(it -> envelopes.<E>of(found.requireRecord().id(), it).stream())
                                     .toList()));
   }
 
@@ -201,14 +211,14 @@ public class JournalQueries
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdTyped(String id, long from, long to) {
-    return byId(id, from, to, false);
+    return byId(id, from, to, /* live= */ false);
   }
 
   /** Like {@link #eventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsByPersistenceIdTyped(
           String id, long from, long to) {
-    return byId(id, from, to, true);
+    return byId(id, from, to, /* live= */ true);
   }
 
   /**
@@ -219,7 +229,7 @@ public class JournalQueries
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsByPersistenceIdStartingFromSnapshot(
               String id, long from, long to, Function<S, E> transform) {
-    return fromSnapshot(id, from, to, false, transform);
+    return fromSnapshot(id, from, to, /* live= */ false, transform);
   }
 
   /**
@@ -229,7 +239,7 @@ public class JournalQueries
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsByPersistenceIdStartingFromSnapshot(
               String id, long from, long to, Function<S, E> transform) {
-    return fromSnapshot(id, from, to, true, transform);
+    return fromSnapshot(id, from, to, /* live= */ true, transform);
   }
 
   /**
@@ -240,9 +250,8 @@ public class JournalQueries
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlicesStartingFromSnapshots(
               String entityType, int min, int max, Offset offset, Function<S, E> transform) {
-    return skipsMigrated
-        ? currentEventsBySlices(entityType, min, max, offset)
-        : new OffsetQuery(
+    if (skipsMigrated) { return currentEventsBySlices(entityType, min, max, offset); }
+return new OffsetQuery(
                 stores, withSnapshots(entityType).inSlices(min, max), offset, QueryMode.CURRENT)
             .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
@@ -252,9 +261,8 @@ public class JournalQueries
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
           eventsBySlicesStartingFromSnapshots(
               String entityType, int min, int max, Offset offset, Function<S, E> transform) {
-    return skipsMigrated
-        ? eventsBySlices(entityType, min, max, offset)
-        : new OffsetQuery(
+    if (skipsMigrated) { return eventsBySlices(entityType, min, max, offset); }
+return new OffsetQuery(
                 stores, withSnapshots(entityType).inSlices(min, max), offset, QueryMode.LIVE)
             .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::of);
   }
@@ -265,6 +273,11 @@ public class JournalQueries
         IndexKey.type(StreamId.Kind.SNAPSHOTS, entityType));
   }
 
+  /**
+   * Emits the entity's latest snapshot in the range of sequence numbers, if it has one, and then the events that follow.
+   *
+   * @param live whether to wait for events that have not been written yet
+   */
   private <S, E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> fromSnapshot(
       String id, long from, long to, boolean live, Function<S, E> transform) {
     var range = new JournalRecord.SnapshotRange(from, to, 0, Long.MAX_VALUE);
@@ -346,7 +359,7 @@ public class JournalQueries
     return ApplicationDispatcher.pool(system)
         .deliver(
             sources
-                .untilPurge(id, end -> sources.events(id, end, sequenceNr, sequenceNr, false))
+                .untilPurge(id, end -> sources.events(id, end, sequenceNr, sequenceNr, /* live= */ false))
                 .map(it -> Instant.ofEpochMilli(it.timestamp()))
                 .runWith(ForeignStages.detachSink(Sink.headOption()), system));
   }
@@ -361,7 +374,7 @@ public class JournalQueries
     String missing = "Entity %s has no event %s".formatted(persistenceId, sequenceNr);
     return ApplicationDispatcher.pool(system)
         .deliver(
-            this.<E>byId(persistenceId, sequenceNr, sequenceNr, false)
+            this.<E>byId(persistenceId, sequenceNr, sequenceNr, /* live= */ false)
                 .runWith(ForeignStages.detachSink(Sink.headOption()), system)
                 .thenApply(found -> found.orElseThrow(() -> new NoSuchElementException(missing))));
   }

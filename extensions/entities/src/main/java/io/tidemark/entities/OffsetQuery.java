@@ -38,10 +38,13 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
    * read, because offsets refer to it. Null marks an element that is not emitted.
    */
   interface Elements<T> {
+    /** Returns a function for each of the record's elements, which builds the element from its offset. */
     CompletionStage<List<Function<Offset, T>>> of(ScanResult found);
   }
 
   /**
+   * Returns the query's stream. If a live query feeds a projection whose offsets Tidemark stores, it also reports its progress to that projection's {@link QueryObserver}.
+   *
    * @param elements creates a converter for each materialization
    */
   <T> Source<T, NotUsed> source(Supplier<Elements<T>> elements) {
@@ -62,6 +65,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
         .mapMaterializedValue(started -> NotUsed.getInstance());
   }
 
+  /** Describes what this query selects, in the form that is stored with a projection's offsets. */
   private ProjectionSource.Query description() {
     return new ProjectionSource.Query(
         stores.journal(), filter.terms().get(0), filter.minSlice(), filter.maxSlice());
@@ -80,6 +84,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
         .mapConcat(element -> element.reportTo(observer));
   }
 
+  /** Translates any offset that the query accepts into a {@link JournalOffset}. For a timestamp, this scans the journal. */
   private CompletionStage<Offset> resolve(Offset offset) {
     return startTimeOf(offset)
         .map(this::offsetAt)
@@ -88,6 +93,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
         .runWith(ForeignStages.detachSink(Sink.head()), stores.system());
   }
 
+  /** Returns the point in time at which the query starts, if the offset is a plain timestamp. */
   private Optional<QueryStartTime> startTimeOf(Offset start) {
     // An offset that lists events as seen was stored by a projection of another journal. Its time
     // does not say which events are still missing, so startOf rejects it.
@@ -101,21 +107,20 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
     return JournalOffset.startOf(offset, stores.journal(), filter.minSlice(), filter.maxSlice());
   }
 
-  /**
-   * Finds the start in all partitions before it emits anything. Otherwise, a query that resumed
-   * from the first element's offset would emit the old events of the other partitions.
-   */
+  /** Returns the stream of a query that starts at a point in time. It finds the start in all partitions before it emits anything. Otherwise, a query that resumed from the first element's offset would emit the old events of the other partitions. */
   private <T> Source<T, NotUsed> sourceAt(QueryStartTime time, Supplier<Elements<T>> elements) {
     return offsetAt(time)
         .flatMapConcat(start -> sourceFrom(start, () -> onceStarted(time, elements.get())));
   }
 
+  /** Scans past the records that precede the start time in each partition, and emits the resulting offset. */
   private Source<JournalOffset, NotUsed> offsetAt(QueryStartTime time) {
     JournalOffset beginning = startOf(Offset.noOffset());
     return time.recordsBefore(filter, beginning.starts().keySet())
         .fold(beginning, (start, older) -> start.with(older.partition(), older.after(), 0));
   }
 
+  /** Wraps a converter so that it yields no elements for a partition until a record reaches the start time, which may lie in the future. */
   private static <T> Elements<T> onceStarted(QueryStartTime time, Elements<T> elements) {
     Function<ScanResult, CompletionStage<Boolean>> hasStarted = time.newStartDetector();
     return found ->
@@ -149,12 +154,18 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset from, QueryMo
             });
   }
 
+  /**
+   * Builds the elements of one record, each with the offset from which the query resumes after it. Elements that were emitted before the query resumed are skipped.
+   *
+   * @param before the query's offset before this record
+   */
   private static <T> List<T> withOffsets(
       List<Function<Offset, T>> all, ScanResult found, JournalOffset before) {
     List<T> fresh = new ArrayList<>();
     for (int i = before.emitted(found.partition(), found.after()); i < all.size(); i++) {
       if (all.get(i) != null) {
-        int emitted = i + 1 == all.size() ? 0 : i + 1;
+        // The last element completes the record, so a resumed query need not read it again.
+int emitted = i + 1 == all.size() ? 0 : i + 1;
         fresh.add(all.get(i).apply(before.with(found.partition(), found.after(), emitted)));
       }
     }

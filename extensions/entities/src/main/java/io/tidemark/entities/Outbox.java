@@ -194,6 +194,7 @@ public final class Outbox {
         .keepRunning(producer);
   }
 
+  /** Serializes the messages for one event, and throws if a destination topic would reject one of them. */
   private static <K, V> List<ProducerRecord<ByteBuffer, ByteBuffer>> checked(
       List<ProducerRecord<K, V>> messages, ProducerSettings<K, V> producer, ActorSystem<?> system) {
     var all = messages.stream().map(producer::serialize).toList();
@@ -202,6 +203,7 @@ public final class Outbox {
     return all;
   }
 
+  /** Registers this outbox on the node, and starts the publishing stream, which restarts after each failure. */
   private Outbox keepRunning(ProducerSettings<?, ?> producer) {
     RunningOutboxes.get(log.system()).add(log, running);
     ForeignStages.detach(
@@ -281,6 +283,7 @@ public final class Outbox {
     return remove(new MachineOutboxLog(StartedMachineType.of(machines), name));
   }
 
+  /** Deletes the outbox's consumer group, and then lets compaction proceed without waiting for the outbox. */
   private static CompletionStage<Done> remove(OutboxLog log) {
     return ApplicationDispatcher.pool(log.system())
         .deliver(
@@ -288,6 +291,7 @@ public final class Outbox {
                 .thenCompose(deleted -> new CompactionLimitUpdater(log).removeFromAllPartitions()));
   }
 
+  /** Deletes the outbox's consumer group with its offsets, and retries while the group still has members. It succeeds if the group does not exist. */
   private static CompletionStage<Done> deleteGroup(OutboxLog log, int attempts) {
     return log.client()
         .thenCompose(it -> it.admin().deleteGroup(log.group()))
@@ -322,6 +326,7 @@ public final class Outbox {
     return new JournalOutboxLog(stores, ReaderRestarter.uniqueName(stores, name));
   }
 
+  /** Returns one run of the publishing stream. It first protects unpublished events from compaction and, in a restored cluster, waits until an operator has confirmed the restore. */
   private Source<Long, NotUsed> run(ProducerSettings<ByteBuffer, ByteBuffer> producer) {
     CompactionLimitUpdater compactionLimits = new CompactionLimitUpdater(log);
     return Source.completionStage(
@@ -333,6 +338,7 @@ public final class Outbox {
         .flatMapConcat(client -> compactionLimits.follow(publish(client, producer)));
   }
 
+  /** Joins the outbox's consumer group, publishes the messages of the assigned partitions in transactions, and emits each committed offset. */
   private Source<PartitionOffset, NotUsed> publish(
       TidemarkClient client, ProducerSettings<ByteBuffer, ByteBuffer> producer) {
     var consumer =
@@ -352,6 +358,7 @@ public final class Outbox {
             });
   }
 
+  /** Emits the messages for one partition's events together with the offsets to commit, for as long as the partition is assigned to this node. */
   private Source<Transactional.Envelope<ByteBuffer, ByteBuffer>, NotUsed> messagesOf(
       OwnedPartition owned) {
     return reader

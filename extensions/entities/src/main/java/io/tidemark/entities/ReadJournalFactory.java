@@ -42,7 +42,7 @@ final class ReadJournalFactory {
   }
 
   // <!-- akka -->
-  /** Looks for the interface that Akka added last, so that the other interfaces exist, too. */
+  /** Returns whether the application's version of Akka has all the newer query interfaces. It is enough to look for the interface that Akka added last. */
   private static boolean hasNewerInterfaces() {
     try {
       Class.forName(

@@ -194,10 +194,7 @@ public final class ReplicatedJournal {
                                     CompletableFuture.supplyAsync(storedOffset, stores.pool())
                                         .thenCompose(it -> it))
                             .filter(
-                                stored ->
-                                    last < 0
-                                        || stored.orElse(null) instanceof JournalOffset offset
-                                            && offset.isAfter(partition, last))
+                                stored -> hasProcessed(stored, partition, last))
                             .takeWithin(timeout)
                             .runWith(ForeignStages.detachSink(Sink.headOption()), system))
                 .thenApply(
@@ -207,7 +204,13 @@ public final class ReplicatedJournal {
                                 () -> new JournalException(ErrorCode.REQUEST_TIMED_OUT, late))));
   }
 
-  /** Computes an entity's past state by applying its events up to a point in time. */
+  /** Returns whether a projection's stored offset is past an entity's last event. A negative log offset means that the entity has no events to wait for. */
+private static boolean hasProcessed(Optional<Offset> projectionOffset, int partition, long lastEventOffset) {
+if (lastEventOffset < 0) { return true; }
+return projectionOffset.orElse(null) instanceof JournalOffset offset && offset.isAfter(partition, lastEventOffset);
+}
+
+/** Computes an entity's past state by applying its events up to a point in time. */
   private final class PointInTimeFold<E, S> {
     private static final int EVENTS_PER_TASK = 16;
 
@@ -222,6 +225,7 @@ public final class ReplicatedJournal {
       this.handler = handler;
     }
 
+    /** Loads the snapshot from which the replay must start, if any, and applies the later events to it. */
     @SuppressWarnings("unchecked")
     CompletionStage<S> of(JournalStores.Started started, StreamHead head, S empty) {
       String entity = id.persistenceId();
@@ -229,10 +233,14 @@ public final class ReplicatedJournal {
       return JournalSources.of(all)
           .runWith(ForeignStages.detachSink(Sink.headOption()), system)
           .thenCompose(
-              first ->
-                  first.filter(it -> it.sequenceNr() == 1).isPresent()
-                      ? started.snapshots().load(entity, new SnapshotRange(0, 0, 0, millis()))
-                      : insteadOfFirstEvents(started.snapshots(), all.deletedTo()))
+              first -> {
+if (first.filter(it -> it.sequenceNr() == 1).isEmpty()) {
+return insteadOfFirstEvents(started.snapshots(), all.deletedTo());
+}
+// All events exist, but a snapshot may have been saved before the first of them.
+var beforeFirstEvent = new SnapshotRange(/* minSequenceNr= */ 0, /* maxSequenceNr= */ 0, /* minTimestamp= */ 0, millis());
+return started.snapshots().load(entity, beforeFirstEvent);
+})
           .thenComposeAsync(
               found -> {
                 long from = found.map(Snapshot::sequenceNr).orElse(0L) + 1;
@@ -265,18 +273,13 @@ public final class ReplicatedJournal {
       return snapshots
           .load(entity, new SnapshotRange(deletedTo, Long.MAX_VALUE, 0, millis()))
           .thenCompose(
-              found ->
-                  found.isPresent()
-                      ? CompletableFuture.completedFuture(found)
-                      : snapshots
-                          .load(entity, SnapshotRange.ALL)
-                          .thenApply(
-                              later -> {
-                                if (deletedTo > 0 || later.isPresent()) {
-                                  throw new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, lost);
-                                }
-                                return found;
-                              }));
+              found -> {
+if (found.isPresent()) { return CompletableFuture.completedFuture(found); }
+return snapshots.load(entity, SnapshotRange.ALL).thenApply(later -> {
+if (deletedTo > 0 || later.isPresent()) { throw new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, lost); }
+return found;
+});
+});
     }
 
     /**
@@ -287,6 +290,7 @@ public final class ReplicatedJournal {
       return TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, moment));
     }
 
+    /** Applies the events up to the requested time. The event handler runs on the application's threads, because it may block. */
     private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {
 
       // Wrap the state in a pair, because the empty state is often null, which streams forbid.

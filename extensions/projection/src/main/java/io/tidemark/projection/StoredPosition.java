@@ -33,7 +33,9 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
   }
 
   /**
-   * @throws IllegalArgumentException when it is not in that form
+   * Parses the text that the offset store holds for a partition, such as {@code 41@3}.
+   *
+   * @throws IllegalArgumentException if the text is not a valid position
    */
   static StoredPosition parse(TopicPartition partition, String text) {
     Matcher parts = FORMAT.matcher(text);
@@ -50,6 +52,7 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
         parts.group(3) == null ? null : UUID.fromString(parts.group(3)));
   }
 
+  /** Returns the position at which a consumer resumes, just after the processed record. */
   StartPosition next() {
     return new StartPosition.At(offset + 1, leaderEpoch, topicId);
   }

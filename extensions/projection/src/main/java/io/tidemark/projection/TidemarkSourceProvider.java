@@ -98,7 +98,7 @@ public final class TidemarkSourceProvider<K, V>
                     .mapMaterializedValue(control -> NotUsed.getInstance()));
   }
 
-  /** The same source for the Scala API of Akka Projections. */
+  /** Returns the partition's records after the stored offset, for the Scala API of Akka Projections. */
   @Override
   public Future<akka.stream.scaladsl.Source<ConsumerRecord<K, V>, NotUsed>> source(
       Function0<Future<Option<MergeableOffset<String>>>> stored) {
@@ -126,7 +126,7 @@ public final class TidemarkSourceProvider<K, V>
         new StoredPosition(record.nextOffset() - 1, record.leaderEpoch(), record.topicId()));
   }
 
-  /** The record's timestamp, in milliseconds since the epoch. */
+  /** Returns the record's timestamp, in milliseconds since the epoch. */
   @Override
   public long extractCreationTime(ConsumerRecord<K, V> record) {
     return record.timestamp();

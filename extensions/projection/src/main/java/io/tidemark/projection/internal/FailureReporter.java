@@ -109,6 +109,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
     observer.failed(projectionId, cause);
   }
 
+  /** Describes a failure of the stream. If the handler is a flow, the text names the oldest envelope that the flow had not finished. */
   private String withPlaceInFlow(Throwable failure) {
     if (unfinished.isEmpty()) {
       return failure.toString();
@@ -122,7 +123,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
     }
   }
 
-  /** A flow keeps the order, so it has filtered out any older envelope that is still listed. */
+  /** Forgets an envelope that has left the handler's flow, and all older envelopes. A flow keeps the order, so it must have filtered those out. */
   private synchronized void finished(E envelope) {
     int index = unfinished.indexOf(envelope);
     unfinished.subList(0, index < 0 ? unfinished.size() : index + 1).clear();
@@ -137,13 +138,13 @@ final class FailureReporter<E> extends StatusObserver<E> {
   @Override
   public void afterProcess(ProjectionId projectionId, E envelope) {
     finished(envelope);
-    progressed(true);
+    progressed(/* hasHandlerSucceeded= */ true);
     observer.afterProcess(projectionId, envelope);
   }
 
   @Override
   public void offsetProgress(ProjectionId projectionId, E envelope) {
-    progressed(false);
+    progressed(/* hasHandlerSucceeded= */ false);
     observer.offsetProgress(projectionId, envelope);
   }
 
@@ -152,6 +153,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
     observer.stopped(projectionId);
   }
 
+  /** Removes the failure from the cluster's status if the handler has succeeded again. If only the offset has advanced, the failure stays for a short time. */
   private synchronized void progressed(boolean hasHandlerSucceeded) {
     if (isRestarting || reason == null) {
       return;

@@ -51,9 +51,7 @@ final class InstanceOffsets {
     this.provider = provider;
   }
 
-  /**
-   * Returns the source as far as the provider reveals it. A query reveals itself when it starts.
-   */
+  /** Returns the topic partition that the source provider reads, or {@code UNKNOWN} for any other provider. A query on the journal becomes known only when it starts. */
   ProjectionSource providersSource() {
     return provider
         .partition()
@@ -65,7 +63,7 @@ final class InstanceOffsets {
     return store.call(it -> it.read(recordId)).thenApply(StoredProjection::record);
   }
 
-  /** Changes the instance's own record, which is added to the directory first. */
+  /** Adds the instance's own record to the journal's list of projections, and writes a changed revision of it, which fences its previous writer. */
   CompletionStage<StoredProjection> takeOver(UnaryOperator<ProjectionRecord> change) {
     return store.call(it -> it.register(List.of(id)).thenCompose(done -> it.takeOver(id, change)));
   }
@@ -94,6 +92,7 @@ final class InstanceOffsets {
     return registered;
   }
 
+  /** Adds the records for a new instance's query to the journal's list of projections. It does nothing if the query is unknown, or if its slices cover only part of a partition. */
   private CompletionStage<Void> register(StoredProjection instance, Optional<Query> query) {
     if (query.isEmpty() || query.get().splitsPartition()) {
       return CompletableFuture.completedFuture(null);
@@ -107,7 +106,7 @@ final class InstanceOffsets {
         .thenApply(written -> null);
   }
 
-  /** Returns the IDs for every partition of the journal, including those of other instances. */
+  /** Returns the ID of this projection's record for every partition of the journal, including the partitions that other instances read. */
   List<ProjectionRecordId.Slices> idsOfAllPartitions(Query query) {
     return inAllSlices(query).partitions().stream()
         .map(partition -> idOfPartition(query, partition))
@@ -133,7 +132,7 @@ final class InstanceOffsets {
     return Optional.of(query);
   }
 
-  /** Returns the offset that belongs to the instance's own record. */
+  /** Returns the instance's stored offset, if it has one. For a projection by slices, the offset is assembled from the records of the instance's partitions. */
   CompletionStage<Optional<Object>> offsetOf(ProjectionRecord instance) {
     Optional<Query> query = queryOf(instance);
     if (query.isEmpty() || !query.get().isBySlices()) {
@@ -143,10 +142,7 @@ final class InstanceOffsets {
         .thenApply(partitions -> offsetIn(partitions, query));
   }
 
-  /**
-   * Like {@link #offsetOf}, but suits the provider's next query. An application's own provider does
-   * not say which slices it reads now, so it receives an offset that covers all of them.
-   */
+  /** Returns the stored offset to pass to the source provider. An application's own provider does not say which slices it reads now, so it receives an offset that covers all slices. */
   CompletionStage<Optional<Object>> offsetForProvider(ProjectionRecord instance) {
     return offsetOf(instance)
         .thenCompose(
@@ -162,10 +158,12 @@ final class InstanceOffsets {
             });
   }
 
+  /** Combines the partition positions in the records into one {@link JournalOffset} for the query. */
   Offset offsetAtPositionsOf(List<ProjectionRecord> records, Query query) {
     return codec.offsetOf(records.stream().flatMap(it -> it.positions().stream()).toList(), query);
   }
 
+  /** Returns the first serialized offset in the records, or else the offset at their partition positions. The result is empty if no offset has been saved. */
   private Optional<Object> offsetIn(List<ProjectionRecord> records, Optional<Query> query) {
     for (ProjectionRecord record : records) {
       if (!record.offset().isEmpty()) {
@@ -189,6 +187,7 @@ final class InstanceOffsets {
                     .orElseGet(() -> takeOver(old -> withOffset(old, offset)).thenApply(List::of)));
   }
 
+  /** Replaces or clears the offset of an instance that queries the replicated journal. For a query by slices, this changes the record of each of its partitions. */
   private CompletionStage<List<StoredProjection>> replaceInQuery(
       Query query, Optional<Object> offset) {
     offset.ifPresent(this::requireOffsetOfJournal);
@@ -205,7 +204,7 @@ final class InstanceOffsets {
         });
   }
 
-  /** Refuses an offset that would replace a good one, only to make the query fail. */
+  /** Rejects an offset from which the replicated journal's queries cannot start, before it overwrites a valid offset. */
   private void requireOffsetOfJournal(Object offset) {
     boolean isTime = offset instanceof TimestampOffset time && time.seen().isEmpty();
     if (!isTime && !(offset instanceof JournalOffset)) {
@@ -215,6 +214,11 @@ final class InstanceOffsets {
     }
   }
 
+  /**
+   * Returns a function that stores the offset in a record: a {@link JournalOffset} as partition positions, and any other offset in serialized form.
+   *
+   * @throws IllegalArgumentException if a {@code JournalOffset} does not cover all slices of the query
+   */
   private UnaryOperator<ProjectionRecord> changeTo(Optional<Object> offset, Query query) {
     if (offset.orElse(null) instanceof JournalOffset journalOffset) {
       List<Position> positions = codec.positionsOf(journalOffset, query);
@@ -223,6 +227,7 @@ final class InstanceOffsets {
     return old -> withOffset(old, offset);
   }
 
+  /** Returns the record with the offset in serialized form, or with its progress cleared if the offset is empty. */
   private ProjectionRecord withOffset(ProjectionRecord old, Optional<Object> offset) {
     if (offset.isEmpty()) {
       return old.withProgress(Phase.RESET, List.of(), List.of());

@@ -17,7 +17,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * migration can copy offsets from their tables.
  */
 final class OffsetSerializer {
-  /** Akka requires an ID, but it does not affect how an offset is serialized. */
+  /** A placeholder for the ID that Akka requires, which does not affect how an offset is serialized. */
   private static final ProjectionId ANY_ID = ProjectionId.of("any", "any");
 
   private final OffsetSerialization serialization;

@@ -56,8 +56,10 @@ final class OffsetWriter implements QueryObserver {
   /** The records that this writer has taken over, as it has last written them. */
   private final Map<ProjectionRecordId, StoredProjection> owned = new ConcurrentHashMap<>();
 
+  /** The progress that a journal migration has carried over for this projection, or an empty record. */
   private volatile ProjectionRecord migrated = ProjectionRecord.NEW;
   private volatile Optional<Object> startOffset = Optional.empty();
+  /** The journal query that feeds the projection, or null until such a query has started. */
   private volatile @Nullable Query query;
   private volatile boolean isClosed;
 
@@ -65,7 +67,7 @@ final class OffsetWriter implements QueryObserver {
     this.offsets = offsets;
   }
 
-  /** Completes with the failure of a write for which the projection's stream does not wait. */
+  /** Returns a stage that completes with the first failure of a save for which the projection's stream does not wait. */
   CompletionStage<Throwable> backgroundFailure() {
     return backgroundFailure;
   }
@@ -92,6 +94,7 @@ final class OffsetWriter implements QueryObserver {
             });
   }
 
+  /** Returns the instance's record as it is written at a start. A new instance adopts the offset that a journal migration has carried over, and the provider's topic partition is stored if it is known. */
   private ProjectionRecord opened(ProjectionRecord old) {
     ProjectionRecord record = old;
     if (old.phase() == Phase.NEW && !migrated.offset().isEmpty()) {
@@ -101,10 +104,7 @@ final class OffsetWriter implements QueryObserver {
     return source.equals(ProjectionSource.UNKNOWN) ? record : record.withSource(source);
   }
 
-  /**
-   * Withholds an offset that might not suit the provider's next query. Nothing is lost by that,
-   * because {@link #start} gives the query its stored positions in any case.
-   */
+  /** Returns whether a stored offset may be passed to the source provider. An offset that might not suit the provider's next query is withheld. Nothing is lost by that, because {@link #start} gives the query its stored positions in any case. */
   private boolean isForProvider(Object offset) {
     if (!(instance().source() instanceof Query last)) {
       return true;
@@ -120,7 +120,7 @@ final class OffsetWriter implements QueryObserver {
     return startOffset;
   }
 
-  /** Keeps an attempt that has ended from deposing its successor. */
+  /** Prevents this writer from taking over further records, so that a stream that has ended cannot fence its successor. */
   void close() {
     isClosed = true;
   }
@@ -160,6 +160,7 @@ final class OffsetWriter implements QueryObserver {
         });
   }
 
+  /** Rejects a query whose slices cover only part of a partition, or that selects other events than the query whose offset is stored. */
   private void check(Query started) {
     if (started.splitsPartition()) {
       throw new IllegalArgumentException(
@@ -189,6 +190,7 @@ final class OffsetWriter implements QueryObserver {
     return journal.call(it -> it.streams().run(started.partitions().get(0), recovery));
   }
 
+  /** Stores where the query begins in each partition, and returns the records with those positions. A query by slices first takes over the record of each of its partitions. */
   private CompletionStage<List<ProjectionRecord>> positionRecords(Query started, QueryStart start) {
     requireOpen();
     if (!started.isBySlices()) {
@@ -209,6 +211,7 @@ final class OffsetWriter implements QueryObserver {
         .thenCompose(records -> write(offsets.id, instance).thenApply(written -> records));
   }
 
+  /** Fences the previous writer of one partition's record, and stores where the query begins in that partition. */
   private CompletionStage<ProjectionRecord> takeOverPartition(
       ProjectionRecordId.Slices id, QueryStart start) {
     requireOpen();
@@ -245,10 +248,11 @@ final class OffsetWriter implements QueryObserver {
     }
   }
 
+  /** Saves the offset that the query has reached without emitting an element, unless it has emitted an element since. */
   private CompletionStage<Void> savePassed() {
     return progress
         .takePassed()
-        .map(offset -> savePositions(offset, false))
+        .map(offset -> savePositions(offset, /* isAfterElement= */ false))
         .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
@@ -257,22 +261,32 @@ final class OffsetWriter implements QueryObserver {
     return inOrder(
         () -> {
           if (query != null && offset instanceof JournalOffset processed) {
-            return savePositions(progress.processed(processed), true);
+            return savePositions(progress.processed(processed), /* isAfterElement= */ true);
           }
           return saveSerialized(offset);
         });
   }
 
-  private CompletionStage<Void> savePositions(Offset offset, boolean isOfElement) {
-    List<Position> reached = offsets.codec.positionsOf(offset, Objects.requireNonNull(query));
+  /**
+   * Splits a journal offset into its partition positions, and saves them in this writer's records.
+   *
+   * @param isAfterElement whether the handler has processed an element, as opposed to the query advancing without one
+   */
+  private CompletionStage<Void> savePositions(Offset offset, boolean isAfterElement) {
+    List<Position> reached = offsets.codec.positionsOf(offset, requireStartedQuery());
     List<StoredProjection> records =
         owned.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
-    return Stages.all(records, record -> advance(record, reached, isOfElement))
+    return Stages.all(records, record -> advance(record, reached, isAfterElement))
         .thenApply(written -> null);
   }
 
+  /**
+   * Saves the reached positions of the partitions that one record tracks, if any of them has changed.
+   *
+   * @param isAfterElement whether the handler has processed an element, as opposed to the query advancing without one
+   */
   private CompletionStage<ProjectionRecord> advance(
-      StoredProjection stored, List<Position> reached, boolean isOfElement) {
+      StoredProjection stored, List<Position> reached, boolean isAfterElement) {
     ProjectionRecord old = stored.record();
     List<Position> positions =
         reached.stream().filter(it -> old.positionIn(it.partition()).isPresent()).toList();
@@ -281,7 +295,7 @@ final class OffsetWriter implements QueryObserver {
     }
     // Until the first element is saved, the provider may turn out to have offsets of its own kind,
     // and must not be given a JournalOffset.
-    Phase phase = isOfElement ? Phase.SAVED : old.phase();
+    Phase phase = isAfterElement ? Phase.SAVED : old.phase();
     return write(stored.id(), old.withProgress(phase, positions, List.of()));
   }
 
@@ -291,6 +305,7 @@ final class OffsetWriter implements QueryObserver {
         && stored.emitted() == position.emitted();
   }
 
+  /** Saves an offset in Akka's text form, for a source whose progress is not tracked by journal partition. */
   private CompletionStage<Void> saveSerialized(Object offset) {
     ProjectionRecord record =
         instance()
@@ -308,8 +323,9 @@ final class OffsetWriter implements QueryObserver {
         .thenApply(written -> null);
   }
 
+  /** Replaces a record that this writer has taken over, unless it is unchanged. The stage fails if another instance has taken the record over since. */
   private CompletionStage<ProjectionRecord> write(ProjectionRecordId id, ProjectionRecord record) {
-    StoredProjection old = Objects.requireNonNull(owned.get(id));
+    StoredProjection old = requireOwned(id);
     if (old.record().equals(record)) {
       return CompletableFuture.completedFuture(record);
     }
@@ -340,8 +356,21 @@ final class OffsetWriter implements QueryObserver {
     }
   }
 
-  private ProjectionRecord instance() {
-    return Objects.requireNonNull(owned.get(offsets.id)).record();
+  private Query requireStartedQuery() {
+Query current = query;
+if (current == null) { throw new IllegalStateException("positions are saved only after the query has started"); }
+return current;
+}
+
+/** Returns the last written revision of a record that this writer has taken over. */
+private StoredProjection requireOwned(ProjectionRecordId id) {
+StoredProjection stored = owned.get(id);
+if (stored == null) { throw new IllegalStateException(id + " must be taken over before it is used"); }
+return stored;
+}
+
+private ProjectionRecord instance() {
+    return requireOwned(offsets.id).record();
   }
 
   private <T> CompletionStage<T> inOrder(Supplier<CompletionStage<T>> operation) {

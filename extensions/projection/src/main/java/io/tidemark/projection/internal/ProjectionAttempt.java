@@ -58,7 +58,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   }
 
   /**
-   * Akka calls this method before it starts the handler. In a restored cluster, it completes only
+   * Returns whether the instance is paused and, if it is not, takes over its stored offset. Akka calls this method before it starts the handler. In a restored cluster, it completes only
    * when an operator has confirmed the restore, so that a copy of production sends no mail.
    */
   @Override

@@ -95,7 +95,7 @@ public record ProjectionDefinition<O, E>(
     return new GroupedHandlerAdapter<>(handler);
   }
 
-  /** Fails with an explanation, where a missing class inside an actor would end the JVM. */
+  /** Throws an explanatory exception if {@code tidemark-entities} is not on the class path. If an actor discovered the missing class later, Akka would exit the JVM. */
   public static void requireJournal() {
     try {
       Class.forName(

@@ -110,10 +110,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
         });
   }
 
-  /**
-   * Completes when the stream has ended and has saved its last offset. It does not wait for the
-   * backoff after a failure, because that is when an operator needs to change the offset.
-   */
+  /** Stops the instance. The future completes when the stream has ended and has saved its last offset. It does not wait for the backoff after a failure, because that is when an operator needs to change the offset. */
   @Override
   public synchronized Future<Done> stop() {
     isStopped = true;

@@ -29,7 +29,7 @@ final class QueryProbe implements QueryObserver {
   private QueryProbe() {}
 
   /**
-   * The result is empty for any provider other than Akka's providers of events and durable state,
+   * Returns the journal query that the source provider runs. The result is empty for any provider other than Akka's providers of events and durable state,
    * because an additional call of such a provider could have side effects.
    */
   static CompletionStage<Optional<Query>> queryOf(
@@ -59,7 +59,7 @@ final class QueryProbe implements QueryObserver {
     return true;
   }
 
-  /** The stage never completes, so the query reads nothing. */
+  /** Returns a stage that never completes, so that the query reads nothing. */
   @Override
   public CompletionStage<Offset> start(
       JournalStores journal,

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Decides where a projection's query begins in the partitions of one record.
+ * Decides where a projection's query begins in the partitions that one stored {@link ProjectionRecord} tracks.
  *
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
  * histories, which a single offset cannot express. For each record, the first of these applies: its
@@ -27,10 +27,12 @@ final class QueryStart {
   private final boolean hadStoredOffset;
   private final Function<Offset, CompletionStage<Offset>> resolve;
 
-  /** Translating a time scans the journal, so all records share the result. */
+  /** The journal offset for each start offset. Translating a timestamp scans the journal, so all records share the result. */
   private final Map<Offset, CompletionStage<Offset>> resolved = new ConcurrentHashMap<>();
 
   /**
+   * Prepares the decisions for one start of a query.
+   *
    * @param hadStoredOffset whether the source provider was given a stored offset, from which it has
    *     derived the requested offset
    */
@@ -74,6 +76,7 @@ final class QueryStart {
                 current.withProgress(phase, offsets.codec.positionsOf(offset, query), List.of()));
   }
 
+  /** Returns where to begin for a record without an offset, which is normally where the source provider has requested. */
   private Offset defaultStartOf(ProjectionRecord record) {
     // An operator may have cleared the offset after the provider received it. Starting at the
     // requested offset would undo that, and a rebuilt read model would lack the earlier events.

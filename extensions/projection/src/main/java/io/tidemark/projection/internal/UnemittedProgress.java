@@ -24,12 +24,13 @@ final class UnemittedProgress {
 
   private boolean isSaveRequested;
 
+  /** Records that the query has emitted an element, beyond which no offset may be saved until the element is processed. */
   synchronized void emitted(Offset offset) {
     unprocessed = offset;
     passed = null;
   }
 
-  /** Returns whether the caller must arrange for a call of {@link #takePassed}. */
+  /** Records that the query has advanced without emitting an element. Returns whether the caller must schedule a save, which gets its offset from {@link #takePassed}. */
   synchronized boolean passed(Offset offset) {
     passed = offset;
     if (unprocessed != null || isSaveRequested) {
@@ -45,7 +46,7 @@ final class UnemittedProgress {
     return release();
   }
 
-  /** Returns the offset to save for a processed element, which may be later than the element's. */
+  /** Records that an element has been processed, and returns the offset to save. That offset is later than the element's if the query has since advanced without emitting anything. */
   synchronized Offset processed(Offset offset) {
     if (offset.equals(unprocessed)) {
       unprocessed = null;
@@ -53,6 +54,7 @@ final class UnemittedProgress {
     return release().orElse(offset);
   }
 
+  /** Removes and returns the offset that the query has reached without an element, if all earlier elements have been processed. */
   private Optional<Offset> release() {
     if (unprocessed != null) {
       return Optional.empty();

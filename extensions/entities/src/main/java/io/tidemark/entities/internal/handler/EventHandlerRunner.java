@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.handler;
 
+import io.tidemark.internal.entityjournal.ScannedRecord;
 import akka.Done;
 import akka.NotUsed;
 import akka.persistence.query.typed.EventEnvelope;
@@ -43,6 +44,7 @@ import java.util.function.Function;
  * @param <R> the handler's result for an event
  */
 public final class EventHandlerRunner<E, R> {
+  /** How long an invocation of the handler may run before it is reported as failing. */
   public static final Duration MAX_CALL = Duration.ofSeconds(30);
 
   /**
@@ -62,6 +64,8 @@ public final class EventHandlerRunner<E, R> {
   private final SerialHandlerInvoker invoker;
 
   /**
+   * Creates a runner for the events of one entity type.
+   *
    * @param name the name that operators see, such as {@code outbox/orders}
    */
   public EventHandlerRunner(
@@ -85,6 +89,7 @@ public final class EventHandlerRunner<E, R> {
     return invoker;
   }
 
+  /** Stores an operator's decision to skip an event at which the handler keeps failing. */
   public CompletionStage<Done> skip(String persistenceId, long sequenceNr) {
     return stores
         .pool()
@@ -129,13 +134,13 @@ public final class EventHandlerRunner<E, R> {
             });
   }
 
+  /** Passes the events of a scanned record to the handler. A scan result without a record only advances the position. */
   private CompletionStage<Handled<R>> handle(EventRetrier retrier, ScanResult found) {
-    CompletionStage<List<R>> results =
-        found.entry() == null
-            ? CompletableFuture.completedFuture(List.of())
-            : reader
-                .eventsOf(found.entry(), skipsMigrated)
-                .thenCompose(events -> handleWrite(retrier, found, events));
+    ScannedRecord record = found.entry();
+CompletionStage<List<R>> results;
+if (record == null) { results = CompletableFuture.completedFuture(List.of()); } else {
+results = reader.eventsOf(record, skipsMigrated).thenCompose(events -> handleWrite(retrier, found, events));
+}
     return results.thenApply(values -> new Handled<>(found.partition(), found.after(), values));
   }
 
@@ -144,7 +149,7 @@ public final class EventHandlerRunner<E, R> {
    */
   private CompletionStage<List<R>> handleWrite(
       EventRetrier retrier, ScanResult found, List<StoredEvent> events) {
-    StreamId id = found.entry().id();
+    StreamId id = found.requireRecord().id();
     SharedJournalReader.PurgeCheck purge = reader.purgeCheck(id, found.checkedTo());
     List<R> results = new ArrayList<>();
     CompletionStage<Boolean> purged = CompletableFuture.completedFuture(false);
@@ -152,16 +157,14 @@ public final class EventHandlerRunner<E, R> {
       JournalEvent event = new JournalEvent(retrier, found, purge, stored);
       purged =
           purged.thenCompose(
-              isPurged ->
-                  isPurged
-                      ? CompletableFuture.completedFuture(true)
-                      : retrier
+              isPurged -> {
+if (isPurged) { return CompletableFuture.completedFuture(true); }
+return retrier
                           .deliver(id.persistenceId(), stored.sequenceNr(), event)
                           .thenApply(
                               outcome -> {
                                 results.addAll(outcome.results());
-                                return outcome.isPurged();
-                              }));
+                                return outcome.isPurged(); }); });
     }
     return purged.thenApply(isPurged -> isPurged ? List.of() : results);
   }
@@ -193,7 +196,7 @@ public final class EventHandlerRunner<E, R> {
       CompletionStage<?> all = CompletableFuture.completedFuture(null);
       if (!isPurged && !retrier.isStopped()) {
         // An event adapter can turn one stored event into several.
-        for (EventEnvelope<E> envelope : envelopes.<E>numbered(found.entry().id(), stored)) {
+        for (EventEnvelope<E> envelope : envelopes.<E>numbered(found.requireRecord().id(), stored)) {
           all = all.thenCompose(before -> handler.apply(envelope)).thenAccept(results::add);
         }
       }
@@ -205,19 +208,20 @@ public final class EventHandlerRunner<E, R> {
       return stores.call(
           started ->
               new SkippedEventStore(started.streams(), name)
-                  .noteFailure(found.entry(), stored.sequenceNr()));
+                  .noteFailure(found.requireRecord(), stored.sequenceNr()));
     }
 
     @Override
     public CompletionStage<Status> status() {
-      LogPosition before = new LogPosition(found.after().journal(), found.entry().offset(), -1);
+      // Scan the event's record again. If the scan no longer returns it, its entity was purged.
+LogPosition before = new LogPosition(found.after().journal(), found.requireRecord().offset(), -1);
       ScanRequest record =
           new ScanRequest(filter.withoutValues(), before, found.after().offset(), 1);
       return stores
           .call(
               started ->
                   new SkippedEventStore(started.streams(), name)
-                      .isSkipped(found.entry(), stored.sequenceNr()))
+                      .isSkipped(found.requireRecord(), stored.sequenceNr()))
           .thenApply(isSkipped -> isSkipped ? Status.SKIPPED : Status.PENDING)
           .thenCombine(
               reader.scan(found.partition(), record),

@@ -47,6 +47,7 @@ public final class EventRetrier {
     /** Records in the log that this event fails. Only then can an operator skip it. */
     CompletionStage<?> recordFailure();
 
+    /** Looks up whether the failing event has been skipped or purged, or must be attempted again. */
     CompletionStage<Status> status();
   }
 
@@ -59,6 +60,8 @@ public final class EventRetrier {
   private volatile boolean isStopped;
 
   /**
+   * Creates a retrier for one partition of the topic from which an outbox reads.
+   *
    * @param reader the name that operators see, such as {@code outbox/orders}
    */
   public EventRetrier(
@@ -75,7 +78,11 @@ public final class EventRetrier {
     this.failures = BackgroundFailures.get(system);
   }
 
-  /** Returns the event's outcome. After a {@link #stop}, the stage may never complete. */
+  /**
+   * Passes an event to the handler until the handler succeeds or the event is skipped or purged, and returns the outcome. After a {@link #stop}, the stage may never complete.
+   *
+   * @param id the entity's persistence ID, or the state machine's ID
+   */
   public <R> CompletionStage<Outcome<R>> deliver(String id, long sequenceNr, Event<R> event) {
     Delivery<R> delivery = new Delivery<>(id, sequenceNr, event);
     delivery.attempt();
@@ -98,6 +105,7 @@ public final class EventRetrier {
     }
   }
 
+  /** Returns the text for the cluster's status, which names the failing event and the shell command that skips it. */
   private static String advice(String topic, String reader, String id, long number) {
     return ("event %s of %s holds up this partition. Fix the cause, or run: tidemark skip-event"
             + " --at HOST:PORT%s %s '%s' %1$s")
@@ -117,6 +125,7 @@ public final class EventRetrier {
     private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
     private long backoffMs;
     private boolean isFailureRecorded;
+    /** The previous attempt's invocation if it has exceeded the time limit, and otherwise null. */
     private SerialHandlerInvoker.@Nullable Call<Outcome<R>> overdue;
 
     Delivery(String id, long sequenceNr, Event<R> event) {
@@ -125,10 +134,12 @@ public final class EventRetrier {
       this.event = event;
     }
 
+    /** Invokes the handler. If the previous invocation has exceeded its time limit, this checks that invocation's result again instead. */
     void attempt() {
-      SerialHandlerInvoker.Call<Outcome<R>> call =
-          overdue == null ? invoker.run(this::handle) : overdue;
-      (call.result().isDone() ? call.result() : call.inTime())
+      SerialHandlerInvoker.Call<Outcome<R>> call = overdueOrNewInvocation();
+// An overdue invocation may have finished in the meantime, and its result then counts.
+CompletableFuture<Outcome<R>> attemptResult = call.result().isDone() ? call.result() : call.inTime();
+attemptResult
           .whenCompleteAsync(
               (result, failure) -> {
                 if (isStopped()) {
@@ -146,17 +157,22 @@ public final class EventRetrier {
               system.executionContext());
     }
 
-    private CompletionStage<Outcome<R>> handle() {
-      return isStopped()
-          ? CompletableFuture.failedFuture(new CancellationException())
-          : event.handle();
-    }
+    private SerialHandlerInvoker.Call<Outcome<R>> overdueOrNewInvocation() {
+if (overdue != null) { return overdue; }
+return invoker.run(this::handle);
+}
+
+private CompletionStage<Outcome<R>> handle() {
+if (isStopped()) { return CompletableFuture.failedFuture(new CancellationException()); }
+return event.handle();
+}
 
     private void finish(Outcome<R> result) {
       failures.clear(name);
       outcome.complete(result);
     }
 
+    /** Shows a failed attempt in the cluster's status, and schedules a retry with exponential backoff. */
     private void failed(Throwable cause) {
       String advice = advice(topic, reader, id, sequenceNr);
       if (backoffMs == 0) {
@@ -164,8 +180,8 @@ public final class EventRetrier {
       }
       backoffMs = Math.max(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, 2 * backoffMs));
       // Record the failure first, or the skip command that the status suggests could be rejected.
-      CompletionStage<?> recorded =
-          isFailureRecorded ? CompletableFuture.completedFuture(null) : event.recordFailure();
+      CompletionStage<?> recorded = CompletableFuture.completedFuture(null);
+if (!isFailureRecorded) { recorded = event.recordFailure(); }
       recorded.whenComplete(
           (written, failure) -> {
             isFailureRecorded = failure == null;
@@ -177,6 +193,7 @@ public final class EventRetrier {
           });
     }
 
+    /** Attempts the event again, unless it has been skipped or purged during the backoff. */
     private void retry(Throwable cause) {
       if (isStopped()) {
         return;
@@ -194,10 +211,10 @@ public final class EventRetrier {
     private void continueWith(Status status) {
       switch (status) {
         case PENDING -> attempt();
-        case PURGED -> finish(new Outcome<>(List.of(), true));
+        case PURGED -> finish(new Outcome<>(List.of(), /* isPurged= */ true));
         case SKIPPED -> {
           LOG.warn("{} skips event {} of {}, as an operator has requested", name, sequenceNr, id);
-          finish(new Outcome<>(List.of(), false));
+          finish(new Outcome<>(List.of(), /* isPurged= */ false));
         }
       }
     }

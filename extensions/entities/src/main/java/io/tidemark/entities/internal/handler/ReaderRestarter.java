@@ -57,6 +57,7 @@ public final class ReaderRestarter {
         .mapMaterializedValue(it -> NotUsed.getInstance());
   }
 
+  /** Returns one run of the source, whose failure is logged and shown in the cluster's status unless the node is shutting down. */
   private static <T> Source<T, ?> attempt(
       String what,
       Supplier<Source<T, ?>> source,
@@ -80,7 +81,7 @@ public final class ReaderRestarter {
         || (failure instanceof TidemarkException it && it.error() == ErrorCode.CLIENT_CLOSED);
   }
 
-  /** Appends the name of an additional journal, so that each journal has its own names. */
+  /** Validates an outbox's name, and returns it in a form that is unique across journals: {@code orders} for the default journal, and {@code orders@billing} for the journal {@code billing}. */
   public static String uniqueName(JournalStores stores, String name) {
     String topic = stores.journal().topic();
     if (topic.equals(TopicName.JOURNAL)) {

@@ -26,7 +26,10 @@ public final class SerialHandlerInvoker {
   }
 
   /**
-   * @param inTime like the result, but fails with {@link Overdue} at the time limit
+   * One invocation of the handler, which may still be queued or running.
+   *
+   * @param result completes with the handler's result, however long that takes
+   * @param inTime completes like the result, but fails with {@link Overdue} at the time limit
    */
   public record Call<T>(CompletableFuture<T> result, CompletableFuture<T> inTime) {}
 
@@ -55,6 +58,7 @@ public final class SerialHandlerInvoker {
     return isStopped;
   }
 
+  /** Queues an invocation, which starts when the previous invocation has finished or has exceeded the time limit. */
   public <T> Call<T> run(Supplier<CompletionStage<T>> handler) {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     CompletableFuture<T> result =

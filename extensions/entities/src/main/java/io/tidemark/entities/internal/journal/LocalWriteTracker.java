@@ -6,11 +6,11 @@ import java.util.concurrent.atomic.AtomicLongArray;
 /**
  * Tells whether this node has written an entity's events since a given moment. A recovery learns
  * the entity's highest sequence number while it looks for a snapshot, and the replay would like to
- * reuse that answer. But a restarted entity's last write may then still have been in the journal
+ * reuse that result. But a restarted entity's last write may then still have been in the journal
  * plugin's mailbox or serializer, and the replay would miss it.
  *
  * <p>Like an optimistic read of a {@code StampedLock}, the recovery therefore notes the count of
- * finished writes (a {@link Stamp}) before the lookup, and reuses the answer only if no write has
+ * finished writes (a {@link Stamp}) before the lookup, and reuses the result only if no write has
  * been in progress since then. Entities share a fixed number of write counters, so another entity's
  * write can also invalidate a stamp, which merely costs a second read. This class is thread-safe.
  */

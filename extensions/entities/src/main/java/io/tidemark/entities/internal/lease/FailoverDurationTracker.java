@@ -55,7 +55,7 @@ public final class FailoverDurationTracker {
    * @param to when the new controller first renewed it
    */
   private record Election(int replaced, long from, long to) {
-static final Election NONE = new Election(/* replaced= */ -1, /* from= */ 0, /* to= */ 0);
+static final Election NONE = new Election(/* previousControllerId= */ -1, /* startNanos= */ 0, /* endNanos= */ 0);
 }
 
   private Election election = Election.NONE;

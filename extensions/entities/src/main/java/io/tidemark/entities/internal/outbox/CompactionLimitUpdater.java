@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
  * advances them, at most once per second, as the outbox commits its progress.
  */
 public record CompactionLimitUpdater(OutboxLog log) {
+  /** How many internal records may accumulate above a compaction limit before the limit advances past them. */
   private static final int MAX_HELD_OTHER_RECORDS = 1_000;
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -63,16 +64,13 @@ public record CompactionLimitUpdater(OutboxLog log) {
                     .thenApply(now -> held.merge(commit.getKey(), now, Math::max)));
   }
 
-  /**
-   * Advances the limit only past application records or many internal ones. Setting a limit appends
-   * a record itself, so advancing past every record would keep an idle topic growing forever.
-   */
+  /** Advances a partition's compaction limit to the committed offset, and returns the resulting limit. The limit stays if only a few internal records lie above it: setting a limit appends such a record itself, so advancing past every record would keep an idle topic growing forever. */
   private CompletionStage<Long> move(int partition, long held, long committed) {
     return log.lastEntry(partition)
         .thenCompose(
-            last ->
-                last >= held || committed - held > MAX_HELD_OTHER_RECORDS
-                    ? log.setCompactionLimit(partition, committed)
-                    : CompletableFuture.completedFuture(held));
+            last -> {
+if (last >= held || committed - held > MAX_HELD_OTHER_RECORDS) { return log.setCompactionLimit(partition, committed); }
+return CompletableFuture.completedFuture(held);
+});
   }
 }

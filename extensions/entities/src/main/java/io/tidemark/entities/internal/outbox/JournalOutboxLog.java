@@ -74,6 +74,11 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
         .thenApply(ScanPage::lastEntry);
   }
 
+  /**
+   * Deletes the entity type that each partition has stored for an outbox, so that the outbox's name can be reused for another type.
+   *
+   * @param reader the name that operators see, such as {@code outbox/orders}
+   */
   public CompletionStage<Done> forgetType(String reader) {
     return ForeignStages.detach(
         Source.range(0, partitions() - 1)
@@ -87,6 +92,7 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
             .run(system()));
   }
 
+  /** Returns the endless stream of one partition's messages, beginning after those already published. Materialize it only once. */
   public Source<Read, NotUsed> read(
       OwnedPartition owned,
       EventHandlerRunner<?, List<ProducerRecord<ByteBuffer, ByteBuffer>>> runner) {
@@ -112,7 +118,8 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
             partition,
             ScanRequest.check(new LogPosition(0, owned.startOffset(), owned.startEpoch())))
         .thenCombine(
-            setCompactionLimit(partition, 0),
+            // A limit never decreases, so setting it to 0 returns the current limit.
+setCompactionLimit(partition, 0),
             (page, held) ->
                 held > page.next().offset() ? new LogPosition(0, held, -1) : page.next());
   }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.outbox;
 
+import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
@@ -45,17 +46,20 @@ import java.util.function.Supplier;
  */
 public final class MachineOutboxLog implements OutboxLog {
   private final StartedMachineType type;
+private final TopicDeclaration topicDeclaration;
   private final OutboxClient outbox;
   private final SerialHandlerInvoker invoker;
   private final Map<Integer, Long> lastEntries = new ConcurrentHashMap<>();
 
   public MachineOutboxLog(StartedMachineType type, String name) {
-    if (type.declared() == null) {
+    TopicDeclaration declaration = type.declared();
+if (declaration == null) {
       throw new IllegalArgumentException(
           "outbox '%s' must run on the nodes; use Machines.get, not Machines.connect"
               .formatted(name));
     }
     this.type = type;
+this.topicDeclaration = declaration;
     this.outbox = new OutboxClient(type.calls(), ReaderRestarter.checkedName(name));
     this.invoker =
         new SerialHandlerInvoker(
@@ -74,12 +78,12 @@ public final class MachineOutboxLog implements OutboxLog {
 
   @Override
   public String topic() {
-    return type.declared().topic();
+    return topicDeclaration.topic();
   }
 
   @Override
   public int partitions() {
-    return type.declared().partitions();
+    return topicDeclaration.partitions();
   }
 
   @Override
@@ -106,6 +110,7 @@ public final class MachineOutboxLog implements OutboxLog {
     return invoker;
   }
 
+  /** Stores an operator's decision to skip an event that the outbox keeps failing to publish. */
   public CompletionStage<Done> skip(String id, long number) {
     return outbox.skip(id, number);
   }
@@ -138,11 +143,13 @@ public final class MachineOutboxLog implements OutboxLog {
             });
   }
 
+  /** Returns the messages to publish for one record, and retries until the application's function succeeds or the event is skipped. A record that is not an event has no messages. */
   private CompletionStage<Read> handle(
       EventRetrier retrier,
       ConsumerRecord<ByteBuffer, ByteBuffer> record,
       BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> messages) {
-    if (MachineRecords.isOfMachine(record.key())) {
+    ByteBuffer key = Objects.requireNonNull(record.key(), "every record in a state machine topic has a key");
+if (MachineRecords.isOfMachine(key)) {
       lastEntries.put(record.partition(), record.offset());
     }
     long next = record.offset() + 1;
@@ -151,8 +158,8 @@ public final class MachineOutboxLog implements OutboxLog {
       return CompletableFuture.completedFuture(new Read(next, record.leaderEpoch(), List.of()));
     }
     String id =
-        StandardCharsets.UTF_8.decode(Objects.requireNonNull(record.key()).duplicate()).toString();
-    long sequenceNr = StreamLinkHeader.in(record.headers()).number();
+        StandardCharsets.UTF_8.decode(key.duplicate()).toString();
+    long sequenceNr = StreamLinkHeader.requireIn(record.headers()).number();
     var event =
         new MachineEvent<>(
             () -> messages.apply(id, type.logic().decodeEvent(payload)),
@@ -162,13 +169,17 @@ public final class MachineOutboxLog implements OutboxLog {
         .thenApply(outcome -> new Read(next, record.leaderEpoch(), outcome.results()));
   }
 
-  /** One idempotent request both records the failure and returns whether the event was skipped. */
+  /**
+   * A state machine's event, as {@link EventRetrier} attempts it.
+   *
+   * @param noteFailure sends an idempotent request that both records the failure and returns whether an operator has skipped the event
+   */
   private record MachineEvent<R>(
       Supplier<List<R>> messages, Supplier<CompletionStage<Boolean>> noteFailure)
       implements EventRetrier.Event<R> {
     @Override
     public CompletionStage<Outcome<R>> handle() {
-      return CompletableFuture.completedFuture(new Outcome<>(messages.get(), false));
+      return CompletableFuture.completedFuture(new Outcome<>(messages.get(), /* isPurged= */ false));
     }
 
     @Override
@@ -176,7 +187,7 @@ public final class MachineOutboxLog implements OutboxLog {
       return noteFailure.get();
     }
 
-    /** State machines are never purged, so another attempt is safe even without an answer. */
+    /** Looks up whether an operator has skipped the event. If the request fails, the event counts as pending, which is safe because state machines are never purged. */
     @Override
     public CompletionStage<Status> status() {
       return noteFailure

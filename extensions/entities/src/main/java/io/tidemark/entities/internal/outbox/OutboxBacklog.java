@@ -51,6 +51,7 @@ public record OutboxBacklog(JournalStores stores, StreamId entity) {
     return stores.journal().partitionOf(entity);
   }
 
+  /** Returns each outbox's compaction limit, below which it has published everything, sorted by the outbox's name. */
   private Map<String, Long> limitsByName(CompactionLimits limits) {
     Map<String, Long> byName = new TreeMap<>();
     // An outbox that has just been started for the first time has not stored its limit yet.
@@ -69,6 +70,8 @@ public record OutboxBacklog(JournalStores stores, StreamId entity) {
   }
 
   /**
+   * Returns the outbox's name if it may read this entity's type and has not published the record at the offset, and otherwise an empty stream.
+   *
    * @param uniqueName the outbox's name, followed by {@code @} and the name of an additional
    *     journal
    */
@@ -80,17 +83,14 @@ public record OutboxBacklog(JournalStores stores, StreamId entity) {
                 new ReaderEntityTypeCheck(started.streams(), "outbox/" + name, partition())
                     .mayRead(entity.entityType()))
         .thenCompose(
-            mayRead ->
-                mayRead
-                    ? committedOffset(uniqueName).thenApply(committed -> committed <= offset)
-                    : CompletableFuture.completedFuture(false))
+            mayRead -> {
+if (!mayRead) { return CompletableFuture.completedFuture(false); }
+return committedOffset(uniqueName).thenApply(committed -> committed <= offset);
+})
         .thenApply(isBehind -> isBehind ? Stream.of(name) : Stream.empty());
   }
 
-  /**
-   * Asks the outbox's consumer group, because the compaction limit follows the commits with a
-   * delay, and stays behind if the outbox stops meanwhile. A failure counts as no progress.
-   */
+  /** Returns the offset that the outbox's consumer group has committed in the entity's partition, or 0 if it cannot be read. The compaction limit is no substitute, because it follows the commits with a delay, and stays behind if the outbox stops meanwhile. */
   private CompletionStage<Long> committedOffset(String uniqueName) {
     JournalOutboxLog log = new JournalOutboxLog(stores, uniqueName);
     return log.client()

@@ -26,6 +26,7 @@ public interface OutboxLog {
   /** Returns the outbox's name, which is unique in the cluster. */
   String name();
 
+  /** Returns the ID of the consumer group that divides the partitions among the nodes and stores the outbox's offsets. */
   default String group() {
     return GroupRequestRules.OUTBOX_PREFIX + name();
   }
@@ -34,7 +35,7 @@ public interface OutboxLog {
 
   int partitions();
 
-  /** Completes when the node has started. */
+  /** Returns the node's client, once the node has started. */
   CompletionStage<TidemarkClient> client();
 
   /**

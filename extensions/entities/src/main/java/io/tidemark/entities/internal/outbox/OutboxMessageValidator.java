@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.outbox;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.TopicName;
@@ -19,6 +20,8 @@ public final class OutboxMessageValidator {
   private OutboxMessageValidator() {}
 
   /**
+   * Checks a message against its destination topic's current configuration.
+   *
    * @throws IllegalArgumentException if the topic would reject the message
    */
   public static void require(
@@ -30,7 +33,8 @@ public final class OutboxMessageValidator {
     }
   }
 
-  private static String problemOf(
+  /** Returns why the destination topic would reject the message, or null if it would accept it. */
+  private static @Nullable String problemOf(
       ProducerRecord<ByteBuffer, ByteBuffer> message, MetadataImage image, long nowMs) {
     var topic = image.topicsByName().get(message.topic());
     if (topic == null) {
@@ -47,8 +51,7 @@ public final class OutboxMessageValidator {
     int bytes = RecordBatchBuilder.bytesOfOne(message.key(), message.value(), message.headers());
     int limit = Math.min(topic.config().maxMessageBytes(), image.maxBatchBytes());
     long timestamp = message.timestamp() == ProducerRecord.SEND_TIME ? nowMs : message.timestamp();
-    return bytes > limit
-        ? "it needs %s bytes, but the limit is %s".formatted(bytes, limit)
-        : topic.config().timestamps().problemOf(timestamp, nowMs);
+    if (bytes > limit) { return "it needs %s bytes, but the limit is %s".formatted(bytes, limit); }
+return topic.config().timestamps().problemOf(timestamp, nowMs);
   }
 }

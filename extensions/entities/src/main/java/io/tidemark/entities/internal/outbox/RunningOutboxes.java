@@ -31,6 +31,11 @@ public final class RunningOutboxes implements Extension {
     return ID.get(system);
   }
 
+  /**
+   * Registers a starting outbox, which its kill switch identifies.
+   *
+   * @throws IllegalStateException if an outbox with the same name already runs on this node
+   */
   public void add(OutboxLog log, SharedKillSwitch running) {
     if (byName.putIfAbsent(log.name(), new Running(log.topic(), running)) != null) {
       throw new IllegalStateException(

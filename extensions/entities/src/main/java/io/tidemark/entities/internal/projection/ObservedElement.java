@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.projection;
 
+import org.jspecify.annotations.Nullable;
 import akka.persistence.query.Offset;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,11 +12,8 @@ import java.util.function.Function;
  *
  * @param element null in a placeholder
  */
-public record ObservedElement<T>(Offset offset, T element) {
-  /**
-   * Wraps the elements of one record, of which those that are null are not emitted. The last entry
-   * of the result is never null, so the observer learns of the record's end.
-   */
+public record ObservedElement<T>(Offset offset, @Nullable T element) {
+  /** Wraps the functions that build one record's elements. A null entry stands for an element that is not emitted. If the list is empty or ends with null, the result ends with a placeholder, so that the observer learns the offset after the record. */
   public static <T> List<Function<Offset, ObservedElement<T>>> of(
       List<Function<Offset, T>> elements) {
     List<Function<Offset, ObservedElement<T>>> all = new ArrayList<>();

@@ -58,6 +58,7 @@ public final class ProjectionOffsets implements Extension {
     ended.thenRun(() -> registrations.remove(key));
   }
 
+  /** Waits until the projections that are starting on this node have stored their queries, or have failed to. */
   private CompletionStage<Void> whenRegistered() {
     return CompletableFuture.allOf(registrations.values().toArray(CompletableFuture<?>[]::new));
   }

@@ -16,7 +16,7 @@ import java.util.function.Function;
  * materialized. All offsets that the query passes to this interface are {@code JournalOffset}s.
  */
 public interface QueryObserver extends Attributes.Attribute {
-  /** Returns whether the observer follows this query. If not, no other method is called. */
+  /** Offers a query to the observer, and returns whether the observer follows it. If not, the query calls no other method. */
   boolean attach(Query query);
 
   /**

@@ -65,7 +65,7 @@ public final class FromSnapshotsQuery<S, E> {
    * stored offsets stay valid. Wait for the result before calling this method again.
    */
   public CompletionStage<List<Function<Offset, EventEnvelope<E>>>> of(ScanResult found) {
-    ScannedRecord entry = found.entry();
+    ScannedRecord entry = found.requireRecord();
     StreamId id = StreamId.Kind.EVENTS.of(entry.id().persistenceId());
     ByteBuffer key = UTF_8.encode(id.key());
     if (entry.isPurge()) {
@@ -73,22 +73,22 @@ public final class FromSnapshotsQuery<S, E> {
       return CompletableFuture.completedFuture(List.of());
     }
     StreamHead known = seen.get(key);
-    boolean needsSnapshotLookup =
-        known == StreamHead.NONE
-            ? entry.offset() < found.end()
-            : known.offset() == PENDING
-                && entry.id().equals(id)
-                && entry.link().number() >= known.number();
-    CompletionStage<Optional<Snapshot>> due =
-        needsSnapshotLookup
-            ? stores.call(it -> snapshotToEmit(it, found, id, key))
-            : CompletableFuture.completedFuture(Optional.empty());
+    CompletionStage<Optional<Snapshot>> due;
+if (needsSnapshotLookup(found, id, known)) { due = stores.call(it -> snapshotToEmit(it, found, id, key)); } else { due = CompletableFuture.completedFuture(Optional.empty()); }
     return due.thenCombine(
         SharedJournalReader.of(stores).eventsOf(entry),
         (snapshot, events) -> elements(id, snapshot, events, seen.get(key).number()));
   }
 
-  private CompletionStage<Optional<Snapshot>> snapshotToEmit(
+  /** Returns whether to load the entity's snapshot at this record. That happens when the scan first meets the entity in a record older than the query, and again when an event reaches the sequence number of a deferred snapshot. */
+private static boolean needsSnapshotLookup(ScanResult found, StreamId id, StreamHead known) {
+ScannedRecord record = found.requireRecord();
+if (known == StreamHead.NONE) { return record.offset() < found.end(); }
+return known.offset() == PENDING && record.id().equals(id) && record.link().number() >= known.number();
+}
+
+/** Loads the entity's latest snapshot, and returns it if it must be emitted at this record. */
+private CompletionStage<Optional<Snapshot>> snapshotToEmit(
       JournalStores.Started started, ScanResult found, StreamId id, ByteBuffer key) {
     StreamHead known = seen.get(key);
     return started
@@ -107,13 +107,11 @@ public final class FromSnapshotsQuery<S, E> {
               if (snapshot.isEmpty() || known != StreamHead.NONE) {
                 return CompletableFuture.completedFuture(snapshot);
               }
-              CompletionStage<Boolean> isDue =
-                  found.entry().id().equals(id) && found.entry().link().number() >= number
-                      ? isFirstToReach(started, found, number)
-                      : started
-                          .streams()
-                          .head(found.partition(), id.key())
-                          .thenApply(head -> cannotWait(found, key, number, head));
+              ScannedRecord record = found.requireRecord();
+CompletionStage<Boolean> isDue;
+if (record.id().equals(id) && record.link().number() >= number) { isDue = isFirstToReach(started, found, number); } else {
+isDue = started.streams().head(found.partition(), id.key()).thenApply(head -> cannotWait(found, key, number, head));
+}
               return isDue.thenApply(now -> now ? snapshot : Optional.empty());
             });
   }
@@ -123,7 +121,7 @@ public final class FromSnapshotsQuery<S, E> {
    * reaches its sequence number. Otherwise, defers the snapshot to a later record.
    */
   private boolean cannotWait(ScanResult found, ByteBuffer key, long number, StreamHead events) {
-    boolean isEvent = found.entry().id().kind() == StreamId.Kind.EVENTS;
+    boolean isEvent = found.requireRecord().id().kind() == StreamId.Kind.EVENTS;
     if (events.number() < number || (isEvent && events.offset() >= found.end())) {
       return true;
     }
@@ -135,15 +133,16 @@ public final class FromSnapshotsQuery<S, E> {
     return false;
   }
 
+  /** Returns whether this is the entity's first record with at least the snapshot's sequence number. If it is not, the query has resumed beyond the point at which the snapshot belongs. */
   private static CompletionStage<Boolean> isFirstToReach(
       JournalStores.Started started, ScanResult found, long number) {
-    long previous = found.entry().link().previous();
+    long previous = found.requireRecord().link().previous();
     if (previous < 0) {
       return CompletableFuture.completedFuture(true);
     }
     return started
         .streams()
-        .read(found.partition(), new StreamWalk(previous, previous, number, 0, 0))
+        .read(found.partition(), new StreamWalk(previous, previous, number, /* maxBytes= */ 0, /* maxValueBytes= */ 0))
         .thenApply(
             result -> {
               if (result.error() != ErrorCode.NONE
@@ -151,19 +150,21 @@ public final class FromSnapshotsQuery<S, E> {
                 throw new JournalException(
                     result.error(),
                     "Entity %s: its record at offset %s cannot be read. Check the cluster with bin/tidemark status"
-                        .formatted(found.entry().id().persistenceId(), previous));
+                        .formatted(found.requireRecord().id().persistenceId(), previous));
               }
               return result.page().records().isEmpty();
             });
   }
 
+  /** Returns a function that builds the envelope for each of a record's events, or null for an event that the snapshot covers. A snapshot to emit is placed just before the first event that it does not cover. */
   private List<Function<Offset, EventEnvelope<E>>> elements(
       StreamId id, Optional<Snapshot> snapshot, List<StoredEvent> events, long replacedTo) {
     if (snapshot.isEmpty() && events.stream().allMatch(it -> it.sequenceNr() <= replacedTo)) {
       return List.of();
     }
     List<Function<Offset, EventEnvelope<E>>> all = new ArrayList<>();
-    all.add(null);
+    // Always reserve an index for a snapshot, so that the events' indexes do not depend on it.
+all.add(null);
     for (StoredEvent event : events) {
       envelopes
           .<E>of(id, event)

@@ -39,7 +39,7 @@ import java.util.function.LongFunction;
  * because erased data must not be emitted and the entity's sequence numbers restart at 1.
  */
 public final class JournalSources {
-  /** Smaller than for a recovery, because thousands of slow queries may each keep a page. */
+  /** The size of a replay's pages. It is smaller than for a recovery, because thousands of slow queries may each keep a page. */
   private static final int PAGE_BYTES = 16 << 10;
 
   /** When a replay starts watching for a purge. Most replays finish earlier and avoid that cost. */
@@ -108,10 +108,7 @@ public final class JournalSources {
     return events(id, end, from, to, live, JournalSources::ignoreDeletion);
   }
 
-  /**
-   * Like {@code events}, but fails if events were deleted in favour of a snapshot that the reader
-   * has missed.
-   */
+  /** Returns an entity's events between two inclusive sequence numbers, for a query that has already looked for a snapshot. The source fails if some of these events were deleted in favour of a newer snapshot, which the query has missed. */
   public Source<StoredEvent, NotUsed> eventsAfterSnapshot(
       StreamId id, LogPosition end, long from, long to, boolean live) {
     var range = new SnapshotRange(from, to, 0, Long.MAX_VALUE);
@@ -143,6 +140,11 @@ public final class JournalSources {
             .formatted(id.persistenceId(), deletedTo));
   }
 
+  /**
+   * Replays an entity's stored events and, for a live query, then follows its new events.
+   *
+   * @param onDeleted is called with the highest deleted sequence number if some requested events were deleted, and can fail the source
+   */
   private Source<StoredEvent, NotUsed> events(
       StreamId id,
       LogPosition end,
@@ -174,9 +176,8 @@ public final class JournalSources {
                                   from,
                                   onDeleted)
                               .merge(purge, true);
-                      return live && head.number() < to && from <= to
-                          ? stored.concatLazy(eventsOf(newer, from, to))
-                          : stored;
+                      boolean awaitsNewEvents = live && head.number() < to && from <= to;
+return awaitsNewEvents ? stored.concatLazy(eventsOf(newer, from, to)) : stored;
                     }));
   }
 
@@ -187,10 +188,10 @@ public final class JournalSources {
   private Source<ScannedRecord, NotUsed> after(LogPosition end, StreamId id, StreamHead head) {
     Function<ScanResult, CompletionStage<ScannedRecord>> unlessPurged =
         found -> {
-          if (found.entry().isPurge()) {
+          if (found.requireRecord().isPurge()) {
             throw purged(id);
           }
-          return CompletableFuture.completedFuture(found.entry());
+          return CompletableFuture.completedFuture(found.requireRecord());
         };
     return SharedJournalReader.of(stores)
         .read(
@@ -225,6 +226,8 @@ public final class JournalSources {
   }
 
   /**
+   * Returns the events of a replay, which are read one page at a time.
+   *
    * @param onDeleted if the first requested events were deleted, this is called with the highest
    *     deleted sequence number before each page is emitted, and can fail the source
    */
@@ -232,17 +235,18 @@ public final class JournalSources {
       EventReplay replay, long from, LongFunction<CompletionStage<Void>> onDeleted) {
     return Source.<EventReplay, List<StoredEvent>>unfoldAsync(
             replay,
-            pages ->
-                pages.hasNext()
-                    ? pages
-                        .next()
-                        .thenCompose(
-                            events ->
-                                pages.deletedTo() < Math.max(1, from)
-                                    ? CompletableFuture.completedFuture(events)
-                                    : onDeleted.apply(pages.deletedTo()).thenApply(done -> events))
-                        .thenApply(events -> Optional.of(Pair.create(pages, events)))
-                    : CompletableFuture.completedFuture(Optional.empty()))
+            pages -> {
+if (!pages.hasNext()) { return CompletableFuture.completedFuture(Optional.empty()); }
+return readNextPage(pages, from, onDeleted).thenApply(events -> Optional.of(Pair.create(pages, events)));
+})
         .mapConcat(events -> events);
   }
+
+/** Reads the next page of a replay, and lets {@code onDeleted} fail it if some requested events were deleted. */
+private static CompletionStage<List<StoredEvent>> readNextPage(EventReplay replay, long fromSequenceNr, LongFunction<CompletionStage<Void>> onDeleted) {
+return replay.next().thenCompose(events -> {
+if (replay.deletedTo() < Math.max(1, fromSequenceNr)) { return CompletableFuture.completedFuture(events); }
+return onDeleted.apply(replay.deletedTo()).thenApply(done -> events);
+});
+}
 }

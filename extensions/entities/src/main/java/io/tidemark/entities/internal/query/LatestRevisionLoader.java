@@ -35,7 +35,7 @@ public final class LatestRevisionLoader {
 
   /** Returns the state to emit for a record, if any. Wait for the result before the next call. */
   public CompletionStage<Optional<JournalRecord.State>> of(ScanResult found) {
-    ScannedRecord entry = found.entry();
+    ScannedRecord entry = found.requireRecord();
     long revision = entry.link().number();
     Loaded loaded = ahead.remove(entry.id());
     if (loaded != null
@@ -53,14 +53,16 @@ public final class LatestRevisionLoader {
     return reader
         .contentOf(entry)
         .thenCompose(
-            content ->
-                content instanceof JournalRecord.State state
-                    ? CompletableFuture.completedFuture(Optional.of(state))
-                    : load(found));
+            content -> {
+if (content instanceof JournalRecord.State state) { return CompletableFuture.completedFuture(Optional.of(state)); }
+// Compaction may have removed the parts of a large state that was superseded.
+return load(found);
+});
   }
 
+  /** Loads the entity's latest revision, and remembers it so that the scan skips the records up to that revision. */
   private CompletionStage<Optional<JournalRecord.State>> load(ScanResult found) {
-    StreamId id = found.entry().id();
+    StreamId id = found.requireRecord().id();
     return stores
         .call(started -> started.states().get(id.persistenceId()))
         .thenCompose(

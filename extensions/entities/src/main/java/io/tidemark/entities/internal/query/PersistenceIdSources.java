@@ -85,6 +85,6 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
             ScanFilter.of(IndexKey.all(kind)).withoutValues(),
             from,
             mode,
-            () -> found -> CompletableFuture.completedFuture(List.of(found.entry())));
+            () -> found -> CompletableFuture.completedFuture(List.of(found.requireRecord())));
   }
 }

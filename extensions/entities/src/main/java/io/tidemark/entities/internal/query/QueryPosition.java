@@ -87,6 +87,7 @@ public final class QueryPosition {
     return all;
   }
 
+  /** Returns the hash that identifies the journal's topic, or 0 if no partition has been read yet. */
   private int journal() {
     return Arrays.stream(starts)
         .mapToInt(it -> it.position().journal())
@@ -95,12 +96,17 @@ public final class QueryPosition {
         .orElse(0);
   }
 
-  /** How many elements of the record before a position were emitted already. */
+  /** Returns how many elements a resumed query must skip in the record just before {@code after}. This is 0 unless the query stopped in the middle of that record. */
   public int emitted(int partition, LogPosition after) {
     QueryStartPosition start = starts[partition - firstPartition];
     return start.position().offset() == after.offset() ? start.emitted() : 0;
   }
 
+  /**
+   * Returns a copy with a new position in one partition.
+   *
+   * @param emitted how many elements of the record just before {@code after} have been emitted, or 0 if that record is complete
+   */
   public QueryPosition with(int partition, LogPosition after, int emitted) {
     QueryStartPosition[] moved = starts.clone();
     moved[partition - firstPartition] = new QueryStartPosition(after, emitted);
@@ -129,7 +135,8 @@ public final class QueryPosition {
     }
     out.rest(fixed.flip());
     boolean hasAllSlices = slices.min() == 0 && slices.max() == StreamId.SLICES - 1;
-    return (hasAllSlices ? out : out.number(slices.min()).number(slices.max())).toArray();
+    if (!hasAllSlices) { out.number(slices.min()).number(slices.max()); }
+return out.toArray();
   }
 
   public static QueryPosition fromBytes(ByteBuffer bytes) {
@@ -145,10 +152,8 @@ public final class QueryPosition {
               new LogPosition(journal, all.get(i)[0], fixed.getInt()), (int) all.get(i)[1]);
     }
     FieldReader range = new FieldReader(fixed.slice());
-    Slices slices =
-        fixed.hasRemaining()
-            ? new Slices((int) range.number(), (int) range.number())
-            : new Slices(0, StreamId.SLICES - 1);
+    Slices slices = new Slices(0, StreamId.SLICES - 1);
+if (fixed.hasRemaining()) { slices = new Slices((int) range.number(), (int) range.number()); }
     return new QueryPosition(slices, first, starts);
   }
 

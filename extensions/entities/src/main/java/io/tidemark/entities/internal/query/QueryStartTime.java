@@ -51,7 +51,7 @@ public final class QueryStartTime {
             filter,
             Map.of(partition, QueryStartPosition.FIRST),
             QueryMode.CURRENT,
-            () -> found -> isOlder(found.entry()).thenApply(older -> Pair.create(found, older)))
+            () -> found -> isOlder(found.requireRecord()).thenApply(older -> Pair.create(found, older)))
         .takeWhile(Pair::second)
         .map(Pair::first);
   }
@@ -65,10 +65,10 @@ public final class QueryStartTime {
     return found -> {
       // A superseded durable state stands for a revision that was written during the query.
       if (started.contains(found.partition())
-          || found.entry().status() == ScannedRecord.Status.REPLACED) {
+          || found.requireRecord().status() == ScannedRecord.Status.REPLACED) {
         return CompletableFuture.completedFuture(true);
       }
-      return isOlder(found.entry())
+      return isOlder(found.requireRecord())
           .thenApply(
               older -> {
                 if (!older) {
@@ -79,7 +79,7 @@ public final class QueryStartTime {
     };
   }
 
-  /** A record for which a scan returns no timestamp, such as a snapshot, counts as older. */
+  /** Returns whether all of a record's timestamps precede the start time. A record for which a scan returns no timestamp, such as a snapshot, counts as older. */
   private CompletionStage<Boolean> isOlder(ScannedRecord entry) {
     return reader
         .contentOf(entry)

@@ -1,5 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.LogPosition;
@@ -28,11 +30,8 @@ final class PartitionCursors {
    */
   private static final int MAX_SCANS = 2;
 
-  /**
-   * A buffer older than this is checked for purges as a whole, and read again if there was one.
-   * That is cheaper than checking each record.
-   */
-  private static final long FRESH_NANOS = 1_000_000_000;
+  /** The age at which a buffer is checked for purges as a whole, and read again if there was one. That is cheaper than checking each record. */
+  private static final long FRESH_NANOS = SECONDS.toNanos(1);
 
   static final Duration RETRY = Duration.ofSeconds(1);
 
@@ -52,43 +51,35 @@ final class PartitionCursors {
   }
 
   /** Returns the cursor's next record or progress report, or null if none is available yet. */
-  ScanResult take(QueryCursor cursor) {
-    if (cursor.buffer.isEmpty()) {
-      boolean hasProgress =
-          cursor.mode == QueryMode.LIVE_WITH_PROGRESS && cursor.read.offset() > cursor.reported;
-      return hasProgress ? step(cursor, null, cursor.read) : null;
+  @Nullable ScanResult take(QueryCursor cursor) {
+    if (cursor.isBufferEmpty()) {
+      if (cursor.hasUnreportedProgress()) { return cursor.reportProgress(); }
+return null;
     }
     // Renew the lease here, because a renewal in PurgeFilterStage would delay the query's other
     // partitions.
-    if (lease.needsRenewal(port.now()) || port.now() - cursor.checkedAt > FRESH_NANOS) {
+    if (lease.needsRenewal(port.now()) || port.now() - cursor.purgeCheckedAtNanos() > FRESH_NANOS) {
       check(cursor);
       return null;
     }
-    ScannedRecord entry = buffers.take(cursor);
-    return step(cursor, entry, cursor.taken);
-  }
+    return cursor.reportRecord(buffers.take(cursor)); }
 
-  private ScanResult step(QueryCursor cursor, ScannedRecord entry, LogPosition after) {
-    cursor.reported = after.offset();
-    return new ScanResult(
-        partition, entry, after, cursor.end, Math.max(cursor.checkedTo, after.offset()));
-  }
-
+  /** Requests more records for a cursor whose buffer is empty, unless the shared tail reader supplies it. If the cursor's position is unverified, this verifies it instead. */
   void fill(QueryCursor cursor) {
-    if (!cursor.isVerified) {
+    if (!cursor.isVerified()) {
       check(cursor);
-    } else if (!cursor.isBusy
-        && cursor.buffer.isEmpty()
+    } else if (!cursor.isRequestPending()
+        && cursor.isBufferEmpty()
         && !cursor.hasReadAll()
         && !tail.has(cursor)) {
-      cursor.isBusy = true;
+      cursor.beginRequest();
       waiting.add(cursor);
       scan();
     }
   }
 
   void close(QueryCursor cursor) {
-    cursor.isClosed = true;
+    cursor.close();
     waiting.remove(cursor);
     tail.detach(cursor);
     buffers.drop(cursor);
@@ -99,33 +90,28 @@ final class PartitionCursors {
    * position is lost, because the replica may merely be lagging.
    */
   private void check(QueryCursor cursor) {
-    if (!cursor.isBusy) {
-      cursor.isBusy = true;
+    if (!cursor.isRequestPending()) {
+      cursor.beginRequest();
       long askedAt = port.now();
       port.ask(
           OperationKind.READ,
           partition,
-          ScanRequest.check(cursor.read),
+          ScanRequest.check(cursor.readPosition()),
           (page, failure) -> answered(cursor, failure, () -> checked(cursor, askedAt, page)));
     }
   }
 
+  /** Handles the response to a position check. It fails the cursor if its position is not in the log, and discards its buffer if an entity has been purged since the records were read. */
   private void checked(QueryCursor cursor, long askedAt, ScanPage page) {
     lease.renew(askedAt, port.now(), page);
     if (page.diverges()) {
-      cursor.failure = lost(cursor.read, page);
+      cursor.fail(lost(cursor.readPosition(), page));
       return;
     }
-    if (page.lastPurge() >= cursor.checkedTo) {
+    if (cursor.mayBeAffectedByPurgeAt(page.lastPurge())) {
       buffers.drop(cursor);
     }
-    cursor.checkedAt = port.now();
-    cursor.end = cursor.end < 0 ? page.end().offset() : Math.min(cursor.end, page.end().offset());
-    cursor.isVerified = true;
-    if (cursor.repeatsLast) {
-      cursor.repeatsLast = false;
-      cursor.read = new LogPosition(cursor.read.journal(), cursor.read.offset() - 1, -1);
-    }
+    cursor.markVerified(page.end().offset(), port.now());
     tail.attachIfCaughtUp(cursor, page.end());
   }
 
@@ -141,16 +127,17 @@ final class PartitionCursors {
             .formatted(position.offset(), port.topic(), partition, reason));
   }
 
+  /** Sends a catch-up read for each waiting cursor, up to the limit on concurrent reads. */
   private void scan() {
     while (scans < MAX_SCANS && !waiting.isEmpty()) {
       QueryCursor cursor = waiting.iterator().next();
       waiting.remove(cursor);
       scans++;
-      long until = cursor.mode == QueryMode.CURRENT ? cursor.end : Long.MAX_VALUE;
+      long until = cursor.mode == QueryMode.CURRENT ? cursor.endOffset() : Long.MAX_VALUE;
       port.ask(
           OperationKind.READ_LOCAL,
           partition,
-          new ScanRequest(cursor.filter, cursor.read, until, buffers.pageBytes()),
+          new ScanRequest(cursor.filter, cursor.readPosition(), until, buffers.pageBytes()),
           (page, failure) -> {
             scans--;
             answered(cursor, failure, () -> scanned(cursor, page));
@@ -159,45 +146,39 @@ final class PartitionCursors {
     }
   }
 
+  /** Buffers the records of a catch-up read, and hands the cursor to the tail reader if it has caught up. */
   private void scanned(QueryCursor cursor, ScanPage page) {
-    if (page.diverges() || page.end().offset() < cursor.end) {
-      cursor.isVerified = false;
+    // The replica may merely be lagging, so let a linearizable read decide.
+if (page.diverges() || page.end().offset() < cursor.endOffset()) {
+      cursor.markUnverified();
       return;
     }
     if (cursor.filter.terms().get(0).kind() == StreamId.Kind.STATE) {
       // Compaction may have removed a state in favour of a revision written after the query
       // started. Read further, or the query would miss that entity.
-      cursor.end = Math.max(cursor.end, page.cleanedTo());
+      cursor.extendEndTo( page.cleanedTo());
     }
     buffers.add(cursor, page.entries(), page, port.now());
     tail.attachIfCaughtUp(cursor, page.isCut() ? page.end() : page.next());
     buffers.trim();
   }
 
-  /**
-   * Handles a response. A live query retries through any outage, whereas a current query retries
-   * only after it has reached the partition once.
-   */
-  private void answered(QueryCursor cursor, Throwable failure, Runnable accept) {
-    Runnable resume =
-        () -> {
-          cursor.isBusy = false;
-          cursor.wake.run();
-        };
-    if (cursor.isClosed) {
+  /** Completes a cursor's request by running {@code accept}, scheduling a retry, or failing the cursor. A live query retries through any outage, whereas a current query retries only after it has reached the partition once. */
+  private void answered(QueryCursor cursor, @Nullable Throwable failure, Runnable accept) {
+    if (cursor.isClosed()) {
       return;
     }
     if (failure == null) {
       accept.run();
     } else if (failure instanceof JournalException it
         && it.error().isRetriable()
-        && (cursor.mode != QueryMode.CURRENT || cursor.end >= 0)) {
-      cursor.isVerified = false;
-      port.later(RETRY, resume);
+        && (cursor.mode != QueryMode.CURRENT || cursor.endOffset() >= 0)) {
+      cursor.markUnverified();
+      port.later(RETRY, cursor::completeRequest);
       return;
     } else {
-      cursor.failure = failure;
+      cursor.fail(failure);
     }
-    resume.run();
+    cursor.completeRequest();
   }
 }

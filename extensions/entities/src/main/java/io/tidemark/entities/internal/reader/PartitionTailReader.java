@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
@@ -47,7 +48,7 @@ final class PartitionTailReader {
   private final Map<IndexKey, Set<QueryCursor>> byIndexKey = new HashMap<>();
 
   /** The next position to read, or null while the reader is not running. */
-  private LogPosition position;
+  private @Nullable LogPosition position;
 
   PartitionTailReader(int partition, ScanPort port, QueryBufferBudget buffers) {
     this.partition = partition;
@@ -59,10 +60,11 @@ final class PartitionTailReader {
     return attached.contains(cursor);
   }
 
+  /** Begins to supply a live query's cursor if it has reached this reader's position. If this reader is not running, the cursor must have reached {@code logEnd}, and the reader starts there. */
   void attachIfCaughtUp(QueryCursor cursor, LogPosition logEnd) {
-    long needed = Math.max(cursor.end, (position == null ? logEnd : position).offset());
+    long needed = Math.max(cursor.endOffset(), (position == null ? logEnd : position).offset());
     if (cursor.mode == QueryMode.CURRENT
-        || cursor.read.offset() < needed
+        || cursor.readPosition().offset() < needed
         || !attached.add(cursor)) {
       return;
     }
@@ -75,43 +77,44 @@ final class PartitionTailReader {
       withProgress.add(cursor);
     }
     if (position == null) {
-      position = cursor.read;
+      position = cursor.readPosition();
       read();
     }
   }
 
+  /** Stops supplying a cursor, which then continues from this reader's position with its own requests. */
   void detach(QueryCursor cursor) {
     if (attached.remove(cursor)) {
-      cursor.advanceTo(position);
+      cursor.advanceTo(runningPosition());
       withProgress.remove(cursor);
       for (IndexKey indexKey : cursor.filter.terms()) {
         byIndexKey.computeIfPresent(
-            indexKey, (key, all) -> all.remove(cursor) && all.isEmpty() ? null : all);
+            indexKey, (key, all) -> { all.remove(cursor); return all.isEmpty() ? null : all; });
       }
     }
   }
 
+  /** Requests the partition's next records, or stops this reader if no cursor is attached. */
   private void read() {
     if (attached.isEmpty()) {
       position = null;
     } else {
       ScanRequest scan =
-          new ScanRequest(ALL, position, Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
-      port.ask(OperationKind.WATCH, partition, scan, this::answered);
+          new ScanRequest(ALL, runningPosition(), Long.MAX_VALUE, QueryBufferBudget.MAX_PAGE_BYTES);
+      port.ask(OperationKind.WATCH, partition, scan, (page, failure) -> {
+if (failure != null || page.diverges()) { detachAllAndStop(); } else { distributePage(page); }
+});
     }
   }
 
-  private void answered(ScanPage page, Throwable failure) {
-    if (failure != null || page.diverges()) {
-      // Detach all cursors, so that each verifies its own position and then resumes or fails.
-      for (QueryCursor cursor : List.copyOf(attached)) {
-        detach(cursor);
-        cursor.isVerified = false;
-        cursor.wake.run();
-      }
-      position = null;
-      return;
-    }
+  /** Stops reading and detaches all cursors, so that each verifies its own position and then resumes or fails. */
+private void detachAllAndStop() {
+for (QueryCursor cursor : List.copyOf(attached)) { detach(cursor); cursor.markUnverified(); cursor.wake.run(); }
+position = null;
+}
+
+/** Passes a page's records to the cursors that they match, and continues reading. */
+private void distributePage(ScanPage page) {
     receiversOf(page).forEach((cursor, entries) -> deliver(cursor, entries, page));
     position = page.next();
     buffers.trim();
@@ -122,6 +125,7 @@ final class PartitionTailReader {
     }
   }
 
+  /** Returns the page's matching records for each attached cursor. A cursor without any is included only if it wants progress notices. */
   private Map<QueryCursor, List<ScannedRecord>> receiversOf(ScanPage page) {
     Map<QueryCursor, List<ScannedRecord>> receivers = new LinkedHashMap<>();
     withProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
@@ -130,7 +134,8 @@ final class PartitionTailReader {
         for (QueryCursor cursor : byIndexKey.getOrDefault(indexKey, Set.of())) {
           if (cursor.filter.hasSliceOf(entry.id())) {
             List<ScannedRecord> own = receivers.computeIfAbsent(cursor, it -> new ArrayList<>());
-            if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {
+            // A record can match several times, for example if two of its events have the tag.
+if (own.isEmpty() || own.get(own.size() - 1).offset() < entry.offset()) {
               own.add(entry);
             }
           }
@@ -140,13 +145,20 @@ final class PartitionTailReader {
     return receivers;
   }
 
+  /** Buffers records for a cursor and wakes its query, or detaches the cursor if its buffer is full. */
   private void deliver(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page) {
-    if (cursor.bytes > QueryBufferBudget.MAX_PAGE_BYTES) {
+    if (cursor.bufferedBytes() > QueryBufferBudget.MAX_PAGE_BYTES) {
       detach(cursor);
     } else {
-      cursor.advanceTo(position);
+      cursor.advanceTo(runningPosition());
       buffers.add(cursor, entries, page, port.now());
       cursor.wake.run();
     }
   }
+
+/** Returns the next position to read, which exists whenever a cursor is attached. */
+private LogPosition runningPosition() {
+if (position == null) { throw new IllegalStateException("the tail reader runs while any cursor is attached"); }
+return position;
+}
 }

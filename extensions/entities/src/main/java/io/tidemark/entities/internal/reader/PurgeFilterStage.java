@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import org.jspecify.annotations.Nullable;
 import akka.stream.Attributes;
 import akka.stream.FlowShape;
 import akka.stream.Inlet;
@@ -50,7 +51,7 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
         createAsyncCallback(this::decide);
 
     /** The element that is being checked, or null. */
-    private T element;
+    private @Nullable T element;
 
     Logic() {
       super(shape);
@@ -83,8 +84,13 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
       check();
     }
 
-    private void check() {
-      CompletableFuture<Boolean> answer = isPurged.apply(element).toCompletableFuture();
+    private T pendingElement() {
+if (element == null) { throw new IllegalStateException("an element is kept until its purge check has finished"); }
+return element;
+}
+
+private void check() {
+      CompletableFuture<Boolean> answer = isPurged.apply(pendingElement()).toCompletableFuture();
       if (answer.isDone()) {
         decide(answer);
       } else {
@@ -92,12 +98,13 @@ public final class PurgeFilterStage<T> extends GraphStage<FlowShape<T, T>> {
       }
     }
 
+    /** Emits the pending element, or drops it if its entity was purged. A check that has failed with a retriable error is repeated later. */
     private void decide(CompletableFuture<Boolean> answer) {
       try {
         if (answer.join()) {
           tryPull(in);
         } else {
-          push(out, element);
+          push(out, pendingElement());
         }
         element = null;
         if (isClosed(in)) {

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.entityjournal.ScanPage;
 import java.time.Duration;
 
@@ -9,22 +10,23 @@ import java.time.Duration;
  *
  * <p>No query may emit an entity's data after its purge has completed (J15). Whenever a query makes
  * a linearizable read of a partition, the response includes the offset of the latest purge, and the
- * node may rely on that answer for 900 ms. This period is the lease, which is unrelated to the
+ * node may rely on that response for 900 ms. This period is the lease, which is unrelated to the
  * lease of fast failover. A purge waits for one second after its commit before it completes. By
- * then all older answers have expired, so the purge needs no acknowledgement from the nodes that
+ * then all older responses have expired, so the purge needs no acknowledgement from the nodes that
  * run queries.
  */
 final class PurgeLease {
   /** How long a purge waits after its commit. This exceeds the lease, to allow for clock drift. */
   static final Duration PURGE_WAIT = Duration.ofSeconds(1);
 
-  private static final long LEASE_NANOS = 900_000_000;
+  private static final long LEASE_NANOS = MILLISECONDS.toNanos(900);
 
   private boolean isKnown;
   private long askedAt;
   private long answeredAt;
   private long lastPurge;
 
+  /** Renews the lease from the response to a linearizable read. The lease counts from when the request was sent, and a late response to an older request does not replace it. */
   void renew(long asked, long now, ScanPage page) {
     answeredAt = now;
     if (!page.diverges() && (!isKnown || asked - askedAt >= 0)) {
@@ -42,7 +44,7 @@ final class PurgeLease {
     return now - answeredAt > LEASE_NANOS / 2;
   }
 
-  /** Returns whether no purge at or above an offset can have completed. */
+  /** Returns whether the lease is valid and proves that no purge at or above the offset has completed. */
   boolean excludesPurgeFrom(long offset, long now) {
     return isKnown && now - askedAt < LEASE_NANOS && lastPurge < offset;
   }

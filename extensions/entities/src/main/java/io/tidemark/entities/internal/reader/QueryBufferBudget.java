@@ -25,14 +25,19 @@ final class QueryBufferBudget {
   private final Consumer<QueryCursor> beforeDrop;
   private final Set<QueryCursor> leastRecentlyUsed = new LinkedHashSet<>();
 
-  int cursors;
+  private int cursors;
 
   QueryBufferBudget(MemoryAccount memory, Consumer<QueryCursor> beforeDrop) {
     this.memory = memory;
     this.beforeDrop = beforeDrop;
   }
 
-  /** Queries may use half of the memory for reads. The rest is for recoveries and large values. */
+  /** Counts the cursors of a starting query, because the page size depends on how many cursors share the memory. */
+void registerCursors(int count) { cursors += count; }
+
+void unregisterCursors(int count) { cursors -= count; }
+
+/** Returns how much memory all query buffers together may use, which is half of the node's memory for reads. The rest is for recoveries and large values. */
   private long limit() {
     return memory.limit() / 2;
   }
@@ -49,51 +54,40 @@ final class QueryBufferBudget {
 
   /** Buffers a page's matching records, and advances the cursor. Call {@link #trim} afterwards. */
   void add(QueryCursor cursor, List<ScannedRecord> entries, ScanPage page, long now) {
-    if (cursor.buffer.isEmpty()) {
-      cursor.taken = cursor.read;
-      cursor.checkedAt = now;
-      cursor.checkedTo = page.end().offset();
+    if (cursor.isBufferEmpty()) {
+      cursor.startBuffering(page.end().offset(), now);
     }
     for (ScannedRecord entry : entries) {
-      if (entry.offset() >= cursor.read.offset()) {
-        cursor.buffer.add(entry);
-        count(cursor, entry.bytes());
+      if (entry.offset() >= cursor.readPosition().offset()) {
+        cursor.addToBuffer(entry); memory.add(entry.bytes());
       }
     }
     cursor.advanceTo(page.next());
-    if (!cursor.buffer.isEmpty()) {
+    if (!cursor.isBufferEmpty()) {
       leastRecentlyUsed.add(cursor);
     }
   }
 
+  /** Discards the least recently used buffers until the rest fit into the limit. One buffer always stays, so that some query can make progress. */
   void trim() {
     while (memory.bytes() > limit() && leastRecentlyUsed.size() > 1) {
       drop(leastRecentlyUsed.iterator().next());
     }
   }
 
+  /** Removes and returns the cursor's oldest buffered record, and releases its memory. */
   ScannedRecord take(QueryCursor cursor) {
-    ScannedRecord entry = cursor.buffer.remove();
-    count(cursor, -entry.bytes());
-    cursor.taken = new LogPosition(cursor.read.journal(), entry.offset() + 1, entry.epoch());
+    ScannedRecord entry = cursor.removeFromBuffer(); memory.add(-entry.bytes());
     leastRecentlyUsed.remove(cursor);
-    if (!cursor.buffer.isEmpty()) {
+    if (!cursor.isBufferEmpty()) {
       leastRecentlyUsed.add(cursor);
     }
     return entry;
   }
 
+  /** Discards the cursor's buffered records and releases their memory. The cursor reads them again when they are needed. */
   void drop(QueryCursor cursor) {
     if (leastRecentlyUsed.remove(cursor)) {
       beforeDrop.accept(cursor);
-      cursor.buffer.clear();
-      count(cursor, -cursor.bytes);
-      cursor.read = cursor.taken;
-    }
-  }
-
-  private void count(QueryCursor cursor, long more) {
-    cursor.bytes += more;
-    memory.add(more);
-  }
+      long releasedBytes = cursor.bufferedBytes(); cursor.discardBuffer(); memory.add(-releasedBytes); } }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScannedRecord;
@@ -22,35 +23,36 @@ final class QueryCursor {
   /** Signals the query to poll again asynchronously. */
   final Runnable wake;
 
-  final Deque<ScannedRecord> buffer = new ArrayDeque<>();
-  long bytes;
-  LogPosition taken;
-  LogPosition read;
+  private final Deque<ScannedRecord> buffer = new ArrayDeque<>();
+  private long bytes;
+  private LogPosition taken;
+  private LogPosition read;
 
   /** The offset after the last record or progress notice that the query has taken. */
-  long reported;
+  private long reported;
 
   /** The partition's end offset when the query started, or -1 until it is known. */
-  long end = -1;
+  private long end = -1;
 
   /** Whether {@link #read} is known to be in the log's history. */
-  boolean isVerified;
+  private boolean isVerified;
 
   /** Whether to read the previous record again, because only some of its events were emitted. */
-  boolean repeatsLast;
+  private boolean repeatsLast;
 
-  /** When it was last confirmed that no purge below {@link #checkedTo} affects the buffer. */
-  long checkedAt;
+  /** When it was last confirmed that no purge affects the buffered records. */
+  private long checkedAt;
 
-  long checkedTo;
+  /** The partition's end offset when the oldest buffered record was read. A purge at or above it may affect the buffer. */
+private long checkedTo;
 
   /** Whether a request or retry is pending for this cursor, so that no second one may start. */
-  boolean isBusy;
+  private boolean isBusy;
 
-  boolean isClosed;
+  private boolean isClosed;
 
   /** The error that has ended this cursor permanently, or null. */
-  Throwable failure;
+  private @Nullable Throwable failure;
 
   QueryCursor(
       int partition, QueryStartPosition from, ScanFilter filter, QueryMode mode, Runnable wake) {
@@ -64,12 +66,109 @@ final class QueryCursor {
     this.wake = wake;
   }
 
-  void advanceTo(LogPosition position) {
-    read = position.offset() >= read.offset() ? position : read;
-  }
+  LogPosition readPosition() { return read; }
+
+/** Returns the partition's end offset when the query started, or -1 until it is known. */
+long endOffset() { return end; }
+
+/** Moves the read position forward. An earlier position is ignored. */
+void advanceTo(LogPosition position) {
+if (position.offset() >= read.offset()) { read = position; }
+}
+
+/** Raises the offset up to which the query must read before it has caught up or is complete. */
+void extendEndTo(long offset) { end = Math.max(end, offset); }
 
   /** Returns whether a current query has read to its end, even if records are still buffered. */
   boolean hasReadAll() {
     return mode == QueryMode.CURRENT && isVerified && read.offset() >= end;
   }
+
+boolean isBufferEmpty() { return buffer.isEmpty(); }
+
+long bufferedBytes() { return bytes; }
+
+/** Prepares the empty buffer for records that were read when the partition ended at the given offset. */
+void startBuffering(long logEndOffset, long nowNanos) {
+taken = read;
+checkedAt = nowNanos;
+checkedTo = logEndOffset;
+}
+
+void addToBuffer(ScannedRecord record) {
+buffer.add(record);
+bytes += record.bytes();
+}
+
+/** Removes and returns the oldest buffered record, which then counts as consumed. */
+ScannedRecord removeFromBuffer() {
+ScannedRecord record = buffer.remove();
+bytes -= record.bytes();
+taken = new LogPosition(read.journal(), record.offset() + 1, record.epoch());
+return record;
+}
+
+/** Discards the buffered records, and rewinds the read position so that they are read again. */
+void discardBuffer() {
+buffer.clear();
+bytes = 0;
+read = taken;
+}
+
+/** Returns when it was last confirmed that no purge affects the buffered records. */
+long purgeCheckedAtNanos() { return checkedAt; }
+
+/** Returns whether a purge at this offset may have erased an entity after its records were buffered. */
+boolean mayBeAffectedByPurgeAt(long purgeOffset) { return purgeOffset >= checkedTo; }
+
+/** Returns whether the query wants progress notices, and the cursor has advanced since the query's last result. */
+boolean hasUnreportedProgress() { return mode == QueryMode.LIVE_WITH_PROGRESS && read.offset() > reported; }
+
+/** Returns a notice that the query has reached the read position without another matching record. */
+ScanResult reportProgress() { return report(null, read); }
+
+/** Returns the query's result for the record that has just been removed from the buffer. */
+ScanResult reportRecord(ScannedRecord record) { return report(record, taken); }
+
+private ScanResult report(@Nullable ScannedRecord record, LogPosition nextPosition) {
+reported = nextPosition.offset();
+return new ScanResult(partition, record, nextPosition, end, Math.max(checkedTo, nextPosition.offset()));
+}
+
+/** Returns whether the read position is known to exist in the log, which it may not after a restore. */
+boolean isVerified() { return isVerified; }
+
+/** Records that a linearizable read has found the read position in the log, and that no purge affects the buffer. A query that resumes in the middle of a record then steps back to read that record again. */
+void markVerified(long logEndOffset, long nowNanos) {
+checkedAt = nowNanos;
+if (end < 0 || logEndOffset < end) { end = logEndOffset; }
+isVerified = true;
+if (repeatsLast) {
+repeatsLast = false;
+read = new LogPosition(read.journal(), read.offset() - 1, /* epoch= */ -1);
+}
+}
+
+/** Requires that the read position be found in the log again before any more records are read. */
+void markUnverified() { isVerified = false; }
+
+boolean isRequestPending() { return isBusy; }
+
+/** Records that a request for this cursor is queued or in flight, so that no second request starts. */
+void beginRequest() { isBusy = true; }
+
+/** Allows the next request, and signals the query to poll again. */
+void completeRequest() {
+isBusy = false;
+wake.run();
+}
+
+/** Returns the error that has ended this cursor permanently, or null if there is none. */
+@Nullable Throwable failure() { return failure; }
+
+void fail(Throwable cause) { failure = cause; }
+
+boolean isClosed() { return isClosed; }
+
+void close() { isClosed = true; }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.memory.MemoryAccount;
 import java.time.Duration;
@@ -28,6 +29,8 @@ final class QueryFeedCore {
   private final QueryBufferBudget buffers;
 
   /**
+   * Creates the core for a journal with the given number of partitions.
+   *
    * @param memory the account for the buffered records of all queries
    */
   QueryFeedCore(int partitionCount, MemoryAccount memory, ScanPort port) {
@@ -40,6 +43,8 @@ final class QueryFeedCore {
   }
 
   /**
+   * Registers a query with its start position in each partition that it reads, and returns the feed from which it takes its records.
+   *
    * @param wake called once after an empty poll, when the query should poll again. It must not call
    *     back into this class
    */
@@ -49,7 +54,7 @@ final class QueryFeedCore {
     from.forEach(
         (partition, at) ->
             feed.cursors.add(new QueryCursor(partition, at, filter, mode, feed::wake)));
-    buffers.cursors += from.size();
+    buffers.registerCursors(from.size());
     return feed;
   }
 
@@ -81,7 +86,7 @@ final class QueryFeedCore {
      * Returns the next result, or null if none is available. After null, check {@link #failure} and
      * {@link #hasEnded}.
      */
-    ScanResult poll() {
+    @Nullable ScanResult poll() {
       boolean mayEmit = failure() == null && (hasBegun || begin());
       for (int i = 0; mayEmit && i < cursors.size(); i++) {
         turn = (turn + 1) % cursors.size();
@@ -91,7 +96,8 @@ final class QueryFeedCore {
         if (found != null) {
           return found;
         }
-        if (!buffers.isHalfFull() || cursors.stream().allMatch(it -> it.buffer.isEmpty())) {
+        // When memory is scarce, read more only after the query has used up all its buffers.
+if (!buffers.isHalfFull() || cursors.stream().allMatch(QueryCursor::isBufferEmpty)) {
           partition.fill(cursor);
         }
       }
@@ -99,8 +105,9 @@ final class QueryFeedCore {
       return null;
     }
 
+    /** Starts verifying the query's start positions if necessary, and returns whether the query may emit records. */
     private boolean begin() {
-      hasBegun = cursors.stream().allMatch(it -> it.isVerified || it.read.offset() == 0);
+      hasBegun = cursors.stream().allMatch(it -> it.isVerified() || it.readPosition().offset() == 0);
       if (!hasBegun && !isVerifying) {
         isVerifying = true;
         cursors.forEach(it -> partitions.get(it.partition).fill(it));
@@ -115,23 +122,24 @@ final class QueryFeedCore {
     }
 
     /** Returns the error of a partition whose cursor has failed, or null if none has. */
-    Throwable failure() {
+    @Nullable Throwable failure() {
       for (QueryCursor cursor : cursors) {
-        if (cursor.failure != null) {
-          return cursor.failure;
+        if (cursor.failure() != null) {
+          return cursor.failure();
         }
       }
       return null;
     }
 
+    /** Returns whether a current query has taken all its records. A live query never ends. */
     boolean hasEnded() {
-      return cursors.stream().allMatch(it -> it.hasReadAll() && it.buffer.isEmpty());
+      return cursors.stream().allMatch(it -> it.hasReadAll() && it.isBufferEmpty());
     }
 
     void close() {
       waits = false;
       cursors.forEach(it -> partitions.get(it.partition).close(it));
-      buffers.cursors -= cursors.size();
+      buffers.unregisterCursors(cursors.size());
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import org.jspecify.annotations.Nullable;
 import akka.stream.Attributes;
 import akka.stream.Outlet;
 import akka.stream.SourceShape;
@@ -31,6 +32,8 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   private final Supplier<Function<ScanResult, CompletionStage<T>>> converters;
 
   /**
+   * Creates a source that opens a new feed for each materialization.
+   *
    * @param converters creates a converter for each materialization. A separate {@code mapAsync}
    *     would buffer a record where a purge could not discard it
    */
@@ -56,7 +59,8 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
   private final class Logic extends GraphStageLogic {
     private final Function<ScanResult, CompletionStage<T>> convert = converters.get();
     private final AsyncCallback<Runnable> inStage = createAsyncCallback(Runnable::run);
-    private QueryFeedCore.Feed feed;
+    /** The query's feed, or null until the stage has started. */
+    private QueryFeedCore.@Nullable Feed feed;
 
     Logic() {
       super(shape);
@@ -77,13 +81,15 @@ final class QueryFeedSource<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
+    /** Takes the next record and emits its conversion, or ends the stream if the feed has failed or ended. If no record is available yet, the feed calls this method again later. */
     private void poll() {
       ScanResult found;
       synchronized (lock) {
-        found = feed.poll();
+        if (feed == null) { throw new IllegalStateException("the feed is opened before the first pull"); }
+found = feed.poll();
         if (found == null) {
-          if (feed.failure() != null) {
-            failStage(feed.failure());
+          Throwable feedFailure = feed.failure();
+if (feedFailure != null) { failStage(feedFailure);
           } else if (feed.hasEnded()) {
             completeStage();
           }

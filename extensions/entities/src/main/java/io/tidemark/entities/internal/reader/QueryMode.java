@@ -7,6 +7,7 @@ package io.tidemark.entities.internal.reader;
 public enum QueryMode {
   /** Completes after the records that were committed when the query started. */
   CURRENT,
+  /** Keeps waiting for new records, and never completes. */
   LIVE,
 
   /**

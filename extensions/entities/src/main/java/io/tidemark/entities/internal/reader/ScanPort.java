@@ -16,12 +16,12 @@ import java.util.function.BiConsumer;
 interface ScanPort {
   String topic();
 
-  /** The callback gets a page or a failure. */
+  /** Sends a scan request to a partition. The callback receives either a page or a failure, and null for the other argument. */
   void ask(
       OperationKind kind, int partition, ScanRequest scan, BiConsumer<ScanPage, Throwable> then);
 
   void later(Duration delay, Runnable task);
 
-  /** Monotonic, in nanoseconds. */
+  /** Returns the time of a monotonic clock. */
   long now();
 }

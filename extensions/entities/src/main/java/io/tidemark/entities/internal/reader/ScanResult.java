@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.reader;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 
@@ -14,4 +15,10 @@ import io.tidemark.internal.entityjournal.ScannedRecord;
  *     entity) that affects the record
  */
 public record ScanResult(
-    int partition, ScannedRecord entry, LogPosition after, long end, long checkedTo) {}
+    int partition, @Nullable ScannedRecord entry, LogPosition after, long end, long checkedTo) {
+/** Returns the record, which is always present unless the query's mode is {@code LIVE_WITH_PROGRESS}. */
+public ScannedRecord requireRecord() {
+if (entry == null) { throw new IllegalStateException("a progress notice has no record"); }
+return entry;
+}
+}

@@ -54,7 +54,7 @@ public final class SharedJournalReader {
 
   private final JournalStores stores;
 
-  /** Every access must synchronize on this object. */
+  /** The positions and buffers of all running queries. Every access must synchronize on this object. */
   private final QueryFeedCore feeds;
 
   private SharedJournalReader(JournalStores stores) {
@@ -88,10 +88,7 @@ public final class SharedJournalReader {
         new QueryFeedSource<>(feeds, wake -> feeds.open(filter, from, mode, wake), converters));
   }
 
-  /**
-   * Like {@link #read}, but a record can yield several elements. None is emitted after its entity's
-   * purge.
-   */
+  /** Reads the partitions in parallel, and converts each record into any number of elements. No element is emitted after its entity has been purged. */
   public <T> Source<T, NotUsed> elements(
       ScanFilter filter,
       Map<Integer, QueryStartPosition> from,
@@ -104,7 +101,7 @@ public final class SharedJournalReader {
             () -> {
               Function<ScanResult, CompletionStage<List<T>>> convert = converters.get();
               return found -> {
-                PurgeCheck check = purgeCheck(found.entry().id(), found.checkedTo());
+                PurgeCheck check = purgeCheck(found.requireRecord().id(), found.checkedTo());
                 return convert
                     .apply(found)
                     .thenApply(all -> all.stream().map(it -> new Element<>(it, check)).toList());
@@ -115,7 +112,7 @@ public final class SharedJournalReader {
         .map(Element::value);
   }
 
-  /** A linearizable scan of one page. */
+  /** Reads one page of a partition with a linearizable read, which also renews the partition's {@link PurgeLease}. */
   public CompletionStage<ScanPage> scan(int partition, ScanRequest scan) {
     long askedAt = System.nanoTime();
     return stores.call(
@@ -138,25 +135,25 @@ public final class SharedJournalReader {
    */
   public CompletionStage<JournalRecord> contentOf(ScannedRecord entry) {
     JournalRecord content = entry.content();
-    return content instanceof JournalRecord.LargeValueCommit large
-        ? stores
+    if (content instanceof JournalRecord.LargeValueCommit large) { return stores
             .call(started -> LargeValueStore.load(started.streams(), entry.id(), large))
-            .thenApply(value -> value.map(JournalRecord::decode).orElse(null))
-        : CompletableFuture.completedFuture(content);
+            .thenApply(value -> value.map(JournalRecord::decode).orElse(null)); }
+return CompletableFuture.completedFuture(content);
   }
 
+  /** Returns the events of the atomic write in a record, or an empty list for any other kind of record. */
   public CompletionStage<List<StoredEvent>> eventsOf(ScannedRecord entry) {
     return contentOf(entry)
         .thenApply(it -> it instanceof JournalRecord.Events write ? write.events() : List.of());
   }
 
+  /** Returns the events in a record. With {@code skipsMigrated}, a record that a journal migration has copied yields none. */
   public CompletionStage<List<StoredEvent>> eventsOf(ScannedRecord entry, boolean skipsMigrated) {
-    return skipsMigrated && entry.isMigrated()
-        ? CompletableFuture.completedFuture(List.of())
-        : eventsOf(entry);
+    if (skipsMigrated && entry.isMigrated()) { return CompletableFuture.completedFuture(List.of()); }
+return eventsOf(entry);
   }
 
-  /** Completes when no node emits data that was purged before this call. */
+  /** Waits until every node's current {@link PurgeLease} has expired. After that, no query emits data that was purged before this call. */
   public CompletionStage<Done> outwaitLeases() {
     // Akka's scheduler runs pending tasks early at shutdown, which would cut this wait short.
     return new CompletableFuture<Done>()
@@ -164,6 +161,7 @@ public final class SharedJournalReader {
             Done.getInstance(), PurgeLease.PURGE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
+  /** Creates a repeatable check of whether the entity has been purged at or above a log offset. */
   public PurgeCheck purgeCheck(StreamId id, long from) {
     return new PurgeCheck(id, from);
   }
@@ -182,7 +180,7 @@ public final class SharedJournalReader {
       this.from = from;
     }
 
-    /** Takes into account every purge that has completed before this call. */
+    /** Returns whether the entity has been purged. The result reflects every purge that has completed before this call. */
     public CompletionStage<Boolean> isPurged() {
       int partition = stores.journal().partitionOf(id);
       synchronized (feeds) {
