@@ -71,7 +71,7 @@ public interface Serializer<T> {
   }
 
   /**
-   * Uses the serializer from the actor system's {@code akka.actor.serialization-bindings}. Its ID
+   * Returns a serializer that delegates to the one in the actor system's {@code akka.actor.serialization-bindings}. Its ID
    * and manifest precede the bytes, so that {@link Deserializer#ofSystem} can read them.
    */
   static <T> Serializer<T> ofSystem(ClassicActorSystemProvider system) {

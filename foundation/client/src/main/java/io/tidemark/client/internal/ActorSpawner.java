@@ -49,6 +49,8 @@ public final class ActorSpawner {
   }
 
   /**
+   * Starts the parent actor as a system actor with the given name.
+   *
    * @param props the default props of the spawned actors
    */
   public ActorSpawner(ActorSystem<?> system, String name, Props props) {

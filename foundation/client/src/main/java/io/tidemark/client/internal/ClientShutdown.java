@@ -27,7 +27,7 @@ public final class ClientShutdown {
 
   private static final int LEAVE_MS = 500;
 
-  /** What a shutdown can ask of a producer. */
+  /** The operations with which a shutdown flushes and closes one producer. */
   public record OpenProducer(
       Supplier<CompletionStage<Done>> flush, Supplier<CompletionStage<Done>> close) {}
 
@@ -37,6 +37,7 @@ public final class ClientShutdown {
   private volatile boolean hasBegun;
   private volatile boolean isStopped;
 
+  /** Registers a consumer until it terminates. If the shutdown has already begun, the consumer is told to leave its group immediately. */
   public void addConsumer(Runnable leave, CompletionStage<Done> ended) {
     Supplier<CompletionStage<Done>> close =
         () -> {
@@ -51,6 +52,7 @@ public final class ClientShutdown {
     }
   }
 
+  /** Registers a producer, and closes it immediately if the client has already been stopped. */
   public void addProducer(OpenProducer producer) {
     producers.add(producer);
     if (isStopped) {

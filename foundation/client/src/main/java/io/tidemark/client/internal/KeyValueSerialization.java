@@ -18,6 +18,8 @@ public final class KeyValueSerialization {
   private KeyValueSerialization() {}
 
   /**
+   * Serializes a key or value, or returns null if there is none.
+   *
    * @param partition −1 when no partition was chosen
    * @throws SerializationException with the serializer's exception as its cause
    */
@@ -34,7 +36,9 @@ public final class KeyValueSerialization {
   }
 
   /**
-   * @param data the deserializer may change its position
+   * Deserializes a key or value, or returns null if there is none.
+   *
+   * @param data the serialized bytes, whose position the deserializer may change
    * @throws SerializationException with the deserializer's exception as its cause
    */
   public static <T> @Nullable T deserialize(

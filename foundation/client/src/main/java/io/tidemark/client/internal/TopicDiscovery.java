@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,12 +16,12 @@ import java.util.Optional;
  * only the warning, since its records have their own delivery timeout.
  */
 public final class TopicDiscovery {
-  private static final long ASK_NANOS = 1_000_000_000L;
+  private static final long ASK_NANOS = SECONDS.toNanos(1);
 
-  /** Delays the warning, because a new topic is not known to all brokers immediately. */
-  private static final long WARN_AFTER_NANOS = 5_000_000_000L;
+  /** The delay before the warning, because a new topic is not known to all brokers immediately. */
+  private static final long WARN_AFTER_NANOS = SECONDS.toNanos(5);
 
-  private static final long SEARCH_TIMEOUT_NANOS = 30_000_000_000L;
+  private static final long SEARCH_TIMEOUT_NANOS = SECONDS.toNanos(30);
   public static final String NO_SUCH_TOPIC =
       "this topic does not exist; create it, or check the name";
 
@@ -28,7 +29,7 @@ public final class TopicDiscovery {
     private String reason = "no broker answers; check the brokers' addresses and that they run";
     private boolean reported;
 
-    /** When a broker first answered that the topic does not exist; −1 before that. */
+    /** When a broker first reported that the topic does not exist; −1 before that. */
     private long deniedSince = -1;
   }
 
@@ -39,7 +40,7 @@ public final class TopicDiscovery {
     topics.forEach(topic -> missing.put(topic, new Missing()));
   }
 
-  /** Returns the topics to ask a broker about now. */
+  /** Returns the missing topics whose metadata should be requested now. They are returned at most once a second. */
   public List<String> due(long now) {
     if (now < askAt) {
       return List.of();
@@ -48,17 +49,18 @@ public final class TopicDiscovery {
     return List.copyOf(missing.keySet());
   }
 
+  /** Records whether a broker knows a topic. A topic that exists is no longer looked for. */
   public void described(String topic, boolean exists, long now) {
     Missing missingTopic = missing.get(topic);
     if (exists) {
       missing.remove(topic);
     } else if (missingTopic != null) {
       missingTopic.reason = NO_SUCH_TOPIC;
-      missingTopic.deniedSince = missingTopic.deniedSince < 0 ? now : missingTopic.deniedSince;
+      if (missingTopic.deniedSince < 0) { missingTopic.deniedSince = now; }
     }
   }
 
-  /** Returns a topic that does not exist and is no longer waited for. */
+  /** Removes and returns a topic that brokers have reported as unknown for 30 seconds, if there is one. */
   public Optional<String> timeoutError(long now) {
     Optional<String> topic =
         missing.entrySet().stream()

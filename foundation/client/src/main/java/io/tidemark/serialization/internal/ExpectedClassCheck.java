@@ -33,6 +33,8 @@ public final class ExpectedClassCheck {
   }
 
   /**
+   * Verifies a record's serializer ID and manifest, and caches the pairs that pass.
+   *
    * @throws ClassCastException unless the serializer and the manifest belong to the expected class
    *     or a subclass
    */
@@ -51,6 +53,7 @@ public final class ExpectedClassCheck {
     }
   }
 
+  /** Returns whether every class that the manifest names is the expected class or a subclass, and the serializer is bound to such a class. */
   private boolean fits(Label label) {
     List<Class<?>> named =
         Stream.of(label.manifest().split("[^\\p{javaJavaIdentifierPart}.]+"))

@@ -41,7 +41,7 @@ public final class JsonMappers {
     return mapper;
   }
 
-  /** Whether the mapper writes the subtype's name with each value of this type. */
+  /** Returns whether the mapper writes the subtype's name with each value of this type. */
   public static boolean isPolymorphic(Class<?> type, ObjectMapper mapper) {
     try {
       return mapper.getSerializerProviderInstance().findTypeSerializer(mapper.constructType(type))

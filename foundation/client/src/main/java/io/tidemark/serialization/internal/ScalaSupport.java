@@ -17,6 +17,7 @@ public interface ScalaSupport {
   Optional<ScalaSupport> FOUND =
       ServiceLoader.load(ScalaSupport.class, ScalaSupport.class.getClassLoader()).findFirst();
 
+  /** Registers the support for Scala's types with a mapper. */
   void addTo(ObjectMapper mapper);
 
   /**
@@ -31,6 +32,6 @@ public interface ScalaSupport {
   /** Returns the declared type of a field, or the erased type if Scala knows no better one. */
   JavaType typeOfField(Class<?> owner, String name, JavaType erased, TypeFactory types);
 
-  /** The concrete classes of a sealed type; for any other class, only itself. */
+  /** Returns the concrete classes of a sealed Scala type, or only the class itself if it is not sealed. */
   List<Class<?>> casesOf(Class<?> type);
 }

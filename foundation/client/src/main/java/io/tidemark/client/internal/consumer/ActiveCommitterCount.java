@@ -11,6 +11,7 @@ public final class ActiveCommitterCount {
   private int running;
   private boolean haveEnded;
 
+  /** Adjusts the number of running stages, by 1 when a stage registers and by −1 when it stops. */
   public synchronized void add(int stages) {
     running += stages;
     haveEnded = running == 0;

@@ -18,6 +18,8 @@ public final class CommitterConfig {
   private final Duration maxInterval;
 
   /**
+   * Reads and validates a committer's settings.
+   *
    * @param config the settings below {@link #CONFIG_PATH}
    * @throws IllegalArgumentException when a setting is wrong
    */

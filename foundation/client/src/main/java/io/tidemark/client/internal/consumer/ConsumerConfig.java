@@ -32,6 +32,8 @@ public final class ConsumerConfig {
   private final int commitTimeoutMs;
 
   /**
+   * Reads and validates a consumer's settings.
+   *
    * @param config the settings below {@link #CONFIG_PATH}
    * @throws IllegalArgumentException when a setting is wrong
    */

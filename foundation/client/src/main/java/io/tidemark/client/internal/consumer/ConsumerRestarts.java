@@ -50,6 +50,11 @@ public final class ConsumerRestarts<C> {
     this.shutdown = shutdown;
   }
 
+  /**
+   * Returns a source that runs the consumer's stream, and runs a new one after each failure.
+   *
+   * @param shutdown makes a failed consumer leave its group
+   */
   public static <T, C> Source<T, CompletionStage<ConsumerRestarts<C>>> source(
       RestartSettings settings, Supplier<Source<T, C>> consumer, Consumer<C> shutdown) {
     return Source.<T, ConsumerRestarts<C>>fromMaterializer(
@@ -76,7 +81,7 @@ public final class ConsumerRestarts<C> {
             });
   }
 
-  /** Akka's warning has a long stack trace, even for a bad record. {@link #warn} replaces it. */
+  /** Lowers Akka's restart warning to the debug level, because it has a long stack trace even for a bad record. {@link #warn} logs the failure instead. */
   private static RestartSettings withoutWarning(RestartSettings settings) {
     RestartSettings.LogSettings log = settings.logSettings();
     return log.logLevel() == Logging.WarningLevel()
@@ -119,6 +124,7 @@ public final class ConsumerRestarts<C> {
     }
   }
 
+  /** Prevents further restarts, and stops the current consumer with the given action. */
   public synchronized CompletionStage<Done> end(Function<C, CompletionStage<Done>> how) {
     isStopped = true;
     if (!isRunning) {
@@ -127,6 +133,7 @@ public final class ConsumerRestarts<C> {
     return askCurrent(how);
   }
 
+  /** Applies an action to the latest consumer, or completes immediately if no consumer has started yet. */
   public synchronized CompletionStage<Done> askCurrent(
       Function<C, CompletionStage<Done>> question) {
     return current == null

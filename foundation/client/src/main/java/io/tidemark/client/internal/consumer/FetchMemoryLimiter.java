@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * starve the others. The limit can therefore be exceeded by one fetch response per partition.
  */
 public final class FetchMemoryLimiter {
-  /** A smaller fetch is not worth a request. */
+  /** The minimum fetch size, below which a fetch is not worth a request. */
   private static final int LEAST_BYTES = 64 << 10;
 
   private final long limit;
@@ -34,13 +34,13 @@ public final class FetchMemoryLimiter {
     return held.get();
   }
 
-  /** Creates the share of one partition. */
+  /** Registers a partition, and returns the object that accounts for its buffered records. */
   public Share open() {
     partitions.incrementAndGet();
     return new Share();
   }
 
-  /** The fetched records of one partition. Thread-safe. */
+  /** Accounts for the buffered fetch responses of one partition. This class is thread-safe. */
   public final class Share {
     private record Answer(long lastOffset, int bytes) {}
 
@@ -60,24 +60,22 @@ public final class FetchMemoryLimiter {
     private volatile long oldestEnd = Long.MAX_VALUE;
 
     /**
-     * The size of the next fetch.
+     * Returns how many bytes the next fetch should request, so that all partitions get an equal share of the memory.
      *
-     * @param most the maximum, used when there are few partitions
-     * @param answers maximum number of fetched answers per partition
+     * @param most the configured maximum fetch size
+     * @param answers the maximum number of buffered responses per partition
      */
     public int fetchBytes(int most, int answers) {
       long equal = limit / ((long) answers * Math.max(1, partitions.get()));
       return (int) Math.min(most, Math.max(LEAST_BYTES, equal));
     }
 
-    /**
-     * Completes when the next fetch may start: immediately, or when this partition has no fetched
-     * records left.
-     */
+    /** Returns a stage that completes when the next fetch may start. If the consumer has reached its memory limit, that is when this partition has emitted all its buffered records. */
     public synchronized CompletionStage<Done> mayFetch() {
       return held.get() < limit ? CompletableFuture.completedFuture(Done.getInstance()) : emptied;
     }
 
+    /** Counts a fetch response against the limit until its last offset has been emitted. */
     public synchronized void fetched(long lastOffset, int bytes) {
       if (closed) {
         return;
@@ -107,7 +105,7 @@ public final class FetchMemoryLimiter {
       }
     }
 
-    /** Releases the memory. The partition emits no further records. */
+    /** Releases all memory of a partition that will emit no further records. */
     public synchronized void close() {
       if (!closed) {
         closed = true;

@@ -19,16 +19,17 @@ public final class OffsetGapDetector {
     return ++emitted;
   }
 
+  /** Returns whether any record before the one with this sequence number has not been marked as processed. */
   public boolean hasGapBefore(long number) {
     return number > passed.get() + 1;
   }
 
-  /** Returns true the first time that it is called for a record that {@link #pass} has covered. */
+  /** Returns whether to warn that this record had already been marked as processed. The result is true at most once per detector, so that the warning is not repeated. */
   public boolean isFirstLate(long number) {
     return number <= passed.get() && !hasBeenLate.getAndSet(true);
   }
 
-  /** The application is done with all records up to this one. */
+  /** Records that the application has processed all records up to and including this sequence number. */
   public void pass(long number) {
     passed.accumulateAndGet(number, Math::max);
   }

@@ -24,6 +24,8 @@ public final class ProducerConfig {
   private final Duration commitInterval;
 
   /**
+   * Reads and validates a producer's settings.
+   *
    * @param config the settings below {@link #CONFIG_PATH}
    * @throws IllegalArgumentException when a setting is wrong
    */

@@ -36,7 +36,7 @@ public final class ProducerMemoryLimiter {
 
   private final CompletableFuture<Void> empty = new CompletableFuture<>();
 
-  /** In order of arrival; guarded by itself. */
+  /** The reservations that wait for memory, in order of arrival. Access is synchronized on this queue. */
   private final Deque<Waiter> waiters = new ArrayDeque<>();
 
   private volatile boolean anyWaits;
@@ -61,7 +61,7 @@ public final class ProducerMemoryLimiter {
     return closed;
   }
 
-  /** Returns false when the buffer is full or closed. Waiting callers have priority. */
+  /** Reserves memory without waiting. Returns false if the buffer is full or closed, or if earlier callers are waiting for memory. */
   public boolean tryReserve(long bytes) {
     if (anyWaits || !take(bytes)) {
       return false;
@@ -74,6 +74,7 @@ public final class ProducerMemoryLimiter {
     return true;
   }
 
+  /** Adds to the reserved total unless the buffer is closed or too full, regardless of any waiting callers. */
   private boolean take(long bytes) {
     long before;
     do {
@@ -85,6 +86,7 @@ public final class ProducerMemoryLimiter {
     return true;
   }
 
+  /** Returns whether this reserved total is within the limit. It tries the cached released total first, to avoid reading a cache line that other threads write. */
   private boolean hasRoom(long reserved) {
     if (reserved - releasedBefore <= limit) {
       return true;
@@ -95,7 +97,7 @@ public final class ProducerMemoryLimiter {
   }
 
   /**
-   * Completes with true when the memory is reserved, or with false when the buffer is closed.
+   * Reserves memory as soon as it is available. The stage completes with true on success, or with false if the buffer is closed first.
    *
    * @param bytes not more than the buffer's limit
    */
@@ -123,6 +125,7 @@ public final class ProducerMemoryLimiter {
     }
   }
 
+  /** Reserves memory for the waiting callers in order, as far as it lasts, or rejects them if the buffer is closed. Their futures are completed outside the lock. */
   private void grant() {
     List<Runnable> answers = new ArrayList<>();
     synchronized (waiters) {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +26,7 @@ public final class SendQueue {
     }
   }
 
-  /** The records after it belong to this transaction. */
+  /** Marks the start of a transaction, to which the following records belong. */
   public static final class Begin extends SendQueueItem {
     public final TransactionalProducer producer;
 
@@ -47,9 +48,9 @@ public final class SendQueue {
   private final AtomicReference<SendQueueItem> last = new AtomicReference<>();
 
   /** The items that the actor has taken, oldest first. Only the actor uses it. */
-  private SendQueueItem seen;
+  private @Nullable SendQueueItem seen;
 
-  /** Returns whether the caller must notify the actor. */
+  /** Adds an item, or rejects it if the actor has stopped. Returns whether the caller must wake the actor, because the queue was empty. */
   public boolean add(SendQueueItem item) {
     SendQueueItem before;
     do {
@@ -58,7 +59,7 @@ public final class SendQueue {
         end.refuse.accept(item);
         return false;
       }
-      item.next = before;
+      item.linkTo(before);
     } while (!last.compareAndSet(before, item));
     return before == null;
   }
@@ -76,21 +77,21 @@ public final class SendQueue {
     return seen != null;
   }
 
+  /** Passes items that the actor has already detached from the shared list to the receiver, oldest first. */
   private void takeSeen(int most, Consumer<SendQueueItem> receiver) {
     for (int i = 0; i < most && seen != null; i++) {
       SendQueueItem item = seen;
-      seen = item.next;
-      // Otherwise an old item would keep all later ones in memory.
-      item.next = null;
+      // If the link stayed, an old item would keep all later items in memory.
+seen = item.unlink();
       receiver.accept(item);
     }
   }
 
-  private static SendQueueItem oldestFirst(SendQueueItem youngest) {
+  /** Reverses a list that starts with the newest item, and returns the oldest item, or null if the list is empty. */
+  private static @Nullable SendQueueItem oldestFirst(@Nullable SendQueueItem youngest) {
     SendQueueItem oldest = null;
     for (SendQueueItem item = youngest; item != null; ) {
-      SendQueueItem before = item.next;
-      item.next = oldest;
+      SendQueueItem before = item.unlink(); item.linkTo(oldest);
       oldest = item;
       item = before;
     }

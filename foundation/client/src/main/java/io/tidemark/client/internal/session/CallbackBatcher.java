@@ -29,25 +29,28 @@ final class CallbackBatcher {
     this.orderedLane = pool.newOrderedLane();
   }
 
-  /** See {@link ElasticThreadPool#currentTask}. */
+  /** Returns the ID of the pool's task that the current thread is running, or 0 if the thread is not in the pool. */
   long caller() {
     return pool.currentTask();
   }
 
+  /** Returns whether the task that sent a request is still running, and so may be blocked on the reply. */
   boolean isAwaited(long caller) {
     return pool.isRunning(caller);
   }
 
+  /** Keeps a callback until the next {@link #deliver}, or runs it immediately if its delivery is {@code DIRECT}. */
   void add(Runnable result, Delivery delivery, long caller) {
     if (delivery == Delivery.DIRECT) {
       result.run();
       return;
     }
     synchronized (this) {
-      (delivery == Delivery.ORDERED ? ordered : isAwaited(caller) ? urgent : pooled).add(result);
+      if (delivery == Delivery.ORDERED) { ordered.add(result); } else if (isAwaited(caller)) { urgent.add(result); } else { pooled.add(result); }
     }
   }
 
+  /** Hands the collected callbacks to the thread pool. */
   synchronized void deliver() {
     pool.urgent().drain(urgent);
     pooledLane.drain(pooled);

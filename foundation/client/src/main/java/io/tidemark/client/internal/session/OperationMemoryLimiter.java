@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.session;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.OperationKind;
@@ -19,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 final class OperationMemoryLimiter {
   private static final long MAX_BYTES = 144 << 20;
 
-  /** A client may always use this much, so that one state machine type cannot starve the others. */
+  /** The memory that a client may always use, so that one state machine type cannot starve the others. */
   private static final long MIN_BYTES = 1 << 20;
 
   /** The memory that is charged for each operation in addition to its body. */
@@ -45,6 +46,8 @@ final class OperationMemoryLimiter {
   private final boolean isJournal;
 
   /**
+   * Creates a limiter that charges the waiting operations to the given account.
+   *
    * @param isJournal whether the client may exceed its share of the node's memory budget, because a
    *     rejected journal write would stop an entity
    */
@@ -75,7 +78,7 @@ final class OperationMemoryLimiter {
    * Returns why there is no memory for the operation, or null if it is accepted. The next poll of
    * an established watch is always accepted, because a watch has only one request at a time.
    */
-  String refusal(SessionOperation call, int queue) {
+  @Nullable String refusal(SessionOperation call, int queue) {
     if (queue == NO_QUEUE || (call.kind() == OperationKind.WATCH && call.position() > 0)) {
       return null;
     }
@@ -87,6 +90,7 @@ final class OperationMemoryLimiter {
     return isJournal || memory.hasRoom(needed - memory.bytes()) ? null : memory.refusal();
   }
 
+  /** Charges memory to the total and to a queue, or releases it if the amount is negative. */
   void add(int queue, int change) {
     bytes.addAndGet(change);
     if (queue != NO_QUEUE) {

@@ -25,9 +25,7 @@ final class ReplyMemoryLimiter {
    */
   static final int PATIENT_TICKS = 50;
 
-  /**
-   * Smaller replies are not counted, because the limit on pending operations already bounds them.
-   */
+  /** The size from which a reply is counted. The limit on pending operations already bounds the smaller replies. */
   private static final int LARGE_BYTES = 512;
 
   private static final long MIN_BYTES = 4 << 20;
@@ -48,10 +46,12 @@ final class ReplyMemoryLimiter {
     return memory.bytes() >= MIN_BYTES && !memory.hasRoom(memory.bytes());
   }
 
+  /** Returns whether the client should stop sending until callbacks have freed memory. The pause ends after one second without progress, in case it is causing a deadlock. */
   boolean pausesCalls() {
     return isFull() && ticksWithoutProgress.get() < PATIENT_TICKS;
   }
 
+  /** Returns whether large replies must be dropped, because blocked callbacks have let at least 32 MiB of replies accumulate. */
   boolean isDropping() {
     return ticksWithoutProgress.get() == PATIENT_TICKS && memory.bytes() >= DROP_BYTES && isFull();
   }

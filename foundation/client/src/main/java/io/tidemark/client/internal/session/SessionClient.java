@@ -1,5 +1,7 @@
 package io.tidemark.client.internal.session;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import akka.Done;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
@@ -74,7 +76,7 @@ public final class SessionClient {
   private final ReplyMemoryLimiter replies;
 
   /**
-   * The number of unanswered operations that were submitted from the callback pool. A blocked
+   * The number of pending operations that were submitted from the callback pool. A blocked
    * callback may be waiting for one of them.
    */
   private final AtomicInteger nested = new AtomicInteger();
@@ -85,6 +87,8 @@ public final class SessionClient {
   private final CompletableFuture<Done> stopped = new CompletableFuture<>();
 
   /**
+   * Creates a client for one topic, and starts its actor.
+   *
    * @param localBroker the broker of this process; −1 for none
    */
   public SessionClient(ActorSystem<?> system, ClusterNodes nodes, String topic, int localBroker) {
@@ -137,7 +141,7 @@ public final class SessionClient {
     return known.length() == 0 ? 0 : known.get(partitionOf.applyAsInt(known.length()));
   }
 
-  /** Fails all unanswered and later calls, and completes when the actor has stopped. */
+  /** Fails all pending and later operations, and completes when the actor has stopped. */
   public CompletionStage<Done> stop() {
     Uninterruptibly.tell(actor, new Stop());
     return stopped.copy();
@@ -158,7 +162,7 @@ public final class SessionClient {
     private final int waitsIn;
     private final boolean isCommand;
     private final long caller = results.caller();
-    private ByteBuffer reply;
+    private @Nullable ByteBuffer reply;
     private long position;
 
     MemoryTrackingCallback(SessionOperation call, int waitsIn) {
@@ -169,6 +173,7 @@ public final class SessionClient {
       countNested(1);
     }
 
+    /** Adjusts the number of pending operations that callbacks have submitted, if this is such an operation. */
     private void countNested(int change) {
       if (caller != 0) {
         nested.addAndGet(change);
@@ -197,10 +202,9 @@ public final class SessionClient {
     }
 
     @Override
-    public void run() {
+    public void run() { ByteBuffer storedReply = requireNonNull(reply, "this task is scheduled only after the reply is stored");
       waiting.add(waitsIn, -size);
-      replies.remove(reply.remaining());
-      callback.replied(reply, position);
+      replies.remove(storedReply.remaining()); callback.replied(storedReply, position);
     }
 
     @Override
@@ -226,7 +230,7 @@ public final class SessionClient {
     private Map<Integer, String> brokers = Map.of();
 
     /** The delay of the scheduled tick, or null if none is scheduled. */
-    private Duration tick;
+    private @Nullable Duration tick;
 
     SessionActor(
         ActorContext<Object> context,
@@ -295,6 +299,7 @@ public final class SessionClient {
       return this;
     }
 
+    /** Passes newly submitted operations to the core, lets the core send, delivers the results, and schedules the timers. */
     private Behavior<Object> flush() {
       long now = now();
       if (queue.take(MAX_SUBMITTED, call -> core.submit(call, now))) {

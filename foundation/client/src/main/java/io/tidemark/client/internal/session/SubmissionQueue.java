@@ -47,6 +47,7 @@ final class SubmissionQueue<T> {
     rejectAll();
   }
 
+  /** Returns true to exactly one caller after each drain of the queue. That caller must wake the actor. */
   private boolean claimWakeUp() {
     return !woken.get() && woken.compareAndSet(false, true);
   }

@@ -33,7 +33,7 @@ public final class ActorTransport implements BrokerTransport {
   private final BrokerActorLookup brokers;
   private final DataChannels channels;
 
-  /** Runs the callbacks of an ask, so that the answering actor does not wait for them. */
+  /** Runs the callbacks of an ask, so that the responding actor does not wait for them. */
   private final Executor answers;
 
   public ActorTransport(ActorSystem<?> system) {
@@ -81,11 +81,7 @@ public final class ActorTransport implements BrokerTransport {
     channels.ask(address, ask);
   }
 
-  /**
-   * Fails when no broker runs at the address, for example because its node is still starting. The
-   * request is then lost, and waiting for an answer is useless. Otherwise the future never
-   * completes.
-   */
+  /** Probes for the broker's actor, and returns a future that fails if there is none, for example because the node is still starting. A request is then lost, so waiting for its response is useless. If the actor exists, the future never completes. */
   private CompletableFuture<Object> absence(
       ActorSelection broker, String address, Duration timeout) {
     CompletableFuture<Object> absence = new CompletableFuture<>();

@@ -15,8 +15,9 @@ public interface BrokerTransport {
   void tell(String address, BrokerMessage message);
 
   /**
-   * Fails with a {@link java.util.concurrent.TimeoutException}, or with {@link
-   * NoResponseException}.
+   * Sends a request to a broker and returns the response. The stage fails with {@link java.util.concurrent.TimeoutException} after the timeout, or with {@link NoResponseException} if the broker is known to be unavailable.
+   *
+   * @param question builds the request from the reference to which the broker responds
    */
   <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout);

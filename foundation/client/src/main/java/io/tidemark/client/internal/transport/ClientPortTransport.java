@@ -1,5 +1,7 @@
 package io.tidemark.client.internal.transport;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -31,12 +33,12 @@ import java.util.function.Function;
  */
 public final class ClientPortTransport implements BrokerTransport {
   /** After a connection has ended, requests fail for this long before the next one is opened. */
-  private static final long RECONNECT_NANOS = 100_000_000;
+  private static final long RECONNECT_NANOS = MILLISECONDS.toNanos(100);
 
   /**
    * How long an address counts as unreachable after a failure. This exceeds the handshake timeout.
    */
-  private static final long DEAD_NANOS = 10_000_000_000L;
+  private static final long DEAD_NANOS = SECONDS.toNanos(10);
 
   private final ConnectionsExtension connections;
   private final Executor blocking;
@@ -67,7 +69,7 @@ public final class ClientPortTransport implements BrokerTransport {
   }
 
   /**
-   * Completes the result on another thread, so that application callbacks cannot block the selector
+   * Sends a request over the broker's connection. The stage is completed on another thread, so that application callbacks cannot block the selector
    * thread.
    */
   @Override
@@ -115,6 +117,7 @@ public final class ClientPortTransport implements BrokerTransport {
     return "no connection to the broker at %s: %s".formatted(address, failure.getMessage());
   }
 
+  /** Returns the connection to a broker. A new connection is opened if there is none, or if the last one has failed and the reconnect backoff has passed. */
   private BrokerConnection to(String address) {
     BrokerConnection known = brokers.get(address);
     if (known != null && !known.hasFailedFor(RECONNECT_NANOS)) {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.transport;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.common.ErrorCode;
@@ -25,17 +26,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point through which a client's producers, consumers and admin operations reach brokers.
- * Requests that any broker can answer, such as topic lookups, rotate through the bootstrap
+ * Requests that any broker can serve, such as topic lookups, rotate through the bootstrap
  * addresses and avoid a broker for ten seconds after it has failed to respond. Other requests go to
  * the address that the caller gives.
  */
 public final class ClusterNodes {
 
-  /** How long other brokers are preferred to one that did not answer. */
-  private static final long SILENCE_NANOS = 10_000_000_000L;
+  /** How long other brokers are preferred to one that did not respond. */
+  private static final long SILENCE_NANOS = SECONDS.toNanos(10);
 
-  /** Another broker is asked after this time without an answer. A later answer still counts. */
-  private static final long LATE_NANOS = 2_000_000_000;
+  /** How long to wait for a response before trying another broker. A later response still counts. */
+  private static final long LATE_NANOS = SECONDS.toNanos(2);
 
   private static final Duration DESCRIBE = Duration.ofSeconds(30);
 
@@ -61,7 +62,7 @@ public final class ClusterNodes {
   private volatile long restoringUntil = System.nanoTime();
 
   /**
-   * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
+   * Creates an instance that uses Akka remoting, for an actor system that is trusted like a node, such as a member of the Akka cluster. Others
    * use {@code TidemarkClient.connect}.
    *
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
@@ -89,7 +90,7 @@ public final class ClusterNodes {
   }
 
   /**
-   * For a client outside of the cluster.
+   * Creates an instance that uses the brokers' client ports, for a client outside of the cluster.
    *
    * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
    */
@@ -106,13 +107,13 @@ public final class ClusterNodes {
         system.whenTerminated()::isCompleted);
   }
 
-  /** Sends to one of the known brokers, in turn. */
+  /** Sends a message to the next bootstrap broker in the rotation. */
   public void sendToAny(BrokerMessage message) {
     tell(nextAddress(), message);
   }
 
   /**
-   * Sends to the broker at this address, which need not be a known broker.
+   * Sends a message to the broker at an address, which need not be a bootstrap address.
    *
    * @param address {@code host:port}
    */
@@ -123,7 +124,7 @@ public final class ClusterNodes {
   /**
    * Sends a request to a broker's replica of its partition.
    *
-   * @param address null when it is unknown. The request is then refused, so that its sender asks
+   * @param address null when it is unknown. The request is then rejected, so that its sender asks
    *     for newer metadata
    */
   public void tellReplica(@Nullable String address, ReplicaMessage.Ask ask) {
@@ -137,20 +138,19 @@ public final class ClusterNodes {
     }
   }
 
-  /**
-   * Asks one broker after the other until one can describe the topic. Sends no reply when none can.
-   */
+  /** Requests a topic's metadata from one bootstrap broker after another, and sends the first usable response to {@code replyTo}. Nothing is sent if all brokers fail. */
   public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
     lookupThrottle.get(topic, System.nanoTime()).thenAccept(replyTo::tell);
   }
 
-  /** Like {@link #describe}, but the answer may be that of a lookup that began a moment ago. */
+  /** Requests a topic's metadata like {@link #describe}, but reuses a lookup that began within the last 20 ms. */
   public void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
     sharedLookups
         .get(topic, System.nanoTime(), () -> lookupThrottle.get(topic, System.nanoTime()))
         .thenAccept(replyTo::tell);
   }
 
+  /** Requests a topic's metadata from the next broker, and tries a further broker if the response is late or the request fails. The first response completes {@code found}. */
   private CompletionStage<TopicDescribed> lookUp(
       String topic, int brokers, CompletableFuture<TopicDescribed> found) {
     if (brokers > 0 && !found.isDone()) {
@@ -165,11 +165,13 @@ public final class ClusterNodes {
     return found;
   }
 
+  /** Sends a request to the next bootstrap broker in the rotation, and returns the response like {@link #ask}. */
   public <T> CompletionStage<T> askAny(
       Class<T> answer, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
     return ask(nextAddress(), answer, question, timeout);
   }
 
+  /** Sends a request to one broker, without retries, and returns the response. The stage fails with {@link NoResponseException} if the request times out, the broker is not ready, or the cluster is being restored. */
   public <T> CompletionStage<T> ask(
       String address,
       Class<T> answer,
@@ -240,7 +242,7 @@ public final class ClusterNodes {
     return restoringUntil - System.nanoTime() > 0;
   }
 
-  private static ErrorCode errorOf(Object answered) {
+  private static ErrorCode errorOf(@Nullable Object answered) {
     if (answered instanceof ControllerAnswered controller) {
       return controller.response().error();
     }
@@ -250,9 +252,10 @@ public final class ClusterNodes {
     return answered instanceof TopicDescribed it ? it.error() : ErrorCode.NONE;
   }
 
-  private static boolean isNotReady(Object answered) {
-    return answered instanceof TopicDescribed topic && topic.error().isRetriable()
-        || answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE;
+  /** Returns whether a response says that the broker has no metadata to serve yet. */
+  private static boolean isNotReady(@Nullable Object answered) {
+    return (answered instanceof TopicDescribed topic && topic.error().isRetriable())
+        || (answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE);
   }
 
   /**
@@ -271,7 +274,7 @@ public final class ClusterNodes {
     return epochs;
   }
 
-  /** Skips brokers that recently did not answer, unless that applies to all. */
+  /** Returns the next bootstrap address in the rotation. It skips brokers that have recently failed to respond, unless all of them have. */
   private String nextAddress() {
     long now = System.nanoTime();
     silentSince.values().removeIf(since -> now - since >= SILENCE_NANOS);

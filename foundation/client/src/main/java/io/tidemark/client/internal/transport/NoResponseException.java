@@ -9,14 +9,16 @@ import io.tidemark.common.TidemarkException;
  */
 public final class NoResponseException extends TidemarkException {
   /**
+   * Creates an exception whose error code says why there was no usable response.
+   *
    * @param error REQUEST_TIMED_OUT, or BROKER_NOT_AVAILABLE or RESTORING when brokers run but
-   *     cannot answer yet, or CLIENT_CLOSED when the actor system has terminated
+   *     cannot serve requests yet, or CLIENT_CLOSED when the actor system has terminated
    */
   NoResponseException(ErrorCode error, String message) {
     super(error, message);
   }
 
-  /** Returns the error code for operations that report every unavailable broker as a timeout. */
+  /** Returns {@code CLIENT_CLOSED} if that is this exception's error, and otherwise {@code REQUEST_TIMED_OUT}. It serves operations that report every unavailable broker as a timeout. */
   public ErrorCode timedOutOrClosed() {
     return error() == ErrorCode.CLIENT_CLOSED ? error() : ErrorCode.REQUEST_TIMED_OUT;
   }

@@ -1,5 +1,7 @@
 package io.tidemark.client.internal.transport;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
@@ -28,7 +30,7 @@ public final class RequestRetrier {
    * The longest timeout of one attempt, which bounds the number of open attempts. A broker takes
    * less time for any response.
    */
-  private static final long MAX_OPEN_NANOS = 60_000_000_000L;
+  private static final long MAX_OPEN_NANOS = MINUTES.toNanos(1);
 
   /**
    * The timeout is divided among at least this many attempts, so that one unresponsive broker
@@ -43,6 +45,8 @@ public final class RequestRetrier {
   private final Duration limit;
 
   /**
+   * Creates a retrier that all requests of a client can share.
+   *
    * @param limit the timeout for one request, including all its retries
    */
   public RequestRetrier(ClusterNodes nodes, Duration limit) {
@@ -51,12 +55,10 @@ public final class RequestRetrier {
   }
 
   /**
-   * Asks one broker after the other. Use it only for requests that are safe to repeat. Fails with
-   * {@link NoResponseException} when no broker answers.
+   * Sends a request to one broker after another until a response needs no retry. The request must be safe to repeat. The stage fails with {@link NoResponseException} if no broker responds.
    *
    * @param repeatAfter how long an attempt is awaited before the next one begins
-   * @param isFinal whether an answer is final; when the time is up, the last answer is returned
-   *     even if it is not
+   * @param isFinal tests whether a response needs no retry. When the timeout expires, the last response is returned even if it fails this test
    */
   public <T> CompletionStage<T> any(
       Class<T> answer,
@@ -73,18 +75,17 @@ public final class RequestRetrier {
     return one.compareTo(other) < 0 ? one : other;
   }
 
+  /** Replaces the last attempt's timeout with an exception that names the overall timeout and all bootstrap addresses. Other failures are returned unchanged. */
   private Throwable withTimeoutDetails(Throwable failure) {
-    return failure instanceof NoResponseException silence
-            && silence.error() == ErrorCode.REQUEST_TIMED_OUT
-        ? new NoResponseException(
+    if (failure instanceof NoResponseException silence && silence.error() == ErrorCode.REQUEST_TIMED_OUT) { return new NoResponseException(
             ErrorCode.REQUEST_TIMED_OUT,
             "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
-                .formatted(limit, nodes.bootstrap()))
-        : failure;
+                .formatted(limit, nodes.bootstrap())); }
+return failure;
   }
 
   /**
-   * Repeats the request until it has a final answer, times out, or fails with something other than
+   * Repeats the request until it has a final response, times out, or fails with something other than
    * {@link NoResponseException}. The retries also end when the actor system has terminated.
    *
    * @param attempt sends the request once. Its argument supplies the remaining time, which is zero
@@ -124,6 +125,7 @@ public final class RequestRetrier {
       Deadline until,
       CompletableFuture<T> result) {
 
+    /** Returns the timeout for the next attempt, which is zero only once the request has a result. */
     Duration left() {
       long nanos = Math.max(1, Math.min(MAX_OPEN_NANOS, until.nanosLeft()));
       return Duration.ofNanos(result.isDone() ? 0 : nanos);
@@ -133,7 +135,7 @@ public final class RequestRetrier {
       if (result.isDone()) {
         return;
       }
-      // The timeout completes a copy, so that a later answer is still handled.
+      // The timeout completes a copy, so that a later response is still handled.
       attempt
           .apply(this::left)
           .handle(this::answered)
@@ -145,12 +147,11 @@ public final class RequestRetrier {
                   ended
                       ? CompletableFuture.<Void>completedFuture(null)
                       : CompletableFuture.runAsync(this::send, LATER))
-          .handle((sent, failure) -> failure != null && result.completeExceptionally(failure));
+          .whenComplete((sent, failure) -> { if (failure != null) { result.completeExceptionally(failure); } });
     }
 
     /** Handles the outcome of one attempt, and returns whether the request now has its result. */
-    boolean answered(T answer, Throwable failure) {
-      if (FailureCauses.cause(failure) instanceof NoResponseException cause
+    boolean answered(@Nullable T answer, @Nullable Throwable failure) { if (failure != null &&FailureCauses.cause(failure) instanceof NoResponseException cause
           && cause.error() == ErrorCode.RESTORING) {
         until.restart();
       }
@@ -169,7 +170,7 @@ public final class RequestRetrier {
     }
   }
 
-  /** Passes other failures on, but converts {@link NoResponseException} for the caller. */
+  /** Returns a stage in which a {@link NoResponseException} is replaced with the exception that the function creates. Results and other failures are passed on. */
   public static <T> CompletionStage<T> orFail(
       CompletionStage<T> stage, Function<NoResponseException, RuntimeException> failure) {
     return stage.exceptionallyCompose(

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.transport;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -24,11 +25,13 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class RetryDeduplicator {
   /**
+   * Identifies a request across its retries on one connection.
+   *
    * @param content equal for a request and its retries
    */
   private record Key(
       BrokerConnection connection, ActorRef<?> requester, int partition, Object content) {
-    /** Leaves the content out: it is costly to hash, and few requests wait for one partition. */
+    /** Hashes only the requester and the partition, because the content is costly to hash, and few requests wait for one partition. */
     @Override
     public int hashCode() {
       return 31 * requester.hashCode() + partition;
@@ -37,10 +40,7 @@ final class RetryDeduplicator {
 
   private final Map<Key, CompletableFuture<Object>> pending = new ConcurrentHashMap<>();
 
-  /**
-   * Like {@link BrokerConnection#ask(ReplicaMessage.Ask)}, but the reply may carry the request ID
-   * of an earlier attempt.
-   */
+  /** Sends a request unless an earlier attempt of it is still pending on this connection, and returns the reply. The reply may carry that earlier attempt's request ID. */
   CompletableFuture<Object> ask(BrokerConnection connection, ReplicaMessage.Ask ask) {
     Object content = contentOf(ask.request());
     if (content == null) {
@@ -67,7 +67,7 @@ final class RetryDeduplicator {
    * Returns a value that is equal for a request and its retries, or null if the request must always
    * be sent. Record batches can be recognized only with acks=all, where they have sequence numbers.
    */
-  private static Object contentOf(ReplicaRequest<?> request) {
+  private static @Nullable Object contentOf(ReplicaRequest<?> request) {
     if (request instanceof ProduceRequest produce && produce.acks() == Acks.ALL) {
       RecordBatch batch = RecordBatch.at(produce.batches(), produce.batches().position());
       return List.of(

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.transport;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,13 +18,15 @@ public final class SharedTopicLookups {
    * Readers share a lookup for this long after it has started. So they may learn of a new leader
    * this much later.
    */
-  public static final long SHARED_NANOS = 20_000_000;
+  public static final long SHARED_NANOS = MILLISECONDS.toNanos(20);
 
   private record Lookup(long startedAt, CompletionStage<TopicDescribed> answer) {}
 
   private final Map<String, Lookup> recent = new HashMap<>();
 
   /**
+   * Returns the topic's lookup that began within the last 20 ms, or starts a new lookup if there is none.
+   *
    * @param now monotonic time in nanoseconds
    * @param start starts a new lookup, and must not block
    */

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.transport;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,7 +24,8 @@ import java.util.function.LongFunction;
 final class TopicLookupThrottle {
   static final int PARTITIONS_PER_SECOND = 5_000;
 
-  private static final long SECOND = 1_000_000_000;
+  /** How much unused time the rate limit saves up for a burst of lookups. */
+private static final long MAX_BURST_NANOS = SECONDS.toNanos(1);
 
   /** The fixed cost of a lookup, expressed as a number of partitions. */
   private static final int REQUEST_PARTITIONS = 5;
@@ -37,8 +39,10 @@ final class TopicLookupThrottle {
   private long freeAt;
 
   /**
+   * Creates a throttle around the function that performs the lookups.
+   *
    * @param lookUp starts a lookup, and must not block
-   * @param later runs a task after so many nanoseconds
+   * @param later returns an executor that delays its tasks by the given number of nanoseconds
    */
   TopicLookupThrottle(
       Function<String, CompletionStage<TopicDescribed>> lookUp, LongFunction<Executor> later) {
@@ -58,14 +62,14 @@ final class TopicLookupThrottle {
       return next;
     }
     Integer size = sizes.get(topic);
-    if (sizes.isEmpty() || now - freeAt > SECOND) {
-      freeAt = now - SECOND;
+    if (sizes.isEmpty() || now - freeAt > MAX_BURST_NANOS) {
+      freeAt = now - MAX_BURST_NANOS;
     }
     if (size == null) {
       return start(topic);
     }
     long wait = freeAt - now;
-    freeAt += (REQUEST_PARTITIONS + size) * SECOND / PARTITIONS_PER_SECOND;
+    freeAt += SECONDS.toNanos(REQUEST_PARTITIONS + size) / PARTITIONS_PER_SECOND;
     if (wait <= 0) {
       return start(topic);
     }

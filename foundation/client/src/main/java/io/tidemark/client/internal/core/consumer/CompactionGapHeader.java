@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.Header;
@@ -32,7 +33,7 @@ public final class CompactionGapHeader {
   }
 
   /** Returns the text of the gap header, or null if there is no such header. */
-  public static String textIn(List<Header> headers) {
+  public static @Nullable String textIn(List<Header> headers) {
     for (Header header : headers) {
       if (header.key().equals(NAME) && header.value() != null) {
         return UTF_8.decode(header.value().duplicate()).toString();

@@ -1,5 +1,10 @@
 package io.tidemark.client.internal.core.consumer;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect.CommitFailed;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect.Committed;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect.FindCoordinator;
@@ -43,26 +48,30 @@ import java.util.Set;
  * reads nor commits a partition that it has reported as given up.
  */
 public final class GroupMemberCore {
-  private static final long NANOS_PER_MS = 1_000_000;
-  private static final long LONGEST_ANSWER_NANOS = 2_000 * NANOS_PER_MS;
-  private static final long BACKOFF_NANOS = 100 * NANOS_PER_MS;
-  private static final long LOOKUP_NANOS = 200 * NANOS_PER_MS;
+  
+  private static final long LONGEST_ANSWER_NANOS = SECONDS.toNanos(2);
+  private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(100);
+  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
 
   /**
    * How long the request to leave the group is retried. This outlasts the failover from a
    * coordinator whose disk hangs, which takes up to 6 s.
    */
-  private static final long LEAVE_TIMEOUT_NANOS = 8_000 * NANOS_PER_MS;
+  private static final long LEAVE_TIMEOUT_NANOS = SECONDS.toNanos(8);
 
+/** How many times more often heartbeats are sent during a rebalance. */
+private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
+
+  /** The state of a partition that this member owns, from its assignment until its release. */
   private static final class Reading {
     private boolean revoked;
-    private long releaseAt = Long.MAX_VALUE;
+    private long releaseAt = NEVER;
 
     /**
      * The position after the last emitted record; null while reading, or when no commit must be
      * awaited.
      */
-    private CommittedOffset end;
+    private @Nullable CommittedOffset end;
 
     private boolean stopped;
   }
@@ -81,7 +90,7 @@ public final class GroupMemberCore {
   private final RetryState leaveRequest = new RetryState(ids);
 
   /** The last commit request that was sent, kept in order to resend it after a timeout. */
-  private CommitOffsets commit;
+  private @Nullable CommitOffsets commit;
 
   private long commitSequence;
 
@@ -90,12 +99,13 @@ public final class GroupMemberCore {
 
   private boolean transactional;
   private boolean leaving;
-  private long leaveAt = Long.MAX_VALUE;
+  /** The deadline of the current step of leaving: first for the last commits, and then for the leave request. */
+  private long leaveAt = NEVER;
   private boolean left;
-  private long drainsEndAt = Long.MAX_VALUE;
+  private long drainsEndAt = NEVER;
 
-  /** Since when a request has waited without any answer from the coordinator. */
-  private long waitsSince = Long.MAX_VALUE;
+  /** Since when a request has been waiting without any response from the coordinator. */
+  private long waitsSince = NEVER;
 
   public GroupMemberCore(GroupMemberSettings settings) {
     this.settings = settings;
@@ -111,12 +121,13 @@ public final class GroupMemberCore {
     return member;
   }
 
-  /** A commit without offsets that identifies this membership to the coordinator. */
+  /** Returns a commit request without offsets, with which a transaction identifies this member to the coordinator. */
   public CommitOffsets membership() {
     return new CommitOffsets(
         settings.groupId(), settings.memberId(), generation, version, 0, List.of());
   }
 
+  /** Records offsets that a transaction has committed, which may allow revoked partitions to be released. */
   public List<GroupMemberEffect> committedByTransaction(List<CommittedOffset> offsets, long now) {
     offsets.forEach(commits::committedByTransaction);
     return timePassed(now);
@@ -143,8 +154,10 @@ public final class GroupMemberCore {
   }
 
   /**
-   * @param broker the leader of the group's partition; −1 for none
-   * @param leaderEpoch its leader epoch
+   * Handles the result of a coordinator lookup. If the leader epoch is newer than the known one, the outstanding requests are sent again to that coordinator.
+   *
+   * @param broker the leader of the group's partition in the internal topic, or −1 if it has none
+   * @param leaderEpoch that partition's leader epoch
    */
   public List<GroupMemberEffect> coordinatorFound(int broker, int leaderEpoch, long now) {
     List<GroupMemberEffect> out = new ArrayList<>();
@@ -165,17 +178,17 @@ public final class GroupMemberCore {
     return step(now, new ArrayList<>());
   }
 
-  /** Adds a partition that the consumer selected itself, until the consumer leaves. */
+  /** Registers a manually assigned partition, so that {@link #leave} also waits for its last commit. */
   public void assignManually(PartitionId partition) {
     held.putIfAbsent(partition, new Reading());
   }
 
   /**
-   * Reading of a revoked partition has stopped.
+   * Records that the consumer has stopped reading a revoked partition. The partition is released when {@code end} has been committed, or after the drain timeout.
    *
    * @param end the position after the last emitted record; null when no commit must be awaited
    */
-  public List<GroupMemberEffect> stopped(PartitionId partition, CommittedOffset end, long now) {
+  public List<GroupMemberEffect> stopped(PartitionId partition, @Nullable CommittedOffset end, long now) {
     Reading reading = held.get(partition);
     if (reading != null) {
       reading.stopped = true;
@@ -185,9 +198,9 @@ public final class GroupMemberCore {
   }
 
   /**
-   * @param token returned in {@link Committed} or {@link CommitFailed}. Offsets of partitions that
-   *     the member no longer has are not committed, because their new members read these records
-   *     again
+   * Queues offsets for the next commit request. Offsets of partitions that the member no longer owns are dropped, because the new owners read those records again.
+   *
+   * @param token identifies the caller in the resulting {@link Committed} or {@link CommitFailed}
    */
   public List<GroupMemberEffect> commit(long token, List<CommittedOffset> offsets, long now) {
     List<GroupMemberEffect> out = new ArrayList<>();
@@ -197,7 +210,7 @@ public final class GroupMemberCore {
         own.add(offset);
       }
     }
-    if (!commits.add(token, own, now + settings.commitTimeoutMs() * NANOS_PER_MS)) {
+    if (!commits.add(token, own, now + MILLISECONDS.toNanos(settings.commitTimeoutMs()))) {
       out.add(new Committed(token));
     }
     return step(now, out);
@@ -211,7 +224,7 @@ public final class GroupMemberCore {
     commits.forget(partition);
   }
 
-  /** From this time on, no revoked partition waits for commits, whatever the drain timeout is. */
+  /** Sets a deadline after which revoked partitions stop waiting for commits, even if their drain timeout has not expired. */
   public void endDrainsAt(long time) {
     drainsEndAt = time;
   }
@@ -221,7 +234,7 @@ public final class GroupMemberCore {
     List<GroupMemberEffect> out = new ArrayList<>();
     if (!leaving) {
       leaving = true;
-      leaveAt = now + settings.drainTimeoutMs() * NANOS_PER_MS;
+      leaveAt = now + MILLISECONDS.toNanos(settings.drainTimeoutMs());
       held.forEach((partition, reading) -> revoke(partition, reading, now, out));
     }
     return step(now, out);
@@ -231,17 +244,18 @@ public final class GroupMemberCore {
       PartitionId partition, Reading reading, long now, List<GroupMemberEffect> out) {
     if (!reading.revoked) {
       reading.revoked = true;
-      reading.releaseAt = now + settings.drainTimeoutMs() * NANOS_PER_MS;
+      reading.releaseAt = now + MILLISECONDS.toNanos(settings.drainTimeoutMs());
       out.add(new Revoke(partition));
     }
   }
 
+  /** Handles the coordinator's response to a heartbeat, a commit or a leave request. The content of a response to a superseded request is ignored. */
   public List<GroupMemberEffect> answered(long requestId, GroupResponse response, long now) {
     List<GroupMemberEffect> out = new ArrayList<>();
     if (left) {
       return out;
     }
-    waitsSince = Long.MAX_VALUE;
+    waitsSince = NEVER;
     if (heartbeat.awaits(requestId)) {
       heartbeat.end(now);
       heartbeatAnswered(response, now, out);
@@ -259,13 +273,14 @@ public final class GroupMemberCore {
   private void heartbeatAnswered(GroupResponse response, long now, List<GroupMemberEffect> out) {
     if (response instanceof Assigned assigned) {
       if (assigned.generation() < generation) {
-        // The answer comes from an old coordinator that does not know about its successor yet.
+        // The response comes from an old coordinator that does not know about its successor yet.
         retry(ErrorCode.NOT_COORDINATOR, now, out);
         return;
       }
       generation = assigned.generation();
-      int pace = assigned.settled() && held.values().stream().noneMatch(it -> it.revoked) ? 1 : 5;
-      heartbeat.retryAt(now + settings.heartbeatIntervalMs() * NANOS_PER_MS / pace);
+      boolean isStable = assigned.settled() && held.values().stream().noneMatch(it -> it.revoked);
+int pace = isStable ? 1 : REBALANCE_HEARTBEAT_SPEEDUP;
+      heartbeat.retryAt(now + MILLISECONDS.toNanos(settings.heartbeatIntervalMs()) / pace);
       if (assigned.partitions() != null && assigned.version() > version) {
         version = assigned.version();
         take(assigned.partitions(), now, out);
@@ -275,6 +290,7 @@ public final class GroupMemberCore {
     refused((Failed) response, now, out);
   }
 
+  /** Starts the newly assigned partitions, revokes those that the assignment no longer lists, and schedules an immediate heartbeat to acknowledge the assignment. */
   private void take(List<AssignedPartition> partitions, long now, List<GroupMemberEffect> out) {
     Set<PartitionId> targetPartitions = new HashSet<>();
     for (AssignedPartition each : partitions) {
@@ -294,6 +310,7 @@ public final class GroupMemberCore {
     heartbeat.retryAt(now);
   }
 
+  /** Handles a rejected heartbeat or commit. Depending on the error, the member joins the group again, retries, or fails permanently. */
   private void refused(Failed failure, long now, List<GroupMemberEffect> out) {
     if (failure.error() == ErrorCode.UNKNOWN_MEMBER_ID && !transactional) {
       loseAll(out);
@@ -307,6 +324,7 @@ public final class GroupMemberCore {
     }
   }
 
+  /** Delays the next heartbeat and commit after a retriable error, and looks up the coordinator if it has moved. */
   private void retry(ErrorCode error, long now, List<GroupMemberEffect> out) {
     if (!heartbeat.isOpen()) {
       heartbeat.retryAt(now + BACKOFF_NANOS);
@@ -338,6 +356,7 @@ public final class GroupMemberCore {
     dropUnassigned(out);
   }
 
+  /** Discards the pending offsets of partitions that the member no longer owns. If no queued offsets remain, their callers are told of success. */
   private void dropUnassigned(List<GroupMemberEffect> out) {
     if (!settings.isAlone()) {
       commits
@@ -395,12 +414,12 @@ public final class GroupMemberCore {
   }
 
   /**
-   * Looks up the coordinator again while a request is unanswered, because a crashed coordinator is
+   * Looks up the coordinator again while a request awaits its response, because a crashed coordinator is
    * replaced long before the request times out.
    */
   private void watchCoordinator(long now, List<GroupMemberEffect> out) {
     boolean waits = !left && (heartbeat.isOpen() || committing.isOpen() || leaveRequest.isOpen());
-    waitsSince = waits ? Math.min(waitsSince, now) : Long.MAX_VALUE;
+    waitsSince = waits ? Math.min(waitsSince, now) : NEVER;
     if (waits && now - waitsSince >= LOOKUP_NANOS) {
       lookUp(now, out);
     }
@@ -415,11 +434,12 @@ public final class GroupMemberCore {
         : "broker %s answered: %s".formatted(coordinator, lastRefusal);
   }
 
+  /** Retries a commit that has timed out, and looks up the coordinator after a commit or heartbeat has timed out. */
   private void expireUnanswered(long now, List<GroupMemberEffect> out) {
     boolean unanswered = heartbeat.isLate(now);
     if (committing.isLate(now)) {
-      if (commits.isInFlight(commit.offsets())) {
-        out.add(new Send(committing.send(now + requestTimeoutNanos()), coordinator, commit));
+      CommitOffsets request = requireNonNull(commit, "only a commit that was sent can time out");
+if (commits.isInFlight(request.offsets())) { out.add(new Send(committing.send(now + requestTimeoutNanos()), coordinator, request));
       } else {
         requeueCommit(out);
       }
@@ -430,6 +450,7 @@ public final class GroupMemberCore {
     }
   }
 
+  /** Gives up the stopped partitions whose emitted records are committed, or whose drain timeout has expired. */
   private void release(long now, List<GroupMemberEffect> out) {
     Set<PartitionId> free = new HashSet<>();
     held.forEach(
@@ -443,12 +464,13 @@ public final class GroupMemberCore {
     // member would process them twice. It therefore leaves the group, and releases all its
     // partitions at once.
     boolean undrained = transactional && !free.stream().map(held::get).allMatch(this::isDrained);
-    if (undrained && !leaving) {
+    boolean waitsForOtherPartitions = transactional && leaving && free.size() < held.size();
+if (undrained && !leaving) {
       String reason =
           "no transaction committed the last records of a revoked partition within the drain timeout";
       out.add(new Rejected(ErrorCode.REQUEST_TIMED_OUT, reason));
       out.addAll(leave(now));
-    } else if (!free.isEmpty() && !(transactional && leaving && free.size() < held.size())) {
+    } else if (!free.isEmpty() && !waitsForOtherPartitions) {
       held.keySet().removeAll(free);
       dropUnassigned(out);
       if (!heartbeat.isOpen()) {
@@ -457,6 +479,7 @@ public final class GroupMemberCore {
     }
   }
 
+  /** Returns whether a stopped partition has no emitted records whose commit must still be awaited. */
   private boolean isDrained(Reading reading) {
     return reading.end == null || commits.isCommitted(reading.end);
   }
@@ -465,7 +488,7 @@ public final class GroupMemberCore {
    * Returns a request timeout that is short enough for the session to survive one lost heartbeat.
    */
   private long requestTimeoutNanos() {
-    return Math.min(LONGEST_ANSWER_NANOS, settings.sessionTimeoutMs() * NANOS_PER_MS / 3);
+    return Math.min(LONGEST_ANSWER_NANOS, MILLISECONDS.toNanos(settings.sessionTimeoutMs()) / 3);
   }
 
   private void lookUp(long now, List<GroupMemberEffect> out) {
@@ -520,8 +543,7 @@ public final class GroupMemberCore {
   }
 
   /**
-   * Asks to leave the group once all partitions are released, and retries until a coordinator
-   * answers or the leave timeout passes. After a lost request, nobody would read the member's
+   * Asks to leave the group once all partitions are released, and retries until a coordinator responds or the leave timeout passes. After a lost request, nobody would read the member's
    * partitions until its session timed out, and each new coordinator restarts that timeout.
    */
   private void sendLeave(long now, List<GroupMemberEffect> out) {
@@ -555,6 +577,7 @@ public final class GroupMemberCore {
     }
   }
 
+  /** Ends the membership, and fails the commits that are still pending. */
   private void left(List<GroupMemberEffect> out) {
     left = true;
     failCommits(

@@ -11,25 +11,25 @@ import io.tidemark.internal.protocol.group.GroupResponse.AssignedPartition;
  */
 public sealed interface GroupMemberEffect {
 
-  /** Find the leader of the group's partition of the internal topic. */
+  /** Looks up the group's coordinator, which is the leader of the group's partition in the internal topic. */
   record FindCoordinator() implements GroupMemberEffect {}
 
   record Send(long requestId, int broker, GroupRequest request) implements GroupMemberEffect {}
 
-  /** Start reading this partition at the group's committed position. */
+  /** Starts reading this partition at the group's committed position. */
   record Start(AssignedPartition partition) implements GroupMemberEffect {}
 
-  /** Stop reading this partition, and report the end position with {@code stopped}. */
+  /** Stops reading this partition. The actor must then report the position after the last emitted record to {@code handlePartitionStopped}. */
   record Revoke(PartitionId partition) implements GroupMemberEffect {}
 
-  /** Stop reading this partition immediately, because another member may already read it. */
+  /** Stops reading this partition immediately, because another member may already read it. */
   record Lost(PartitionId partition) implements GroupMemberEffect {}
 
   record Committed(long token) implements GroupMemberEffect {}
 
   record CommitFailed(long token, ErrorCode error, String reason) implements GroupMemberEffect {}
 
-  /** The group rejects this member. */
+  /** Fails the consumer's stream, because the member cannot continue in its group. */
   record Rejected(ErrorCode error, String reason) implements GroupMemberEffect {}
 
   /** The member has left the group; this is the last effect. */

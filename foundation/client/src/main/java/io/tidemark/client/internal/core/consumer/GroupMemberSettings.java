@@ -24,6 +24,7 @@ public record GroupMemberSettings(
     int drainTimeoutMs,
     int commitTimeoutMs) {
 
+  /** Returns whether the consumer only stores offsets in the group, without joining it. */
   boolean isAlone() {
     return memberId.isEmpty();
   }

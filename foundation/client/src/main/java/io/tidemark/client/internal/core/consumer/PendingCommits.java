@@ -20,6 +20,7 @@ final class PendingCommits {
   /** The deadline of each caller that waits for the next commit request, by the caller's token. */
   private final Map<Long, Long> gathered = new LinkedHashMap<>();
 
+  /** The deadline of each caller that waits for the request in flight, by the caller's token. */
   private final Map<Long, Long> sent = new LinkedHashMap<>();
   private final Map<PartitionId, CommittedOffset> next = new LinkedHashMap<>();
   private final Map<PartitionId, CommittedOffset> inFlight = new LinkedHashMap<>();
@@ -27,8 +28,7 @@ final class PendingCommits {
   private final Map<PartitionId, CommittedOffset> byTransactions = new HashMap<>();
 
   /**
-   * Sets the group's committed position, possibly from another member. Late commits of records that
-   * were read here before the partition moved away must not reset it.
+   * Records the group's committed offset in a newly assigned partition. If this member owned the partition before, a late commit from that time then cannot move the offset back.
    *
    * @param from where reading begins
    */
@@ -36,31 +36,30 @@ final class PendingCommits {
     done.put(from.partition(), from);
   }
 
+  /** Forgets a partition's committed offset, so that a lower offset can be committed. */
   void forget(PartitionId partition) {
     done.remove(partition);
     byTransactions.remove(partition);
   }
 
-  /** A transaction has committed this position. */
+  /** Records that a transaction has committed this offset. */
   void committedByTransaction(CommittedOffset offset) {
     done.merge(offset.partition(), offset, CommittedOffset::further);
     byTransactions.put(offset.partition(), offset);
   }
 
-  /**
-   * Where to start reading. The coordinator may have sent the assignment before this member's last
-   * transaction ended.
-   */
+  /** Returns the assignment with the offset at which to start reading. A higher offset that this member's own transaction has committed takes precedence, because the coordinator may have sent the assignment before that transaction ended. */
   AssignedPartition startOf(AssignedPartition assigned) {
     CommittedOffset own = byTransactions.get(assigned.partition());
-    return own == null || own.offset() <= assigned.offset()
-        ? assigned
-        : new AssignedPartition(
+    if (own == null || own.offset() <= assigned.offset()) { return assigned; }
+return new AssignedPartition(
             assigned.partition(), assigned.topic(), own.offset(), own.leaderEpoch());
   }
 
   /**
-   * @return false when all offsets are already committed
+   * Adds offsets to the next commit request, and registers the caller's token until its deadline.
+   *
+   * @return false if all offsets are already committed, so that the caller has nothing to wait for
    */
   boolean add(long token, List<CommittedOffset> offsets, long expiresAt) {
     boolean added = false;
@@ -89,6 +88,7 @@ final class PendingCommits {
     return next.isEmpty() && inFlight.isEmpty();
   }
 
+  /** Marks the queued offsets and their callers as in flight, and returns the offsets to send. */
   List<CommittedOffset> send() {
     inFlight.putAll(next);
     next.clear();
@@ -97,7 +97,7 @@ final class PendingCommits {
     return List.copyOf(inFlight.values());
   }
 
-  /** Returns the callers whose offsets were in the committed request. */
+  /** Records that the request in flight has succeeded, and returns the tokens of the callers that were waiting for it. */
   List<Long> committed() {
     inFlight.values().forEach(it -> done.merge(it.partition(), it, CommittedOffset::further));
     inFlight.clear();
@@ -128,7 +128,7 @@ final class PendingCommits {
     return overdue(Long.MAX_VALUE);
   }
 
-  /** Returns whether the group has reached this position. */
+  /** Returns whether the group's committed offset is known to be at or beyond this offset. */
   boolean isCommitted(CommittedOffset offset) {
     CommittedOffset furthest = done.get(offset.partition());
     return furthest != null && !offset.isBeyond(furthest);
@@ -152,6 +152,7 @@ final class PendingCommits {
     return free;
   }
 
+  /** Removes the callers whose deadlines have passed, and returns their tokens. Their offsets stay pending. */
   List<Long> overdue(long now) {
     List<Long> tokens = new ArrayList<>();
     for (Map<Long, Long> waiting : List.of(gathered, sent)) {

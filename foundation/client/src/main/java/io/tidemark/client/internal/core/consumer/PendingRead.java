@@ -24,9 +24,8 @@ sealed interface PendingRead {
       if (whole.remaining() == response.records().remaining()) {
         return response;
       }
-      return whole.hasRemaining()
-          ? response.withRecords(whole)
-          : FetchResponse.failed(
+      if (whole.hasRemaining()) { return response.withRecords(whole); }
+return FetchResponse.failed(
               ErrorCode.KAFKA_STORAGE_ERROR, leader.leaderId(), leader.leaderEpoch());
     }
   }

@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.consumer;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
@@ -41,34 +44,35 @@ import java.util.UUID;
  * cluster.
  */
 public final class ReaderCore {
-  private static final long LOOKUP_NANOS = 200_000_000;
+  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
 
-  /** A reader looks for a new leader only after this time without an answer, or after an error. */
-  private static final long LATE_NANOS = 100_000_000;
+  /** How long a reader waits for a response before it checks whether the leader has changed. */
+  private static final long LATE_NANOS = MILLISECONDS.toNanos(100);
 
-  private static final long BACKOFF_NANOS = 50_000_000;
+  private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(50);
   private static final int MAX_WAIT_MS = 500;
-  private static final long ANSWER_NANOS = 2_000_000_000;
+  private static final long ANSWER_NANOS = SECONDS.toNanos(2);
 
   /** How long a request is pending before the reader logs a warning. A failover takes less time. */
-  private static final long WARN_AFTER_NANOS = 5_000_000_000L;
+  private static final long WARN_AFTER_NANOS = SECONDS.toNanos(5);
 
   /**
    * How long a missing partition is tolerated, because a topic may be created after its readers
    * start.
    */
-  private static final long MISSING_NANOS = 30_000_000_000L;
+  private static final long MISSING_NANOS = SECONDS.toNanos(30);
 
-  /** After this time, the leader is asked again for the closest in-sync replica. */
-  private static final long PREFERENCE_NANOS = 30_000_000_000L;
+  /** How long a preferred read replica is used before the leader chooses one again. */
+  private static final long PREFERENCE_NANOS = SECONDS.toNanos(30);
 
-  /** How long the leader is used after a closer replica could not answer. */
-  private static final long LEADER_ONLY_NANOS = 10_000_000_000L;
+  /** How long the leader is used after a closer replica has failed. */
+  private static final long LEADER_ONLY_NANOS = SECONDS.toNanos(10);
 
   private final int partition;
   private final int onlyBroker;
   private final String rack;
   private IsolationLevel isolation = IsolationLevel.READ_UNCOMMITTED;
+  /** The follower to fetch from instead of the leader, or −1 if there is none. */
   private int preferred = -1;
   private long preferredUntil;
   private long leaderOnlyUntil;
@@ -76,22 +80,22 @@ public final class ReaderCore {
   /** Replicas that could not return the wanted records after the leader's disk failed. */
   private final Set<Integer> failedReplicas = new HashSet<>();
 
-  private PendingRead pendingRead;
-  private UUID topicId;
-  private PartitionState state;
+  private @Nullable PendingRead pendingRead;
+  private @Nullable UUID topicId;
+  private @Nullable PartitionState state;
 
   /**
    * The ID of the topic that the caller's offsets belong to, or null if the caller has received
    * none yet.
    */
-  private UUID readFrom;
+  private @Nullable UUID readFrom;
 
   /**
    * Whether the topic was created again since the last read, so that the caller's offsets are old.
    */
   private boolean recreated;
 
-  /** Metadata of an older leader epoch is ignored. */
+  /** The newest leader epoch that is known to exist. No request is sent while the metadata has an older epoch. */
   private int leastEpoch = -1;
 
   /** When brokers first reported that the partition does not exist; −1 while it exists. */
@@ -111,13 +115,15 @@ public final class ReaderCore {
   private boolean describedInThisCall;
   private boolean hasWarned;
 
-  /** Whether any broker has answered. */
+  /** Whether any broker has responded to a metadata request. */
   private boolean hasReceivedResponse;
 
-  /** The error in the last answer. */
+  /** The last error after which the current request was retried. */
   private ErrorCode lastError = ErrorCode.NONE;
 
   /**
+   * Creates an idle reader for one partition.
+   *
    * @param onlyBroker the replica to read from; −1 for the leader
    * @param rack the reader's rack; empty to read from the leader
    */
@@ -128,6 +134,8 @@ public final class ReaderCore {
   }
 
   /**
+   * Starts a fetch at an offset. The offset is reported as out of range if the topic has been recreated since the caller obtained it.
+   *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
   public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
@@ -145,7 +153,7 @@ public final class ReaderCore {
    */
   public void notBefore(int leaderEpoch) {
     leastEpoch = Math.max(leastEpoch, leaderEpoch);
-    if (state != null && isLeaderEpochStale()) {
+    if (isLeaderEpochStale()) {
       request.end(request.dueAt());
     }
   }
@@ -172,6 +180,8 @@ public final class ReaderCore {
   }
 
   /**
+   * Starts a lookup of the earliest offset, the latest offset, or the offset for a timestamp.
+   *
    * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
    */
   public List<ReaderEffect> find(Position position, long timestamp, long now) {
@@ -182,6 +192,7 @@ public final class ReaderCore {
   /** Deletes the records before the offset; −1 deletes all committed records. */
   public List<ReaderEffect> deleteBefore(long offset, long now) {
     if (recreated) {
+// The offset may belong to the old topic, and must not delete records of the new topic.
       return List.of(new ReaderEffect.OutOfRange(offset));
     }
     pendingRead = new PendingRead.Deletion(offset);
@@ -192,7 +203,7 @@ public final class ReaderCore {
     List<ReaderEffect> out = new ArrayList<>();
     request.end(now);
     pendingSince = now;
-    unansweredSince = unansweredSince < 0 ? now : unansweredSince;
+    if (unansweredSince < 0) { unansweredSince = now; }
     describedInThisCall = false;
     lastError = ErrorCode.NONE;
     failedReplicas.clear();
@@ -212,6 +223,7 @@ public final class ReaderCore {
     hasWarned = false;
   }
 
+  /** Sends the pending request if an attempt is due. If no suitable replica is known, it requests metadata instead. */
   private void send(long now, List<ReaderEffect> out) {
     if (pendingRead == null || !request.isDue(now)) {
       return;
@@ -220,11 +232,11 @@ public final class ReaderCore {
     if (broker < 0) {
       lookUp(now, out);
       // Usually the metadata is only late, so allow time for news of a failover first.
-      if (state != null && isPositionAhead() && now - unansweredSince >= WARN_AFTER_NANOS) {
+      if (isPositionAhead() && now - unansweredSince >= WARN_AFTER_NANOS) {
         out.add(
             new ReaderEffect.AskController(
                 request.send(now + ANSWER_NANOS),
-                new PartitionId(topicId, partition),
+                partitionId(),
                 positionEpoch()));
       }
       return;
@@ -233,18 +245,19 @@ public final class ReaderCore {
       request.end(now);
     }
     askedBroker = broker;
-    long requestId = request.send(now + ANSWER_NANOS + MAX_WAIT_MS * 1_000_000L);
+    long requestId = request.send(now + ANSWER_NANOS + MILLISECONDS.toNanos(MAX_WAIT_MS));
     out.add(new ReaderEffect.Send(requestId, broker, request(broker, now)));
   }
 
   private ReplicaRequest<?> request(int broker, long now) {
-    PartitionId id = new PartitionId(topicId, partition);
-    int epoch = state.leaderEpoch();
+    PartitionId id = partitionId();
+    int epoch = requireState().leaderEpoch();
+boolean isLeader = broker == requireState().leader();
     if (pendingRead instanceof PendingRead.Records records) {
-      boolean acceptsRedirect = now >= leaderOnlyUntil && broker == state.leader();
+      boolean acceptsRedirect = now >= leaderOnlyUntil && isLeader;
       var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
       return FetchRequest.of(consumer, id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
-          .after(broker == state.leader() ? records.lastEpoch() : -1);
+          .after(isLeader ? records.lastEpoch() : -1);
     } else if (pendingRead instanceof PendingRead.Offset offset) {
       return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
     } else if (pendingRead instanceof PendingRead.Deletion deletion) {
@@ -254,18 +267,20 @@ public final class ReaderCore {
   }
 
   private boolean isLeaderEpochStale() {
-    return state.leaderEpoch() < leastEpoch;
+    return state != null && state.leaderEpoch() < leastEpoch;
   }
 
+  /** Returns the leader epoch of the record before the fetch offset, or −1 if it is unknown or no fetch is pending. */
   private int positionEpoch() {
     return pendingRead instanceof PendingRead.Records records ? records.lastEpoch() : -1;
   }
 
   /** Returns whether the caller's position has a newer epoch than the known leader. */
   private boolean isPositionAhead() {
-    return state.leaderEpoch() < positionEpoch();
+    return state != null && state.leaderEpoch() < positionEpoch();
   }
 
+  /** Returns the broker that should get the pending request, or −1 if newer metadata is needed first. */
   private int broker(long now) {
     if (state == null || isLeaderEpochStale() || isPositionAhead()) {
       return -1;
@@ -278,9 +293,7 @@ public final class ReaderCore {
     return isPreferred ? preferred : state.leader();
   }
 
-  /**
-   * Only records can be read from a specific replica. Requests for offsets always go to the leader.
-   */
+  /** Returns whether the pending request must go to the broker for which this reader was created. This applies only to fetches, because all other requests need the leader. */
   private boolean isFixed() {
     return onlyBroker >= 0 && pendingRead instanceof PendingRead.Records;
   }
@@ -289,6 +302,7 @@ public final class ReaderCore {
     return preferred >= 0 && askedBroker == preferred;
   }
 
+  /** Returns to the leader after the preferred read replica has failed, and accepts no new redirect for ten seconds. */
   private void dropPreferred(long now) {
     if (!failedReplicas.isEmpty()) {
       failedReplicas.add(preferred);
@@ -305,14 +319,17 @@ public final class ReaderCore {
   }
 
   /**
-   * @param newState null when the broker does not know the topic or partition
+   * Applies a broker's metadata for the partition unless it is outdated, and sends the pending request if it was waiting for metadata or the leader has changed.
+   *
+   * @param id the topic's ID, or null if the broker does not know the topic
+   * @param newState null if the broker does not know the topic or the partition
    */
-  public List<ReaderEffect> described(UUID id, PartitionState newState, long now) {
+  public List<ReaderEffect> described(@Nullable UUID id, @Nullable PartitionState newState, long now) {
     List<ReaderEffect> out = new ArrayList<>();
     hasReceivedResponse = true;
     describedInThisCall = true;
-    if (newState == null) {
-      missingSince = missingSince < 0 ? now : missingSince;
+    if (id == null || newState == null) {
+      if (missingSince < 0) { missingSince = now; }
       return out;
     }
     missingSince = -1;
@@ -323,7 +340,7 @@ public final class ReaderCore {
       preferred = -1;
       request.end(now);
     }
-    if (moved || state.partitionEpoch() < newState.partitionEpoch()) {
+    if (moved || requireState().partitionEpoch() < newState.partitionEpoch()) {
       state = newState;
     }
     if (!request.isOpen()) {
@@ -332,7 +349,7 @@ public final class ReaderCore {
     return out;
   }
 
-  /** Handles a replica's answer. Answers to earlier requests are ignored. */
+  /** Handles a replica's response. Responses to earlier requests are ignored. */
   public List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
     if (!request.awaits(answeredId)) {
       return List.of();
@@ -351,7 +368,7 @@ public final class ReaderCore {
   }
 
   /**
-   * Handles the answer to {@link ReaderEffect.AskController}. Only a confirmation marks the
+   * Handles the response to {@link ReaderEffect.AskController}. Only a confirmation marks the
    * position as invalid, so an error never causes an offset reset.
    */
   public List<ReaderEffect> controllerAnswered(long answeredId, ErrorCode error, long now) {
@@ -412,7 +429,7 @@ public final class ReaderCore {
           send(now, out);
         } else if (onlyBroker < 0
             && !describedInThisCall
-            && !state.isr().containsAll(state.replicas())) {
+            && isUnderReplicated()) {
           // Other replicas may have come into sync since the last lookup.
           retry(response.error(), now, out);
         } else {
@@ -424,11 +441,11 @@ public final class ReaderCore {
     return out;
   }
 
-  /** Reads from another in-sync replica, because all of them have the committed records. */
+  /** Selects an in-sync replica that has not failed yet, if any, for the next fetch after a storage error. Every in-sync replica has all committed records. */
   private void readFromFollower(long now) {
     failedReplicas.add(askedBroker);
     preferred =
-        state.isr().stream().filter(id -> !failedReplicas.contains(id)).findFirst().orElse(-1);
+        requireState().isr().stream().filter(id -> !failedReplicas.contains(id)).findFirst().orElse(-1);
     preferredUntil = now + PREFERENCE_NANOS;
   }
 
@@ -437,7 +454,7 @@ public final class ReaderCore {
     switch (response.error()) {
       case NONE -> {
         settled();
-        readFrom = readFrom == null ? topicId : readFrom;
+        if (readFrom == null) { readFrom = topicId; }
         out.add(new ReaderEffect.DeliverOffset(response.offset()));
       }
       default -> retryOrFail(response.error(), now, out);
@@ -451,7 +468,7 @@ public final class ReaderCore {
     switch (response.error()) {
       case NONE -> {
         settled();
-        readFrom = readFrom == null ? topicId : readFrom;
+        if (readFrom == null) { readFrom = topicId; }
         out.add(new ReaderEffect.DeliverOffset(response.logStartOffset()));
       }
       case OFFSET_OUT_OF_RANGE -> {
@@ -478,6 +495,7 @@ public final class ReaderCore {
     lookUp(now, out);
   }
 
+  /** Retries the pending request and refreshes the metadata when they are due. It warns once about a slow request, and fails the request if the partition stays unknown for 30 seconds. */
   public List<ReaderEffect> timePassed(long now) {
     List<ReaderEffect> out = new ArrayList<>();
     if (pendingRead == null) {
@@ -503,6 +521,7 @@ public final class ReaderCore {
     return out;
   }
 
+  /** Returns the most likely reason why the current request has no result yet, for warnings and timeout errors. */
   public ReaderEffect.ReadError lastFailure() {
     if (!hasReceivedResponse) {
       return new ReaderEffect.ReadError(
@@ -530,21 +549,20 @@ public final class ReaderCore {
     if (!isFixed() && state.leader() == PartitionState.NO_LEADER) {
       return new ReaderEffect.ReadError(
           ErrorCode.LEADER_NOT_AVAILABLE,
-          "the partition has no leader; start one of the brokers %s".formatted(candidates()));
+          "the partition has no leader; start one of the brokers %s".formatted(candidates(state)));
     }
     int broker = isFixed() ? onlyBroker : state.leader();
-    return lastError != ErrorCode.NONE
-        ? new ReaderEffect.ReadError(
+    if (lastError != ErrorCode.NONE) { return new ReaderEffect.ReadError(
             lastError,
-            "broker %s returned this error; see its log for the reason".formatted(broker))
-        : new ReaderEffect.ReadError(
+            "broker %s returned this error; see its log for the reason".formatted(broker)); }
+return new ReaderEffect.ReadError(
             ErrorCode.REQUEST_TIMED_OUT,
             "the replica on broker %s does not answer; it is starting, or its node is down or unreachable"
                 .formatted(broker));
   }
 
-  /** The replicas that have all committed records. */
-  private List<Integer> candidates() {
+  /** Returns the replicas that can be elected as leader, because they have all committed records. */
+  private static List<Integer> candidates(PartitionState state) {
     List<Integer> all = new ArrayList<>(state.isr());
     all.addAll(state.elr());
     return all;
@@ -553,4 +571,10 @@ public final class ReaderCore {
   public boolean isIdle() {
     return pendingRead == null;
   }
+
+private boolean isUnderReplicated() { return !requireState().isr().containsAll(requireState().replicas()); }
+
+private PartitionState requireState() { if (state == null) { throw new IllegalStateException("the partition's metadata is known before a request is sent"); } return state; }
+
+private PartitionId partitionId() { if (topicId == null) { throw new IllegalStateException("the topic ID is known before a request is sent"); } return new PartitionId(topicId, partition); }
 }

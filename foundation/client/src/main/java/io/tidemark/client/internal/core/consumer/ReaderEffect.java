@@ -18,8 +18,9 @@ public sealed interface ReaderEffect {
   record Send(long requestId, int broker, ReplicaRequest<?> request) implements ReaderEffect {}
 
   /**
-   * @param routine true while a request still waits for its answer. Then the reader may share a
-   *     recent lookup of another reader
+   * Requests the topic's metadata.
+   *
+   * @param routine whether this is only a periodic check while a request awaits its response. The reader may then share a recent lookup of another reader
    */
   record AskTopic(boolean routine) implements ReaderEffect {}
 
@@ -27,7 +28,7 @@ public sealed interface ReaderEffect {
   record AskController(long requestId, PartitionId partition, int leaderEpoch)
       implements ReaderEffect {}
 
-  /** The requested records. Empty when none arrived within the fetch's wait time. */
+  /** Delivers a fetch response to the caller. It has no records if none arrived within the fetch's wait time. */
   record Deliver(FetchResponse response, int broker) implements ReaderEffect {}
 
   record DeliverOffset(long offset) implements ReaderEffect {}
@@ -52,9 +53,9 @@ public sealed interface ReaderEffect {
   /** The request failed, and repeating it would not help. */
   record Rejected(ErrorCode error) implements ReaderEffect {}
 
-  /** The request takes long, and the reader keeps trying. Sent once until the next answer. */
+  /** Logs a warning that a request is taking long, while the reader keeps trying. It is not repeated until a request has completed. */
   record ReportError(ReadError lastFailure) implements ReaderEffect {}
 
-  /** The reason why there is no answer yet. */
+  /** The reason why a request has no result yet. */
   record ReadError(ErrorCode error, String reason) {}
 }

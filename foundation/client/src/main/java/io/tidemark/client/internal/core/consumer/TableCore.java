@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,9 +29,9 @@ public final class TableCore<K, V> {
    * The records read so far. Null until the topic is found, and between a failed read and the
    * reload.
    */
-  private TableRows<K, V> rows;
+  private @Nullable TableRows<K, V> rows;
 
-  private UUID topicId;
+  private @Nullable UUID topicId;
   private boolean isLoaded;
 
   /** The sequence number of the latest request to catch up, starting at 1. */
@@ -44,14 +45,14 @@ public final class TableCore<K, V> {
    */
   private long lookUpFor = NONE;
 
-  /** The latest catch-up request that is answered when the table reaches {@link #ends}. */
+  /** The latest catch-up request that completes when the table reaches {@link #ends}. */
   private long endsFor = NONE;
 
   /**
    * The end offset that the table must reach in each partition, or null while the offsets are
    * unknown.
    */
-  private List<Long> ends;
+  private @Nullable List<Long> ends;
 
   private long seconds;
   private long missingSince = NONE;
@@ -76,6 +77,7 @@ public final class TableCore<K, V> {
     return lookUpForCalls(new ArrayList<>());
   }
 
+  /** Requests the topic's metadata if catch-up requests are waiting and no earlier catch-up is in progress. */
   private List<TableEffect<K, V>> lookUpForCalls(List<TableEffect<K, V>> out) {
     return endsFor == NONE && calls > answeredCalls ? lookUp(out) : out;
   }
@@ -88,20 +90,22 @@ public final class TableCore<K, V> {
     return out;
   }
 
-  /** No broker has answered the lookup. */
+  /** Records that the metadata request has failed, so that the next tick repeats it. */
   public void lookUpFailed() {
     lookUpFor = NONE;
   }
 
   /**
+   * Applies the topic's metadata. It starts reading new partitions, starts over if the topic was recreated, and requests the end offsets if the load or a catch-up request needs them.
+   *
    * @param id null when the broker does not know the topic
    */
-  public List<TableEffect<K, V>> described(UUID id, int partitions) {
+  public List<TableEffect<K, V>> described(@Nullable UUID id, int partitions) {
     long covered = lookUpFor;
     lookUpFor = NONE;
     List<TableEffect<K, V>> out = new ArrayList<>();
     if (id == null) {
-      missingSince = missingSince == NONE ? seconds : missingSince;
+      if (missingSince == NONE) { missingSince = seconds; }
       boolean isTypo = topicId == null && seconds - missingSince >= MAX_MISSING_SECONDS;
       return isTypo ? List.of(new TableEffect.NoSuchTopic<>()) : out;
     }
@@ -109,7 +113,7 @@ public final class TableCore<K, V> {
       out.add(stop("the topic was deleted and created again"));
     }
     topicId = id;
-    rows = rows == null ? new TableRows<>() : rows;
+    if (rows == null) { rows = new TableRows<>(); }
     while (rows.partitions() < partitions) {
       out.add(new TableEffect.Read<>(id, rows.partitions()));
       rows.addPartition();
@@ -121,19 +125,21 @@ public final class TableCore<K, V> {
     return lookUpForCalls(out);
   }
 
+  /** Sets the offsets, indexed by partition, that the table must reach in order to count as caught up. */
   public List<TableEffect<K, V>> endsFound(List<Long> offsets) {
     ends = offsets;
     return advance(new ArrayList<>());
   }
 
+  /** Applies fetched rows, and publishes the changes if the table is loaded. The table reloads instead if compaction may have removed a tombstone before it was read. */
   public List<TableEffect<K, V>> fetched(TableRows.Fetch<K, V> fetch) {
-    if (rows.mayMissTombstone(fetch)) {
+    if (requireRows().mayMissTombstone(fetch)) {
       return readFailed(
           "tombstones of partition %s expired before they were read; raise delete.retention.ms"
               .formatted(fetch.partition()));
     }
     List<TableEffect<K, V>> out = new ArrayList<>();
-    Map<K, V> changes = rows.apply(fetch);
+    Map<K, V> changes = requireRows().apply(fetch);
     if (isLoaded && !changes.isEmpty()) {
       out.add(new TableEffect.Changed<>(changes));
     }
@@ -145,18 +151,19 @@ public final class TableCore<K, V> {
    * loaded without a fetch.
    */
   public List<TableEffect<K, V>> startFound(int partition, long offset) {
-    rows.apply(new TableRows.Fetch<>(partition, List.of(), offset, new TableRows.Log(0, 0, 0)));
+    requireRows().apply(new TableRows.Fetch<>(partition, List.of(), offset, TableRows.Log.NOTHING_REMOVED));
     return advance(new ArrayList<>());
   }
 
+  /** Completes the load and the current catch-up requests if every partition has reached its end offset. */
   private List<TableEffect<K, V>> advance(List<TableEffect<K, V>> out) {
-    if (ends == null || !rows.hasReached(ends)) {
+    if (ends == null || !requireRows().hasReached(ends)) {
       return out;
     }
     if (!isLoaded) {
       isLoaded = true;
       pauseSeconds.reset();
-      out.add(new TableEffect.Loaded<>(rows.values()));
+      out.add(new TableEffect.Loaded<>(requireRows().values()));
     }
     answeredCalls = endsFor;
     out.add(new TableEffect.CaughtUp<>(answeredCalls));
@@ -181,4 +188,6 @@ public final class TableCore<K, V> {
     ends = null;
     return new TableEffect.StopReading<>(reason);
   }
+
+private TableRows<K, V> requireRows() { if (rows == null) { throw new IllegalStateException("read results are delivered only while the table is reading"); } return rows; }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Map;
 import java.util.UUID;
 
@@ -8,7 +9,7 @@ import java.util.UUID;
  * the keys' latest values to the application.
  */
 public sealed interface TableEffect<K, V> {
-  /** Describes the topic. */
+  /** Requests the topic's metadata. */
   record LookUp<K, V>() implements TableEffect<K, V> {}
 
   /**
@@ -19,16 +20,18 @@ public sealed interface TableEffect<K, V> {
   /** Finds the last stable offset of each partition that is being read. */
   record FindEnds<K, V>() implements TableEffect<K, V> {}
 
-  /** Stops all reads, and drops their answers. */
+  /** Stops all reads, and discards their late responses. */
   record StopReading<K, V>(String reason) implements TableEffect<K, V> {}
 
-  /** These values replace the whole table. */
+  /** Replaces the table's whole contents with these values. */
   record Loaded<K, V>(Map<K, V> values) implements TableEffect<K, V> {}
 
   /**
-   * @param values null for a deleted key
+   * Publishes changes to the application.
+   *
+   * @param values the new value of each changed key, which is null if the key was deleted
    */
-  record Changed<K, V>(Map<K, V> values) implements TableEffect<K, V> {}
+  record Changed<K, V>(Map<K, @Nullable V> values) implements TableEffect<K, V> {}
 
   /** Completes the catch-up requests up to this sequence number. */
   record CaughtUp<K, V>(long calls) implements TableEffect<K, V> {}

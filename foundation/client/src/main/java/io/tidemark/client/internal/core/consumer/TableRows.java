@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -18,9 +19,11 @@ import java.util.stream.IntStream;
  */
 public final class TableRows<K, V> {
   /**
+   * A deserialized record with its position in the topic.
+   *
    * @param value null for a tombstone
    */
-  public record Row<K, V>(K key, V value, int partition, long offset, long timestamp) {
+  public record Row<K, V>(K key, @Nullable V value, int partition, long offset, long timestamp) {
     /**
      * Returns whether this newly read record supersedes another of the same key. After partitions
      * are added, a key can occur in several partitions, which have no common order. Comparing
@@ -43,9 +46,13 @@ public final class TableRows<K, V> {
    *     delete
    * @param tombstonesRemovedBelow the offset below which compaction may have removed tombstones
    */
-  public record Log(long startOffset, long cleanedEnd, long tombstonesRemovedBelow) {}
+  public record Log(long startOffset, long cleanedEnd, long tombstonesRemovedBelow) {
+/** A log from which neither retention nor compaction has removed anything. */
+static final Log NOTHING_REMOVED = new Log(/* startOffset= */ 0, /* compactedEnd= */ 0, /* tombstonesRemovedBelow= */ 0); }
 
   /**
+   * The deserialized records of one fetch response.
+   *
    * @param next the offset after the fetch
    */
   public record Fetch<K, V>(int partition, List<Row<K, V>> rows, long next, Log log) {}
@@ -56,7 +63,7 @@ public final class TableRows<K, V> {
     private long tombstonesRemovedBelow;
 
     /**
-     * The lowest cleaned end of any fetch that returned rows. A tombstone below this offset is safe
+     * The lowest end offset of the log's compacted part in any fetch that returned rows. A tombstone below this offset is safe
      * to miss, because the records that it deletes were gone before they could be read.
      */
     private long leastCleanedEnd = Long.MAX_VALUE;
@@ -79,11 +86,11 @@ public final class TableRows<K, V> {
     return fetch.log().tombstonesRemovedBelow() > Math.max(read.position, read.leastCleanedEnd);
   }
 
-  /** Returns the new value of each changed key; null for a deleted one. */
+  /** Applies a fetch's rows and advances the read position. Returns the new value of each changed key, which is null if the key was deleted. */
   Map<K, V> apply(Fetch<K, V> fetch) {
     Progress read = partitions.get(fetch.partition());
     Log log = fetch.log();
-    // A log that was copied from another replica reports no cleaned end. It is still compacted as
+    // A log that was copied from another replica reports no compacted part. It is still compacted as
     // far as tombstones were removed, because a tombstone outlives the records that it deletes.
     long cleanedEnd = Math.max(log.cleanedEnd(), log.tombstonesRemovedBelow());
     Map<K, V> changes = new LinkedHashMap<>();
@@ -106,6 +113,7 @@ public final class TableRows<K, V> {
     return changes;
   }
 
+  /** Drops the rows that retention has deleted and the tombstones that compaction has removed. The keys that retention has deleted are added to {@code changes}. */
   private void dropRemoved(Map<K, V> changes) {
     for (Iterator<Row<K, V>> all = rows.values().iterator(); all.hasNext(); ) {
       Row<K, V> row = all.next();
@@ -127,6 +135,7 @@ public final class TableRows<K, V> {
     return IntStream.range(0, ends.size()).allMatch(i -> partitions.get(i).position >= ends.get(i));
   }
 
+  /** Returns a copy of each key's latest value, without the deleted keys. */
   Map<K, V> values() {
     Map<K, V> values = new HashMap<>();
     rows.forEach((key, row) -> values.compute(key, (same, none) -> row.value()));

@@ -1,5 +1,7 @@
 package io.tidemark.client.internal.core.producer;
 
+import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.TopicName;
@@ -21,8 +23,10 @@ import java.util.UUID;
 final class CoordinatorCache {
   record Leader(PartitionId partition, int broker, int epoch) {}
 
-  private final Map<String, Map<Integer, Leader>> topics = new HashMap<>();
+  /** The leaders of each internal topic, indexed by partition. */
+  private final Map<String, List<Leader>> topics = new HashMap<>();
 
+  /** Returns the internal topic whose partition leaders coordinate this kind of request. */
   static String topicOf(Request<?> request) {
     return request instanceof GroupRequest ? TopicName.GROUPS : TopicName.TRANSACTIONS;
   }
@@ -32,16 +36,14 @@ final class CoordinatorCache {
       Leader leader =
           new Leader(
               new PartitionId(id, i), partitions.get(i).leader(), partitions.get(i).leaderEpoch());
-      topics
-          .computeIfAbsent(topic, name -> new HashMap<>())
-          .merge(
-              i, leader, (known, reported) -> reported.epoch() >= known.epoch() ? reported : known);
+      List<Leader> leaders = topics.computeIfAbsent(topic, name -> new ArrayList<>());
+if (i == leaders.size()) { leaders.add(leader); } else if (leader.epoch() >= leaders.get(i).epoch()) { leaders.set(i, leader); }
     }
   }
 
-  /** The coordinator for a request; null while there is none. */
-  Leader of(Request<?> request) {
-    Map<Integer, Leader> all = topics.get(topicOf(request));
+  /** Returns the coordinator for a request, or null if it is unknown or its partition has no leader. */
+  @Nullable Leader of(Request<?> request) {
+    List<Leader> all = topics.get(topicOf(request));
     if (all == null) {
       return null;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.producer;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Settled;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
@@ -15,17 +16,21 @@ final class OutgoingBatch {
   private final List<Object> callbacks;
   private long reservedBytes;
   final long createdAt;
-  RecordBatchBuilder builder;
-  ByteBuffer bytes;
-  long latestRequestId = -1;
+  /** The records that have been added so far, or null once the batch is sealed. */
+private @Nullable RecordBatchBuilder builder;
 
-  /** Number of sends. The results of earlier attempts are unknown. */
-  int attempts;
+/** The encoded batch, or null until the batch is sealed. */
+private @Nullable ByteBuffer bytes;
 
-  long sentAt;
+private long latestRequestId = -1;
+
+  /** How often the batch has been sent. Any of these attempts may have written it. */
+  private int attempts;
+
+  private long sentAt;
 
   /** The base offset; −1 until it is known. */
-  long offset = -1;
+  private long offset = -1;
 
   private boolean settled;
 
@@ -36,12 +41,34 @@ final class OutgoingBatch {
   }
 
   void add(OutgoingRecord record) {
-    builder.append(record.timestamp, record.key, record.value, record.headers);
+    builder().append(record.timestamp, record.key, record.value, record.headers);
     callbacks.add(record.callback);
     reservedBytes += record.bytes;
   }
 
-  boolean isWritten() {
+  /** Returns the builder of a batch that is still being filled. */
+RecordBatchBuilder builder() { if (builder == null) { throw new IllegalStateException("a sealed batch cannot be changed"); } return builder; }
+
+/** Encodes the batch for sending, after which no record can be added. */
+void seal(boolean isTransactional) { bytes = isTransactional ? builder().buildTransactional() : builder().build(0, -1); builder = null; }
+
+ByteBuffer bytes() { if (bytes == null) { throw new IllegalStateException("a batch is sealed before it is sent"); } return bytes; }
+
+/** Records that the batch is being sent in the request with this ID. */
+void recordAttempt(long requestId, long now) { latestRequestId = requestId; sentAt = now; attempts++; }
+
+long latestRequestId() { return latestRequestId; }
+
+int attempts() { return attempts; }
+
+long lastSentAt() { return sentAt; }
+
+/** Records that the leader has acknowledged the batch at this base offset. */
+void markWritten(long assignedOffset) { offset = assignedOffset; }
+
+long baseOffset() { return offset; }
+
+boolean isWritten() {
     return offset >= 0;
   }
 
@@ -49,7 +76,7 @@ final class OutgoingBatch {
     return callbacks.size();
   }
 
-  /** Returns the callbacks of its records. Called when the result is known. */
+  /** Marks the batch as having its final result, and returns its records' callbacks and reserved memory. */
   Settled settle() {
     settled = true;
     return new Settled(callbacks, reservedBytes);

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.producer;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
@@ -13,8 +14,8 @@ import java.util.List;
 public final class OutgoingRecord extends SendQueueItem {
   public final int partition;
   final long timestamp;
-  final ByteBuffer key;
-  final ByteBuffer value;
+  final @Nullable ByteBuffer key;
+  final @Nullable ByteBuffer value;
   final List<Header> headers;
   public final Object callback;
 
@@ -25,16 +26,16 @@ public final class OutgoingRecord extends SendQueueItem {
   public final int bytes;
 
   /**
-   * @param partition −1 for any
-   * @param callback returned with the result
-   * @param key null for none
-   * @param value null for none
+   * Creates a record, and computes how much buffer memory it needs.
+   *
+   * @param partition the target partition, or −1 to let the partitioner choose
+   * @param callback an opaque object that the core hands back with the record's result
    */
   public OutgoingRecord(
       int partition,
       long timestamp,
-      ByteBuffer key,
-      ByteBuffer value,
+      @Nullable ByteBuffer key,
+      @Nullable ByteBuffer value,
       List<Header> headers,
       Object callback) {
     this.partition = partition;

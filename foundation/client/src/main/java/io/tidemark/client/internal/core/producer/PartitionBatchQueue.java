@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.producer;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
@@ -36,13 +39,13 @@ import java.util.stream.Stream;
 final class PartitionBatchQueue {
   static final int MAX_IN_FLIGHT = 5;
 
-  /** A batch that cannot be sent yet may grow to this many times the batch size. */
+  /** The multiple of the batch size to which a batch may grow while it cannot be sent. */
   private static final int BACKLOG_GROWTH_FACTOR = 4;
 
   /** Maximum size of a batch with several records, and of the setting for the batch size. */
   private static final int MAX_GATHERED_BYTES = 1 << 20;
 
-  private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+  private static final long LONGEST_PAUSE_NANOS = SECONDS.toNanos(1);
 
   /**
    * Whether batches carry sequence numbers. These prevent duplicates only with acks=all, and would
@@ -62,7 +65,7 @@ final class PartitionBatchQueue {
   private long producerId = -1;
 
   /** The producer ID and epoch of the latest transaction, or null if none has begun. */
-  private TransactionalProducer transaction;
+  private @Nullable TransactionalProducer transaction;
 
   private int nextSequence;
   private boolean hasSequenceGap;
@@ -80,7 +83,7 @@ final class PartitionBatchQueue {
   private boolean leaderKnowsProducer;
 
   private long retryAt;
-  private long failingSince = Long.MAX_VALUE;
+  private long failingSince = NEVER;
   private boolean resend;
   private int leaderId = -1;
   private int leaderEpoch = -1;
@@ -107,7 +110,7 @@ final class PartitionBatchQueue {
     OutgoingBatch last = waiting.peekLast();
     boolean fits =
         last != null
-            && last.builder.estimatedBytesWith(record.bytes)
+            && last.builder().estimatedBytesWith(record.bytes)
                 <= Math.min(targetBatchBytes(), maxBatchBytes);
     if (!fits && !mayBegin) {
       return false;
@@ -138,7 +141,7 @@ final class PartitionBatchQueue {
     return leaderId >= 0;
   }
 
-  /** The batches without a result, oldest first. */
+  /** Returns the batches that have no result yet, oldest first. */
   Stream<OutgoingBatch> unsettled() {
     return Stream.concat(inFlight.stream(), waiting.stream());
   }
@@ -155,6 +158,7 @@ final class PartitionBatchQueue {
         && inFlight.isEmpty();
   }
 
+  /** Switches to a new producer ID, whose sequence numbers start at 0. */
   void producerIdGiven(long id) {
     producerId = id;
     nextSequence = 0;
@@ -183,7 +187,7 @@ final class PartitionBatchQueue {
   }
 
   /**
-   * Sets the leader. After a change, all unanswered batches are sent to the new leader immediately.
+   * Sets the leader. After a change, all unacknowledged batches are sent to the new leader immediately.
    */
   void leaderIs(int leader, int epoch, long now) {
     if (epoch < leaderEpoch || (epoch == leaderEpoch && leader == leaderId)) {
@@ -191,12 +195,12 @@ final class PartitionBatchQueue {
     }
     leaderId = leader;
     leaderEpoch = epoch;
-    failingSince = Long.MAX_VALUE;
+    failingSince = NEVER;
     resend = !inFlight.isEmpty() && settings.acks() != Acks.NONE;
     retryAt = now;
   }
 
-  /** Sends all batches that are due. */
+  /** Resends the unacknowledged batches if a retry is due, and then sends the new batches that are ready. */
   void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
     if (transaction != null && hasSequenceGap) {
       failPending(
@@ -212,15 +216,13 @@ final class PartitionBatchQueue {
     while (maySendNext(flushing, now)) {
       OutgoingBatch batch = waiting.poll();
       if (idempotent) {
-        batch.builder.producer(
+        batch.builder().producer(
             producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
       }
       // A flush sends a batch before it is full, so it lowers the size estimate only gradually.
-      lastBytes = Math.max(batch.builder.estimatedBytes(), flushing ? lastBytes * 7 / 8 : 0);
+      lastBytes = Math.max(batch.builder().estimatedBytes(), flushing ? lastBytes * 7 / 8 : 0);
       lastCount = batch.count();
-      batch.bytes =
-          transaction == null ? batch.builder.build(0, -1) : batch.builder.buildTransactional();
-      batch.builder = null;
+      batch.seal(transaction != null);
       nextSequence = (int) ((nextSequence + (long) batch.count()) & Integer.MAX_VALUE);
       transmit(batch, id, now, out);
       inFlight.add(batch);
@@ -236,7 +238,7 @@ final class PartitionBatchQueue {
   }
 
   /**
-   * Returns when the next batch's linger time ends, or {@link Long#MAX_VALUE} if no batch is
+   * Returns when the next batch's linger time ends, or {@code NEVER} if no batch is
    * waiting only for that.
    */
   long lingersUntil(long now) {
@@ -246,7 +248,7 @@ final class PartitionBatchQueue {
             && leaderId >= 0
             && now >= retryAt
             && hasIdentity();
-    return onlyLingers ? waiting.peek().createdAt + settings.linger().toNanos() : Long.MAX_VALUE;
+    return onlyLingers ? waiting.peek().createdAt + settings.linger().toNanos() : NEVER;
   }
 
   private boolean maySendNext(boolean flushing, long now) {
@@ -256,12 +258,14 @@ final class PartitionBatchQueue {
         && isDue(waiting.peek(), flushing, now);
   }
 
+  /** Returns whether the queue has a producer ID without a gap in its sequence numbers, or needs no ID because it is not idempotent. */
   private boolean hasIdentity() {
     return !idempotent || (producerId >= 0 && !hasSequenceGap);
   }
 
+  /** Returns whether a batch should stop waiting for more records, because it is full, its linger time has passed or it is being flushed. */
   private boolean isDue(OutgoingBatch batch, boolean flushing, long now) {
-    boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= targetBatchBytes();
+    boolean isFull = waiting.size() > 1 || batch.builder().estimatedBytes() >= targetBatchBytes();
     boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
     // make all of them faster. At the end of a transaction no record follows, so waiting gains
@@ -270,21 +274,17 @@ final class PartitionBatchQueue {
   }
 
   private void transmit(OutgoingBatch batch, PartitionId id, long now, List<ProducerEffect> out) {
-    batch.latestRequestId = requestIds.getAsLong();
-    batch.sentAt = now;
-
-    batch.attempts++;
-    byRequest.put(batch.latestRequestId, batch);
+    batch.recordAttempt(requestIds.getAsLong(), now);
+    byRequest.put(batch.latestRequestId(), batch);
     out.add(
         new SendBatch(
-            batch.latestRequestId,
+            batch.latestRequestId(),
             leaderId,
-            new ProduceRequest(id, -1, settings.acks(), batch.bytes, transaction)));
+            new ProduceRequest(id, -1, settings.acks(), batch.bytes(), transaction)));
   }
 
   /**
-   * Handles an answer. An answer to any attempt can confirm that the batch is written. A failure
-   * counts only for the last attempt.
+   * Handles a produce response by acknowledging, retrying or failing its batch. A success counts for any attempt, whereas an error counts only for the latest attempt.
    *
    * @return whether to look up the leader
    */
@@ -298,26 +298,27 @@ final class PartitionBatchQueue {
       return response.error() != ErrorCode.NONE;
     }
     if (response.error() == ErrorCode.NONE) {
-      batch.offset = response.baseOffset();
-      failingSince = Long.MAX_VALUE;
+      batch.markWritten(response.baseOffset());
+      failingSince = NEVER;
       leaderKnowsProducer = true;
       forget(batch);
       if (batch != inFlight.peek() && !resend) {
-        // The leader answers in order, so the answer to an older batch was lost.
+        // The leader responds in order, so the response to an older batch was lost.
         resendAfterPause(now);
       }
       acknowledge(out);
       return false;
     }
-    if (requestId != batch.latestRequestId) {
+    if (requestId != batch.latestRequestId()) {
       return false;
     }
-    boolean behindUnsettled =
+    // This batch may only have overtaken an earlier one, in which case resending both succeeds.
+boolean behindUnsettled =
         response.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && batch != inFlight.peek();
     if (response.error().isRetriable() || behindUnsettled) {
       resendAfterPause(now);
     } else {
-      fail(batch, response.error(), batch.attempts > 1, response.message(), out);
+      fail(batch, response.error(), batch.attempts() > 1, response.message(), out);
     }
     return true;
   }
@@ -333,24 +334,22 @@ final class PartitionBatchQueue {
     retryAt = Math.max(retryAt, now + Math.max(grown, settings.retryBackoff().toNanos()));
   }
 
-  /** Acknowledges batches in the order of their sequences, whatever the order of the answers. */
+  /** Reports the written batches at the head of the queue as successful. Results thus follow the order of the sequence numbers, even if the responses do not. */
   @SuppressWarnings("ByteBufferBackingArray") // The pool gets back the whole array.
   private void acknowledge(List<ProducerEffect> out) {
     while (!inFlight.isEmpty() && inFlight.peek().isWritten()) {
       OutgoingBatch batch = inFlight.poll();
-      out.add(new Succeeded(batch.settle(), partition, batch.offset));
-      if (batch.attempts == 1) {
-        // The leader's answer shows that it has read the whole batch. With several attempts,
+      out.add(new Succeeded(batch.settle(), partition, batch.baseOffset()));
+      if (batch.attempts() == 1) {
+        // The leader's response shows that it has read the whole batch. With several attempts,
         // another copy may still be in transit.
-        pool.give(batch.bytes.array());
+        pool.give(batch.bytes().array());
       }
     }
     dropIdentity();
   }
 
-  /**
-   * Without acks, a batch counts as written once it is sent to the leader, whatever happens to it.
-   */
+  /** Reports a batch as successful without an offset. With {@code acks = 0}, this happens whether or not the leader has written the batch. */
   private void releaseBatch(OutgoingBatch batch, List<ProducerEffect> out) {
     forget(batch);
     inFlight.remove(batch);
@@ -361,6 +360,7 @@ final class PartitionBatchQueue {
     byRequest.values().removeIf(sent -> sent == batch);
   }
 
+  /** Fails an in-flight batch permanently, which leaves a gap in the sequence numbers. */
   private void fail(
       OutgoingBatch batch,
       ErrorCode error,
@@ -369,7 +369,7 @@ final class PartitionBatchQueue {
       List<ProducerEffect> out) {
     forget(batch);
     inFlight.remove(batch);
-    failingSince = Long.MAX_VALUE;
+    failingSince = NEVER;
     out.add(new Failed(batch.settle(), error, partition, mayBeWritten, reason));
     hasSequenceGap = true;
     acknowledge(out);
@@ -384,7 +384,7 @@ final class PartitionBatchQueue {
     }
   }
 
-  /** Fails batches that are too old, and repeats requests without an answer. */
+  /** Fails the batches whose delivery timeout has expired, and schedules a retry if a request has timed out. */
   void timePassed(long now, List<ProducerEffect> out) {
     long oldest = now - settings.deliveryTimeout().toNanos();
     while (!inFlight.isEmpty() && inFlight.peek().createdAt <= oldest) {
@@ -397,16 +397,17 @@ final class PartitionBatchQueue {
       releaseUnanswered(now, out);
     } else {
       for (OutgoingBatch batch : inFlight) {
-        resend |= !batch.isWritten() && now - batch.sentAt >= settings.requestTimeout().toNanos();
+        resend |= !batch.isWritten() && now - batch.lastSentAt() >= settings.requestTimeout().toNanos();
       }
     }
     dropIdentity();
   }
 
+  /** Completes the batches whose request has timed out, because they are never retried with {@code acks = 0}. */
   private void releaseUnanswered(long now, List<ProducerEffect> out) {
     long unanswered = now - settings.requestTimeout().toNanos();
     inFlight.stream()
-        .filter(batch -> batch.sentAt <= unanswered)
+        .filter(batch -> batch.lastSentAt() <= unanswered)
         .toList()
         .forEach(batch -> releaseBatch(batch, out));
   }
@@ -419,6 +420,7 @@ final class PartitionBatchQueue {
     failWaiting(Long.MAX_VALUE, error, reason, out);
   }
 
+  /** Fails the unsent batches that were created at or before the given time. */
   void failWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
     while (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
       out.add(new Failed(waiting.poll().settle(), error, partition, false, reason));

@@ -15,6 +15,8 @@ public final class Partitioner {
   private int sticky;
 
   /**
+   * Creates the partitioner for one producer and topic.
+   *
    * @param first the first partition for records without a key, from 0. It differs between
    *     producers, so that the records of many short-lived producers are distributed
    */
@@ -22,11 +24,12 @@ public final class Partitioner {
     this.sticky = first;
   }
 
-  /** Returns whether any partition can be chosen for the record. */
+  /** Returns whether the record may go to any partition, because it has neither a key nor an explicit partition. */
   static boolean isFree(OutgoingRecord record) {
     return record.key == null && record.partition < 0;
   }
 
+  /** Returns the record's explicit partition, or else the partition of its key, or else the current sticky partition. */
   int choose(OutgoingRecord record, int partitions, IntPredicate hasLeader) {
     if (record.partition >= 0) {
       return record.partition;
@@ -54,7 +57,7 @@ public final class Partitioner {
     return sticky;
   }
 
-  /** MurmurHash2 by Austin Appleby, 32 bits, with Kafka's seed. */
+  /** Computes Austin Appleby's 32-bit MurmurHash2 of a key, with Kafka's seed. */
   public static int murmur2(ByteBuffer key) {
     int start = key.position();
     int length = key.remaining();
@@ -63,22 +66,22 @@ public final class Partitioner {
     for (; at + 4 <= start + length; at += 4) {
       int k =
           (key.get(at) & 0xff)
-              | (key.get(at + 1) & 0xff) << 8
-              | (key.get(at + 2) & 0xff) << 16
-              | (key.get(at + 3) & 0xff) << 24;
+              | ((key.get(at + 1) & 0xff) << 8)
+              | ((key.get(at + 2) & 0xff) << 16)
+              | ((key.get(at + 3) & 0xff) << 24);
       k *= M;
       k ^= k >>> 24;
-      h = h * M ^ k * M;
+      h = (h * M) ^ (k * M);
     }
     int left = start + length - at;
     if (left > 0) {
       for (int i = left - 1; i >= 0; i--) {
-        h ^= (key.get(at + i) & 0xff) << 8 * i;
+        h ^= (key.get(at + i) & 0xff) << (8 * i);
       }
       h *= M;
     }
     h ^= h >>> 13;
     h *= M;
-    return h ^ h >>> 15;
+    return h ^ (h >>> 15);
   }
 }

@@ -25,6 +25,8 @@ final class PendingFlushes {
   private final List<Waiting> waiting = new ArrayList<>();
 
   /**
+   * Registers a flush that completes when all of these batches have a result.
+   *
    * @param unsettled the batches to wait for
    */
   void add(long token, List<OutgoingBatch> unsettled) {

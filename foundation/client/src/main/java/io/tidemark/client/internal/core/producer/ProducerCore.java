@@ -1,5 +1,9 @@
 package io.tidemark.client.internal.core.producer;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.client.internal.core.producer.ProducerEffect.AskProducerId;
 import io.tidemark.client.internal.core.producer.ProducerEffect.AskTopic;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
@@ -32,13 +36,13 @@ import java.util.function.IntPredicate;
  * retry writes a record twice, even after a change of leader.
  */
 public final class ProducerCore {
-  /** Interval of topic lookups while a request is unanswered. */
-  private static final long LOOKUP_NANOS = 200_000_000;
+  /** The interval between metadata requests while records are unacknowledged. */
+  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
 
-  private static final long ID_ANSWER_NANOS = 1_000_000_000;
+  private static final long ID_ANSWER_NANOS = SECONDS.toNanos(1);
   private static final long MIN_AGE_MS = 5_000;
 
-  /** Topics with many partitions are refreshed less often, because their metadata is larger. */
+  /** How much each partition adds to the metadata's maximum age, so that large metadata is refreshed less often. */
   private static final long AGE_PER_PARTITION_MS = 10;
 
   /**
@@ -67,8 +71,8 @@ public final class ProducerCore {
   private final Set<PartitionBatchQueue> withoutId = new LinkedHashSet<>();
   private final PendingFlushes flushes = new PendingFlushes();
   private final BufferPool pool = new BufferPool();
-  private UUID topicId;
-  private TransactionalProducer transaction;
+  private @Nullable UUID topicId;
+  private @Nullable TransactionalProducer transaction;
   private int maxBatchBytes;
 
   /**
@@ -80,10 +84,12 @@ public final class ProducerCore {
   private long nextRequestId;
   private long lookupAt;
   private final RetryState idRequest = new RetryState(new RequestIdGenerator(1));
-  private long lingersUntil = Long.MAX_VALUE;
+  private long lingersUntil = NEVER;
 
   /**
-   * @param firstPartition see {@link Partitioner}
+   * Creates the core for one topic, whose metadata is requested when the first record arrives.
+   *
+   * @param firstPartition selects the first partition for records without a key, modulo the number of partitions
    */
   public ProducerCore(String topic, ProducerCoreSettings settings, int firstPartition) {
     this.topic = topic;
@@ -91,12 +97,13 @@ public final class ProducerCore {
     this.settings = settings;
   }
 
-  /** The next records belong to this transaction. All earlier ones must have a result. */
+  /** Makes the following records part of a new transaction. All earlier records must already have a result. */
   public void begin(TransactionalProducer producer) {
     transaction = producer;
     queues.forEach(queue -> queue.begin(producer));
   }
 
+  /** Adds a record to a batch, and sends the batch if it is ready. A record whose topic or partition is unknown waits for metadata first. */
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
     if (topicId == null || record.partition >= partitionCount) {
       awaitingMetadata.add(new EarlyRecord(record, now));
@@ -107,6 +114,7 @@ public final class ProducerCore {
     return accept(record, now);
   }
 
+  /** Chooses the record's partition and appends the record to a batch, unless it is too large. */
   private List<ProducerEffect> accept(OutgoingRecord record, long now) {
     int partition = partitioner.choose(record, partitionCount, withLeader);
     if (record.bytes > maxBatchBytes) {
@@ -116,7 +124,8 @@ public final class ProducerCore {
               .formatted(record.bytes, maxBatchBytes);
       return List.of(refusal(record, partition, ErrorCode.MESSAGE_TOO_LARGE, reason));
     }
-    boolean mayBegin = !Partitioner.isFree(record);
+    // When the sticky partition would need a new batch, records without a key move on (KIP-480).
+boolean mayBegin = !Partitioner.isFree(record);
     if (!queues.get(partition).add(record, maxBatchBytes, mayBegin, now)) {
       partition = partitioner.next(partitionCount, withLeader);
       queues.get(partition).add(record, maxBatchBytes, true, now);
@@ -147,17 +156,19 @@ public final class ProducerCore {
       withoutId.add(queue);
       askId(now, out);
     }
-    queue.send(new PartitionId(topicId, partition), flushes.isAnyWaiting(), now, out);
+    queue.send(partitionId(partition), flushes.isAnyWaiting(), now, out);
     lingersUntil = Math.min(lingersUntil, queue.lingersUntil(now));
   }
 
-  private void askId(long now, List<ProducerEffect> out) {
+  private PartitionId partitionId(int partition) { if (topicId == null) { throw new IllegalStateException("partition queues exist only after the topic ID is known"); } return new PartitionId(topicId, partition); }
+
+private void askId(long now, List<ProducerEffect> out) {
     if (idRequest.isDue(now)) {
       out.add(new AskProducerId(idRequest.send(now + ID_ANSWER_NANOS)));
     }
   }
 
-  /** Handles the controller's answer to {@link AskProducerId}. */
+  /** Handles the controller's response to {@link AskProducerId}. */
   public List<ProducerEffect> idAnswered(long requestId, ControllerResponse response, long now) {
     if (!idRequest.awaits(requestId)) {
       return List.of();
@@ -168,15 +179,12 @@ public final class ProducerCore {
     }
     // The next tick asks again, if a partition still needs an ID.
     idRequest.end(now);
-    return response instanceof ControllerResponse.Failed failed
-            && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
-        ? denied(failed.error(), failed.message())
-        : List.of();
+    if (response instanceof ControllerResponse.Failed failed && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) { return denied(failed.error(), failed.message()); }
+return List.of();
   }
 
   /**
-   * Sets a new producer ID for all partitions that need one. Each partition counts its own
-   * sequences.
+   * Sets a new producer ID for all partitions that need one. Each partition has its own sequence numbers.
    */
   List<ProducerEffect> producerIdGiven(long id, long now) {
     List<ProducerEffect> out = new ArrayList<>();
@@ -192,10 +200,12 @@ public final class ProducerCore {
   }
 
   /**
+   * Updates the partitions and their leaders from a broker's metadata, and sends the records that were waiting for it.
+   *
    * @param id null when the broker does not know the topic
    */
   public List<ProducerEffect> topicDescribed(
-      UUID id, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
+      @Nullable UUID id, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
     List<ProducerEffect> out = new ArrayList<>();
     if (id == null || partitions.isEmpty()) {
       return out;
@@ -250,14 +260,13 @@ public final class ProducerCore {
   }
 
   private String notFound() {
-    return topicId == null
-        ? "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
-            .formatted(topic, settings.deliveryTimeout())
-        : "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
+    if (topicId == null) { return "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
+            .formatted(topic, settings.deliveryTimeout()); }
+return "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
   }
 
   /**
-   * How often to describe the topic, even while idle, so that producers agree on the partition of a
+   * Returns how often to refresh the topic's metadata, even while idle, so that producers agree on the partition of a
    * key after partitions were added.
    */
   public Duration metadataMaxAge() {
@@ -276,6 +285,7 @@ public final class ProducerCore {
     return out;
   }
 
+  /** Starts a flush, which ends the batches' linger time. A {@link ProducerEffect.Flushed} with this token follows when all earlier records have a result. */
   public List<ProducerEffect> flush(long token, long now) {
     List<ProducerEffect> out = new ArrayList<>();
     if (awaitingMetadata.isEmpty()) {
@@ -288,9 +298,10 @@ public final class ProducerCore {
     return out;
   }
 
+  /** Fails the records whose delivery timeout has expired, refreshes the metadata while records are pending, and sends the batches and retries that are due. */
   public List<ProducerEffect> timePassed(long now) {
     List<ProducerEffect> out = new ArrayList<>();
-    lingersUntil = Long.MAX_VALUE;
+    lingersUntil = NEVER;
     boolean waits = !awaitingMetadata.isEmpty();
     for (PartitionBatchQueue queue : queues) {
       queue.timePassed(now, out);
@@ -379,10 +390,7 @@ public final class ProducerCore {
     }
   }
 
-  /**
-   * When to call {@link #timePassed} next for a batch whose linger time ends; {@link
-   * Long#MAX_VALUE} for none. Everything else may be about 10 ms late.
-   */
+  /** Returns when the next batch's linger time ends, or {@code NEVER} if no batch is lingering. Call {@link #timePassed} precisely then, whereas all other timeouts may be handled about 10 ms late. */
   public long lingersUntil() {
     return lingersUntil;
   }

@@ -16,7 +16,7 @@ import java.util.Map;
  *     to 1 MiB. A larger record is sent alone
  * @param linger how long a record may wait for others to share its batch
  * @param deliveryTimeout how long a record is retried before it fails
- * @param requestTimeout after this time without an answer, a request counts as lost
+ * @param requestTimeout after this time without a response, a request counts as lost
  * @param retryBackoff the pause before a retry
  */
 public record ProducerCoreSettings(
@@ -28,14 +28,13 @@ public record ProducerCoreSettings(
     Duration requestTimeout,
     Duration retryBackoff) {
 
-  public static final Map<String, Acks> ACKS =
-      Map.of("all", Acks.ALL, "1", Acks.LEADER, "0", Acks.NONE);
+  
 
   public static ProducerCoreSettings from(SettingsReader read, String path) {
     Duration delivery =
         millis(read, path + "delivery-timeout", Duration.ofMillis(1), Duration.ofDays(1));
     return new ProducerCoreSettings(
-        ACKS.get(read.oneOf(path + "acks", List.of("all", "1", "0"))),
+        readAcks(read, path + "acks"),
         (int) read.bytes(path + "batch-size", 1 << 10, 1 << 20),
         millis(read, path + "linger", Duration.ZERO, delivery),
         Compression.valueOf(
@@ -49,4 +48,6 @@ public record ProducerCoreSettings(
   private static Duration millis(SettingsReader read, String path, Duration least, Duration most) {
     return Duration.ofMillis(read.millis(path, least, most));
   }
+
+private static Acks readAcks(SettingsReader read, String path) { return switch (read.oneOf(path, List.of("all", "1", "0"))) { case "0" -> Acks.NONE; case "1" -> Acks.LEADER; default -> Acks.ALL; }; }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 public sealed interface ProducerEffect {
 
   /**
-   * Sends the request to the broker that leads the partition. The answer has the same request ID.
+   * Sends the request to the broker that leads the partition. The response has the same request ID.
    */
   record SendBatch(long requestId, int leaderId, ProduceRequest request)
       implements ProducerEffect {}
@@ -34,6 +34,7 @@ public sealed interface ProducerEffect {
    * @param baseOffset offset of the first record; −1 when unknown, as with acks=0
    */
   record Succeeded(Settled records, int partition, long baseOffset) implements ProducerEffect {
+    /** Returns the offset of the record at this index, or −1 if the offsets are unknown. */
     public long offset(int index) {
       return baseOffset < 0 ? -1 : baseOffset + index;
     }

@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.producer;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 import io.tidemark.client.internal.core.producer.TransactionEffect.Aborted;
 import io.tidemark.client.internal.core.producer.TransactionEffect.AskCoordinator;
 import io.tidemark.client.internal.core.producer.TransactionEffect.AskGroup;
@@ -33,12 +36,12 @@ import java.util.UUID;
  * at a time, while {@link ProducerCore} writes the records. It performs no I/O, and returns {@link
  * TransactionEffect}s for its actor to carry out.
  *
- * <p>Invariants: one request is outstanding at a time. An unanswered commit may have succeeded, so
+ * <p>Invariants: one request is outstanding at a time. A commit without a response may have succeeded, so
  * it is retried and never turned into an abort. Even if the caller has timed out, the next
- * transaction begins only after the coordinator has answered that commit.
+ * transaction begins only after the coordinator has responded to that commit.
  */
 public final class TransactionCore {
-  private static final long LOOKUP_NANOS = 200_000_000;
+  private static final long LOOKUP_NANOS = MILLISECONDS.toNanos(200);
 
   /** The operation whose result the caller is waiting for. */
   private enum Call {
@@ -58,14 +61,14 @@ public final class TransactionCore {
   private Call call = Call.NONE;
   private long expiresAt;
 
-  /** The result once all requests have succeeded. */
-  private TransactionEffect result;
+  /** The outcome to report for the current commit or abort when no requests remain. It is null until the first commit or abort. */
+  private @Nullable TransactionEffect result;
 
   /** The error that has ended this producer; null while it works. */
-  private Aborted fatal;
+  private @Nullable Aborted fatal;
 
   /** The coordinator to which the current request was last sent. */
-  private CoordinatorCache.Leader asked;
+  private CoordinatorCache.@Nullable Leader asked;
 
   private final RetryState current = new RetryState(new RequestIdGenerator(1));
   private int attempts;
@@ -78,7 +81,7 @@ public final class TransactionCore {
     requests.add(init);
   }
 
-  /** Leads to {@link Begun} or {@link Aborted}. */
+  /** Begins a transaction once the producer has its ID and the previous transaction has ended. The result is {@link Begun}, or {@link Aborted} after a fatal error or a timeout. */
   public List<TransactionEffect> begin(long now) {
     return start(Call.BEGIN, now);
   }
@@ -103,6 +106,7 @@ public final class TransactionCore {
     return timePassed(now);
   }
 
+  /** Replaces the queued requests with a request to abort, after which the given reason is reported. */
   private void abortBecause(Aborted reason) {
     requests.clear();
     requests.add(new EndTransaction(producer, false));
@@ -115,15 +119,21 @@ public final class TransactionCore {
     current.end(0);
   }
 
+  /**
+   * Updates the coordinators from an internal topic's metadata, and resends the outstanding request if its coordinator has changed.
+   *
+   * @param id the topic's ID, or null if the broker does not know the topic and thus lists no partitions
+   */
   public List<TransactionEffect> described(
-      String topic, UUID id, List<PartitionState> partitions, long now) {
-    leaders.described(topic, id, partitions);
-    if (current.isOpen() && !asked.equals(leaders.of(requests.peek()))) {
+      String topic, @Nullable UUID id, List<PartitionState> partitions, long now) {
+    if (id != null) { leaders.described(topic, id, partitions); }
+    if (current.isOpen() && !Objects.equals(asked, leaders.of(requests.peek()))) {
       current.end(now);
     }
     return timePassed(now);
   }
 
+  /** Handles a coordinator's response, and continues with the next request after a success. Responses to superseded requests are ignored. */
   public List<TransactionEffect> answered(long answeredId, Response response, long now) {
     if (!current.awaits(answeredId)) {
       return List.of();
@@ -151,6 +161,7 @@ public final class TransactionCore {
     return timePassed(now);
   }
 
+  /** Handles an error response. Depending on the error, it retries the request, aborts the transaction, or fails the producer permanently. */
   private void failed(ErrorCode error, String reason, long now) {
     if (error.isRetriable()) {
       lastFailure = reason;
@@ -160,7 +171,8 @@ public final class TransactionCore {
       abortBecause(new Aborted(error, reason));
     } else {
       fatal = new Aborted(error, reason);
-      result = isCommitting() && attempts > 1 ? new Unknown(error, reason) : fatal;
+      // An earlier attempt, whose response was lost, may have committed the transaction.
+result = isCommitting() && attempts > 1 ? new Unknown(error, reason) : fatal;
       requests.clear();
     }
   }
@@ -177,7 +189,7 @@ public final class TransactionCore {
     if (requests.isEmpty() && call == Call.BEGIN) {
       finish(fatal == null ? new Begun(producer) : fatal);
     } else if (requests.isEmpty() && call == Call.END) {
-      finish(result);
+      finish(requireEndResult());
     } else if (call != Call.NONE && now >= expiresAt) {
       failOnTimeout();
     }
@@ -189,6 +201,7 @@ public final class TransactionCore {
     return effects;
   }
 
+  /** Reports a result to the caller when the delivery timeout has expired. The outcome of a pending commit is unknown, and its request continues to be retried. */
   private void failOnTimeout() {
     String reason =
         "no answer from the coordinator within the delivery timeout of %s ms: %s"
@@ -199,11 +212,13 @@ public final class TransactionCore {
     if (call == Call.BEGIN) {
       finish(new Aborted(ErrorCode.REQUEST_TIMED_OUT, reason));
     } else {
-      finish(isCommitting() ? new Unknown(ErrorCode.REQUEST_TIMED_OUT, reason) : result);
+      finish(isCommitting() ? new Unknown(ErrorCode.REQUEST_TIMED_OUT, reason) : requireEndResult());
     }
   }
 
-  private void finish(TransactionEffect effect) {
+  private TransactionEffect requireEndResult() { if (result == null) { throw new IllegalStateException("a commit or abort sets its result when it starts"); } return result; }
+
+private void finish(TransactionEffect effect) {
     call = Call.NONE;
     out.add(effect);
   }
@@ -221,13 +236,9 @@ public final class TransactionCore {
     asked = leader;
     attempts++;
     long requestId = current.send(now + settings.requestTimeout().toNanos());
-    out.add(
-        request instanceof GroupRequest group
-            ? new AskGroup(requestId, leader.broker(), group)
-            : new AskCoordinator(
-                requestId,
-                leader.broker(),
-                new CoordinatorRequest(leader.partition(), (TransactionRequest) request)));
+    if (request instanceof GroupRequest group) { out.add(new AskGroup(requestId, leader.broker(), group)); } else {
+var coordinatorRequest = new CoordinatorRequest(leader.partition(), (TransactionRequest) request);
+out.add(new AskCoordinator(requestId, leader.broker(), coordinatorRequest)); }
   }
 
   public boolean isIdle() {

@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.session;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 /**
  * Sheds load in a client of state machines, by deciding which commands or queries in one
  * partition's queue fail early with {@code OVERLOADED}. Without it, sustained overload would make
@@ -17,19 +20,20 @@ final class AdmissionControl {
   static final String REASON =
       "requests arrive faster than they are answered. Send fewer at a time, or try again later";
 
-  private static final long MS = 1_000_000;
-  private static final long INTERVAL = 250 * MS;
-  private static final long SILENCE = 1_000 * MS;
-  private static final long SHORT_WAIT = 100 * MS;
-  private static final long OVERLOAD_WAIT = 500 * MS;
-  private static final long MAX_REPLY_TIME = 1_000 * MS;
+  
+  private static final long INTERVAL = MILLISECONDS.toNanos(250);
+  private static final long SILENCE = SECONDS.toNanos(1);
+  private static final long SHORT_WAIT = MILLISECONDS.toNanos(100);
+  private static final long OVERLOAD_WAIT = MILLISECONDS.toNanos(500);
+  private static final long MAX_REPLY_TIME = SECONDS.toNanos(1);
 
   // The overload score rises by 1 for an interval in which the queue grows, or by 4 if many
-  // requests were refused, and otherwise falls by 1. Overload begins at 12 and ends at 8.
+  // requests were rejected, and otherwise falls by 1. Overload begins at 12 and ends at 8.
   private static final int OVERLOADED_AT = 12;
   private static final int REFUSALS_WEIGH = 4;
   private static final int CALM_AT = 8;
 
+  /** The statistics of one measurement interval. */
   private static final class Interval {
     private long arrivals;
     private long answers;
@@ -52,7 +56,7 @@ final class AdmissionControl {
    */
   private long baseRoundTrip;
 
-  /** The number of consecutive intervals in which requests had to wait or were refused. */
+  /** The number of consecutive intervals in which requests had to wait or were rejected. */
   private long backloggedIntervals;
 
   private int longestQueue;
@@ -61,6 +65,8 @@ final class AdmissionControl {
   private boolean isOverloaded;
 
   /**
+   * Creates the admission control for one queue.
+   *
    * @param mayRefuse false disables load shedding, so that each request waits until its timeout
    */
   AdmissionControl(boolean mayRefuse) {
@@ -68,7 +74,7 @@ final class AdmissionControl {
   }
 
   /**
-   * Counts a new request. Call this method even if the request is then refused.
+   * Counts a new request. Call this method even if the request is then rejected.
    *
    * @param inAllQueues the number of requests in all queues of this client. A client that limits
    *     its requests in flight causes no overload, although they collect in its slowest queue
@@ -97,7 +103,7 @@ final class AdmissionControl {
         isHopeless
             || (isOverloaded && wait > allowedWait(timeout))
             || now >= startBy(deadline, timeout, now);
-    current.refusals += refuses ? 1 : 0;
+    if (refuses) { current.refusals++; }
     return refuses;
   }
 
@@ -112,6 +118,7 @@ final class AdmissionControl {
         : latest;
   }
 
+  /** Returns how long a request with this timeout may wait in an overloaded queue. */
   private long allowedWait(long timeout) {
     return Math.max(
         3 * baseRoundTrip, Math.min(timeout / 4, Math.max(OVERLOAD_WAIT, timeout / 120)));
@@ -134,6 +141,7 @@ final class AdmissionControl {
     return mayRefuse && backloggedIntervals > 1 && !isSilent(now);
   }
 
+  /** Returns whether replies have stopped for over a second, which indicates an outage rather than overload. */
   private boolean isSilent(long now) {
     return now - answeredAt > SILENCE + 3 * baseRoundTrip;
   }
@@ -159,6 +167,7 @@ final class AdmissionControl {
     }
   }
 
+  /** Updates the estimated throughput and the overload score from the interval that has just ended. */
   private void evaluateInterval(Interval last, long length) {
     double rate = (double) last.answers / length;
     answersPerNano = Math.max(rate, (rate + 3 * answersPerNano) / 4);
@@ -175,7 +184,9 @@ final class AdmissionControl {
       overloadScore += REFUSALS_WEIGH;
       longestQueue = last.longestQueue;
     } else if (last.longestQueue > longestQueue) {
-      overloadScore += 2L * growthOfAll >= last.longestQueue - longestQueue ? 1 : -1;
+      // If the total has hardly grown, requests have only shifted here from faster queues.
+boolean hasTotalGrown = 2L * growthOfAll >= last.longestQueue - longestQueue;
+if (hasTotalGrown) { overloadScore++; } else { overloadScore--; }
       longestQueue = last.longestQueue;
     } else {
       overloadScore--;

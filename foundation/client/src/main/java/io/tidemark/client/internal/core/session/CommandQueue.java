@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.session;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.CommandTimeouts;
@@ -32,14 +35,18 @@ final class CommandQueue {
 
   private static final int MAX_REQUEST_BYTES = 128 << 10;
   private static final long NO_SESSION = -1;
-  private static final long ACKNOWLEDGE_NANOS = 500_000_000;
+  /** How long an idle client waits before it acknowledges large replies with an empty request. */
+  private static final long ACKNOWLEDGE_NANOS = MILLISECONDS.toNanos(500);
 
+  /** A request whose response has not been handled yet, with the number of commands in it. */
   private static final class Sent {
-    private InFlightRequest flight;
+    private @Nullable InFlightRequest flight;
     private int count;
 
-    /** The response, which is held here until all earlier requests are answered. */
-    private SessionResponse response;
+    /** The response, which is held here until the responses to all earlier requests have been handled. */
+    private @Nullable SessionResponse response;
+
+InFlightRequest inFlightRequest() { if (flight == null) { throw new IllegalStateException("no response is handled while its request is being sent"); } return flight; }
   }
 
   private final PartitionRequestSender sender;
@@ -88,7 +95,7 @@ final class CommandQueue {
    * Limits how often timed-out commands are skipped. Skipping cancels the requests in flight, so
    * without a backoff, continuous timeouts would keep any response from arriving.
    */
-  private final Backoff skips = new Backoff(250_000_000, 8_000_000_000L);
+  private final Backoff skips = new Backoff(MILLISECONDS.toNanos(250), SECONDS.toNanos(8));
 
   private long skipAt = Long.MIN_VALUE;
 
@@ -108,12 +115,17 @@ final class CommandQueue {
     return calls.size();
   }
 
+  /**
+   * Queues a command, unless admission control rejects it.
+   *
+   * @param inAllQueues the number of operations in all queues of this client
+   */
   void add(PendingOperation call, int inAllQueues) {
     admission.arrived(calls.size(), inAllQueues);
     if (call.shed(admission, calls.size(), sender.now())) {
       return;
     }
-    call.afterCommands = added++;
+    call.orderAfter(added++);
     calls.add(call);
   }
 
@@ -121,7 +133,7 @@ final class CommandQueue {
     return calls.isEmpty();
   }
 
-  /** How many commands were ever added. */
+  /** Returns how many commands have ever been added to this queue. */
   long added() {
     return added;
   }
@@ -131,15 +143,17 @@ final class CommandQueue {
    * Linearizable queries use this count to wait for earlier commands.
    */
   long ended() {
-    return calls.isEmpty() ? added : calls.get(0).afterCommands;
+    return calls.isEmpty() ? added : calls.get(0).precedingCommands();
   }
 
+  /** Sends as many queued commands as pacing allows. It opens a session first if there is none, and sends an empty request to keep an idle session alive. */
   void send(long now) {
     boolean acknowledges =
         replyBytes > SessionRequest.IDLE_REPLY_BYTES && now - heardAt >= ACKNOWLEDGE_NANOS;
     boolean needsKeepAlive =
         session != NO_SESSION && (acknowledges || now - heardAt >= sessionTimeoutNanos / 4);
-    if (calls.size() == inFlight && !needsKeepAlive || now < sendAt || !sender.hasLeader()) {
+    boolean hasNothingToSend = calls.size() == inFlight && !needsKeepAlive;
+if (hasNothingToSend || now < sendAt || !sender.hasLeader()) {
       return;
     }
     // After a long idle time, check the session with an empty request first. Commands that are sent
@@ -170,6 +184,7 @@ final class CommandQueue {
     return each * (calls.size() - inFlight) >= MAX_REQUEST_BYTES;
   }
 
+  /** Returns the bodies of as many unsent commands as fit into one request, and counts an attempt for each of them. */
   private List<ByteBuffer> nextBodies() {
     List<ByteBuffer> bodies = new ArrayList<>();
     int room = Math.min(MAX_REQUEST_BYTES, sender.maxCallBytes());
@@ -179,7 +194,7 @@ final class CommandQueue {
       if (room < 0 && !bodies.isEmpty()) {
         break;
       }
-      call.attempts++;
+      call.recordAttempt();
       bodies.add(call.call.body());
     }
     return bodies;
@@ -213,29 +228,30 @@ final class CommandQueue {
             request,
             (flight, response) -> {
               batch.response = response;
-              while (!sent.isEmpty() && sent.peek().response != null) {
-                answered(sent.remove());
-              }
+              handleResponsesInOrder();
             });
   }
 
-  private void answered(Sent batch) {
-    SessionResponse response = batch.response;
+  /** Handles the received responses in the order of their requests, up to the first request that has no response yet. */
+private void handleResponsesInOrder() { while (!sent.isEmpty()) { SessionResponse response = sent.element().response; if (response == null) { return; } answered(sent.remove(), response); } }
+
+/** Completes the commands that a response has replies for, and resends the others. If the session has expired, the commands that were sent in it fail. Any other permanent error fails all queued commands. */
+private void answered(Sent batch, SessionResponse response) {
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
       skips.reset();
       skipAt = Long.MIN_VALUE;
-      heardAt = Math.max(heardAt, batch.flight.firstSentAt);
+      heardAt = Math.max(heardAt, batch.inFlightRequest().firstSentAt);
       if (response instanceof Opened opened) {
         session = opened.session();
       }
       replyBytes += response.replies().remaining();
       List<ByteBuffer> replies = LengthPrefixedList.split(response.replies());
       for (int i = 0; i < replies.size(); i++) {
-        end(calls.get(i), replies.get(i), batch);
+        end(calls.get(i), replies.get(i), batch, response);
       }
       removeFirst(replies.size());
-      pacer.ended(batch.flight.firstSentAt, replies.size(), calls.size() - inFlight, sender.now());
+      pacer.ended(batch.inFlightRequest().firstSentAt, replies.size(), calls.size() - inFlight, sender.now());
       if (replies.size() < batch.count) {
         pacer.receiverIsBusy(sender.now());
         rewind();
@@ -250,26 +266,30 @@ final class CommandQueue {
       rewind();
       sendAt = sender.now() + sender.backoffNanos();
     } else {
-      if (batch.flight.attempts == 1) {
-        // The request was sent only once and was refused, so this attempt cannot have run the
+      if (batch.inFlightRequest().attempts() == 1) {
+        // The request was sent only once and was rejected, so this attempt cannot have run the
         // commands.
-        calls.subList(0, batch.count).forEach(it -> it.attempts--);
+        calls.subList(0, batch.count).forEach(PendingOperation::retractAttempt);
       }
       failAll(error, response.message());
-      heardAt = batch.count == 0 ? sender.now() : heardAt;
+      if (batch.count == 0) {
+// Otherwise, a rejected keep-alive would be due again immediately.
+heardAt = sender.now(); }
     }
   }
 
-  private void end(PendingOperation call, ByteBuffer reply, Sent batch) {
+  /** Delivers a command's reply. An empty reply means that the leader has skipped the command, which therefore fails. */
+  private void end(PendingOperation call, ByteBuffer reply, Sent batch, SessionResponse response) {
     long now = sender.now();
     if (reply.hasRemaining()) {
-      admission.answered(call.waited(now), now - batch.flight.firstSentAt, now);
-      call.reply(reply, ((Replied) batch.response).position());
+      admission.answered(call.waited(now), now - batch.inFlightRequest().firstSentAt, now);
+      call.reply(reply, ((Replied) response).position());
     } else {
       call.skipped(admission.skipped(now));
     }
   }
 
+  /** Removes commands from the head of the queue, and advances the first sequence number past those that had one. */
   private void removeFirst(int count) {
     calls.subList(0, count).clear();
     int withNumbers = Math.min(count, numbered);
@@ -280,7 +300,7 @@ final class CommandQueue {
 
   /** Forgets the requests in flight. Their commands are sent again. */
   private void rewind() {
-    sent.forEach(it -> sender.cancel(it.flight));
+    sent.forEach(it -> sender.cancel(it.inFlightRequest()));
     sent.clear();
     pacer.droppedAll();
     inFlight = 0;
@@ -294,7 +314,7 @@ final class CommandQueue {
   void expire(long now) {
     int ahead = numbered;
     for (PendingOperation call : calls.subList(numbered, calls.size())) {
-      ahead += call.shed(admission, ahead, now) ? 0 : 1;
+      if (!call.shed(admission, ahead, now)) { ahead++; }
     }
     calls.forEach(it -> sender.expire(it, now));
     calls.subList(numbered, calls.size()).removeIf(PendingOperation::hasEnded);
@@ -309,6 +329,7 @@ final class CommandQueue {
     }
   }
 
+  /** Returns when a batch that pacing has delayed is due, or {@code NEVER} if there is none. */
   long nextDeadline() {
     return pacer.nextDeadline(sender.now());
   }

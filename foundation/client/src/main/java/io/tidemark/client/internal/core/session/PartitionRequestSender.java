@@ -1,5 +1,9 @@
 package io.tidemark.client.internal.core.session;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -22,18 +26,19 @@ import java.util.function.LongConsumer;
  * still counts.
  */
 final class PartitionRequestSender {
-  private static final long MS = 1_000_000;
-  private static final long REPEAT_NANOS = 1_000 * MS;
+  
+  private static final long REPEAT_NANOS = SECONDS.toNanos(1);
 
-  /** After this time without an answer, the client asks whether the leader has changed. */
-  private static final long SUSPECT_NANOS = 60 * MS;
+  /** How long the client waits for a response before it checks whether the leader has changed. */
+  private static final long SUSPECT_NANOS = MILLISECONDS.toNanos(60);
 
-  private static final long BACKOFF_NANOS = 15 * MS;
-  private static final long MAX_BACKOFF_NANOS = 500 * MS;
-  private static final long NEVER = Long.MAX_VALUE;
+  private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(15);
+  private static final long MAX_BACKOFF_NANOS = MILLISECONDS.toNanos(500);
+  
 
   /** The messaging and the clock that {@code SessionCore} provides. */
   interface Wire {
+    /** Allocates a request ID, and registers the handler for the first response with that ID. */
     long register(Consumer<SessionResponse> handler);
 
     void cancel(long requestId);
@@ -43,7 +48,7 @@ final class PartitionRequestSender {
     long now();
   }
 
-  /** A request that waits for its answer. */
+  /** A request that waits for its response. */
   static final class InFlightRequest {
     final SessionRequest request;
     final long firstSentAt;
@@ -52,14 +57,16 @@ final class PartitionRequestSender {
     private long sentAt;
 
     /** The number of times that the request has been sent. */
-    int attempts;
+    private int attempts;
 
     private InFlightRequest(SessionRequest request, long now) {
       this.request = request;
       this.firstSentAt = now;
     }
 
-    int broker() {
+    int attempts() { return attempts; }
+
+int broker() {
       return broker;
     }
   }
@@ -69,12 +76,13 @@ final class PartitionRequestSender {
   private final Wire wire;
   private final LongConsumer seenObserver;
   private final Set<InFlightRequest> flights = new LinkedHashSet<>();
-  private PartitionState state;
+  private @Nullable PartitionState state;
   private int maxBatchBytes;
   private long seen;
   private boolean suspects;
   private long loadingSince = NEVER;
-  private String missing;
+  /** The reason to report for timeouts while the topic is unknown to a broker, and otherwise null. */
+  private @Nullable String missing;
   private String lastProblem = "";
 
   PartitionRequestSender(
@@ -85,6 +93,7 @@ final class PartitionRequestSender {
     this.seenObserver = seenObserver;
   }
 
+  /** Applies the partition's metadata unless it is outdated, and resends the requests in flight if there is a new leader. */
   void described(PartitionState newer, int batchBytes) {
     maxBatchBytes = batchBytes;
     missing = null;
@@ -114,18 +123,21 @@ final class PartitionRequestSender {
     return leader() != PartitionState.NO_LEADER;
   }
 
-  int leader() {
-    return state.leader();
+  private PartitionState requireState() { if (state == null) { throw new IllegalStateException("a sender gets its partition's metadata before it is used"); } return state; }
+
+int leader() {
+    return requireState().leader();
   }
 
   boolean hasReplicaOn(int broker) {
-    return state.replicas().contains(broker);
+    return requireState().replicas().contains(broker);
   }
 
   boolean isInSync(int broker) {
-    return state.isr().contains(broker);
+    return requireState().isr().contains(broker);
   }
 
+  /** Returns the maximum size of a command or query, which is three quarters of the topic's maximum batch size. */
   int maxCallBytes() {
     return maxBatchBytes / 4 * 3;
   }
@@ -134,7 +146,7 @@ final class PartitionRequestSender {
     return wire.now();
   }
 
-  /** The pause before a refused request is sent again. */
+  /** Returns how long to wait before resending a rejected request. The backoff grows while the replica keeps reporting that it is loading its state. */
   long backoffNanos() {
     return pauseAfter(now() - Math.min(loadingSince, now()), BACKOFF_NANOS);
   }
@@ -148,10 +160,12 @@ final class PartitionRequestSender {
     return Math.max(leastNanos, Math.min(MAX_BACKOFF_NANOS, waitedNanos / 8));
   }
 
+  /** Returns the offset below which the replies to this client have reflected all records of the partition. */
   long seen() {
     return seen;
   }
 
+  /** Returns whether an error, a late response or a missing leader suggests that the metadata is outdated. */
   boolean suspectsLeader() {
     return suspects;
   }
@@ -160,6 +174,7 @@ final class PartitionRequestSender {
     suspects = false;
   }
 
+  /** Sends a request, which is retried until a response arrives or the request is cancelled. The handler receives the first response. */
   InFlightRequest send(
       int broker, SessionRequest request, BiConsumer<InFlightRequest, SessionResponse> handler) {
     InFlightRequest flight = new InFlightRequest(request, wire.now());
@@ -182,6 +197,7 @@ final class PartitionRequestSender {
     wire.send(broker, flight.id, flight.request.after(flight.sentAt - flight.firstSentAt));
   }
 
+  /** Remembers a response's error for backoffs and error messages, and updates the log position that this client has seen. */
   private void note(SessionRequest request, SessionResponse response) {
     suspects |= response.error() != ErrorCode.NONE;
     boolean isLoading = response.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
@@ -190,7 +206,7 @@ final class PartitionRequestSender {
     if (!(response instanceof Replied replied)) {
       return;
     }
-    // A query is answered below the requested offset only if the cluster has lost those records.
+    // A query is served below the requested offset only if the cluster has lost those records.
     // Move the client's position back then, so that later queries do not wait for them.
     boolean wasLost =
         request instanceof RunQueries queries

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.session;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 
@@ -16,13 +17,13 @@ final class PendingOperation {
    * The number of commands that were queued for the partition before this operation; 0 for a query
    * that does not wait for them.
    */
-  long afterCommands;
+  private long afterCommands;
 
   /**
    * How many attempts may have run this command. If there are any, a failure has an unknown
    * outcome.
    */
-  int attempts;
+  private int attempts;
 
   private boolean ended;
 
@@ -31,7 +32,18 @@ final class PendingOperation {
     this.deadline = deadline;
   }
 
-  void restartTime(long now) {
+  /** Orders this operation after the given number of commands to its partition. */
+void orderAfter(long commandCount) { afterCommands = commandCount; }
+
+long precedingCommands() { return afterCommands; }
+
+/** Records that this command is being sent, so that it may run. */
+void recordAttempt() { attempts++; }
+
+/** Undoes {@link #recordAttempt} for an attempt that the leader has rejected without running the command. */
+void retractAttempt() { attempts--; }
+
+void restartTime(long now) {
     deadline = now + call.timeoutNanos();
   }
 
@@ -84,7 +96,7 @@ final class PendingOperation {
       fail(ErrorCode.OVERLOADED, AdmissionControl.REASON);
     } else {
       String reason = "the leader could not start it early enough to reply within %s ms";
-      fail(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(call.timeoutNanos() / 1_000_000));
+      fail(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(NANOSECONDS.toMillis(call.timeoutNanos())));
     }
   }
 
@@ -97,7 +109,7 @@ final class PendingOperation {
     if (!ended && now >= deadline) {
       fail(
           ErrorCode.REQUEST_TIMED_OUT,
-          "no reply within %s ms: %s".formatted(call.timeoutNanos() / 1_000_000, lastProblem));
+          "no reply within %s ms: %s".formatted(NANOSECONDS.toMillis(call.timeoutNanos()), lastProblem));
     }
     return ended;
   }

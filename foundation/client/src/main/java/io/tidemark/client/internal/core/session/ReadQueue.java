@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.session;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.internal.core.session.PartitionRequestSender.InFlightRequest;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -32,12 +35,12 @@ import java.util.Map;
 final class ReadQueue {
 
   private static final int MAX_REQUEST_BYTES = 128 << 10;
-  private static final long AVOID_NANOS = 1_000_000_000;
+  private static final long AVOID_NANOS = SECONDS.toNanos(1);
 
   // Watches are sent in bursts with pauses, so that a command or query does not queue behind
   // thousands of them.
   private static final int WATCHES_AT_ONCE = 256;
-  private static final long WATCH_PAUSE_NANOS = 20_000_000;
+  private static final long WATCH_PAUSE_NANOS = MILLISECONDS.toNanos(20);
 
   private final OperationKind kind;
   private final AdmissionControl admission;
@@ -76,6 +79,11 @@ final class ReadQueue {
     return unsent.size() + inFlight;
   }
 
+  /**
+   * Queues a query or watch, unless admission control rejects it or a new watch would exceed the limit on watches.
+   *
+   * @param inAllQueues the number of operations in all queues of this client
+   */
   void add(PendingOperation call, int inAllQueues) {
     int queued = size();
     admission.arrived(queued, inAllQueues);
@@ -101,10 +109,7 @@ final class ReadQueue {
         continue;
       }
       boolean isLocal =
-          now >= localAt
-              && (kind == OperationKind.READ_LOCAL
-                  ? sender.hasReplicaOn(localBroker)
-                  : sender.isInSync(localBroker));
+          now >= localAt && canReadLocally();
       if (!isLocal && !sender.hasLeader()) {
         return;
       }
@@ -120,8 +125,12 @@ final class ReadQueue {
     }
   }
 
-  private static boolean isDue(PendingOperation call, long unended) {
-    return call != null && call.afterCommands <= unended;
+  /** Returns whether this node has a replica that can serve this queue. The replica must be in sync, unless the queries accept stale data. */
+private boolean canReadLocally() { return kind == OperationKind.READ_LOCAL ? sender.hasReplicaOn(localBroker) : sender.isInSync(localBroker); }
+
+/** Returns whether there is a query, and all commands that it must wait for have completed. */
+private static boolean isDue(@Nullable PendingOperation call, long unended) {
+    return call != null && call.precedingCommands() <= unended;
   }
 
   /**
@@ -144,13 +153,15 @@ final class ReadQueue {
     return calls;
   }
 
+  /** Returns the offset up to which a replica must have applied the log to serve a query, so that the client never sees older state than before. For a watch, it returns the offset from which changes count. */
   private long positionOf(PendingOperation call) {
     return Math.max(call.call.position(), kind == OperationKind.WATCH ? 0 : sender.seen());
   }
 
   private void send(int broker, List<PendingOperation> calls) {
     inFlight += calls.size();
-    sent.put(sender.send(broker, requestFor(calls), this::answered), calls);
+    InFlightRequest sentRequest = sender.send(broker, requestFor(calls), (flight, response) -> answered(flight, calls, response));
+sent.put(sentRequest, calls);
   }
 
   private SessionRequest requestFor(List<PendingOperation> calls) {
@@ -162,8 +173,8 @@ final class ReadQueue {
     return new RunQueries(sender.partition, kind.isLinearizableRead(), positionOf(first), bodies);
   }
 
-  private void answered(InFlightRequest flight, SessionResponse response) {
-    List<PendingOperation> calls = sent.remove(flight);
+  /** Delivers a response's replies, and queues the remaining queries of its batch again. They fail instead if the error is permanent or the replica is overloaded. */
+  private void answered(InFlightRequest flight, List<PendingOperation> calls, SessionResponse response) { sent.remove(flight);
     inFlight -= calls.size();
     long now = sender.now();
     ErrorCode error = response.error();
@@ -192,7 +203,8 @@ final class ReadQueue {
         unsent.addFirst(calls.get(i));
       }
     }
-    if (error != ErrorCode.NONE && flight.broker() == localBroker || flight.attempts > 1) {
+    boolean hasFailedLocally = error != ErrorCode.NONE && flight.broker() == localBroker;
+if (hasFailedLocally || flight.attempts() > 1) {
       localAt = sender.now() + AVOID_NANOS;
     }
     if (error != ErrorCode.NONE) {
@@ -200,6 +212,7 @@ final class ReadQueue {
     }
   }
 
+  /** Fails the queries that have timed out, and cancels each request that no query is waiting for any more. */
   void expire(long now) {
     unsent.removeIf(it -> sender.expire(it, now));
     for (Iterator<Map.Entry<InFlightRequest, List<PendingOperation>>> all =
@@ -219,6 +232,7 @@ final class ReadQueue {
     }
   }
 
+  /** Returns when a batch that pacing has delayed is due, or {@code NEVER} if there is none. */
   long nextDeadline() {
     return pacer.nextDeadline(sender.now());
   }

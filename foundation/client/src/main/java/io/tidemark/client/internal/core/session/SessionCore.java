@@ -1,5 +1,9 @@
 package io.tidemark.client.internal.core.session;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
@@ -28,24 +32,26 @@ import java.util.stream.Stream;
  * implementing the callback interface {@link Port}. Times are monotonic nanoseconds.
  */
 public final class SessionCore {
-  private static final long MS = 1_000_000;
-  private static final long DESCRIBE_NANOS = 40 * MS;
-  private static final long IDLE_DESCRIBE_NANOS = 1_000 * MS;
-  private static final long EXPIRY_NANOS = 50 * MS;
+  
+  private static final long DESCRIBE_NANOS = MILLISECONDS.toNanos(40);
+  private static final long IDLE_DESCRIBE_NANOS = SECONDS.toNanos(1);
+  private static final long EXPIRY_NANOS = MILLISECONDS.toNanos(50);
 
   /** Performs the core's I/O. No method may call back into the core. */
   public interface Port {
-    /** Sends a request to a broker. Pass its response, if one arrives, to {@code answered}. */
+    /** Sends a request to a broker. Pass its response, if one arrives, to {@link SessionCore#answered}. */
     void send(int broker, long requestId, SessionRequest request);
 
-    /** Requests the topic's metadata. Pass the response, if one arrives, to {@code described}. */
+    /** Requests the topic's metadata. Pass the response, if one arrives, to {@link SessionCore#described}. */
     void describe();
 
-    /** This client has seen all records of a partition below an offset. */
+    /** Reports the offset below which the replies to this client have reflected all records of a partition. */
     void seen(int partition, int partitions, long position);
   }
 
   /**
+   * The topic and the session settings of one client.
+   *
    * @param localBroker the broker on the client's own node, whose replicas are preferred for
    *     queries; −1 for none
    * @param secret a random value that keeps other clients from using this client's sessions
@@ -54,12 +60,12 @@ public final class SessionCore {
   public record Setup(String topic, int localBroker, long secret, long sessionTimeoutNanos) {}
 
   /**
-   * A broker's answer about the topic.
+   * A broker's response to a request for the topic's metadata.
    *
    * @param id null when the broker does not know the topic
    */
   public record Described(
-      ErrorCode error, UUID id, int maxBatchBytes, List<PartitionState> partitions) {}
+      ErrorCode error, @Nullable UUID id, int maxBatchBytes, List<PartitionState> partitions) {}
 
   private record Partition(
       PartitionRequestSender link, CommandQueue commands, List<ReadQueue> reads) {}
@@ -68,10 +74,11 @@ public final class SessionCore {
   private final Port port;
   private final List<Partition> partitions = new ArrayList<>();
   private final Map<Long, Consumer<SessionResponse>> handlers = new HashMap<>();
+  /** The operations whose partition cannot be computed until the topic's metadata arrives. */
   private final Deque<PendingOperation> unrouted = new ArrayDeque<>();
   private String unroutedReason = "no broker has answered";
   private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
-  private UUID topicId;
+  private @Nullable UUID topicId;
   private long nextRequestId;
   private long describedAt = Long.MIN_VALUE / 2;
   private long unroutedSince;
@@ -102,10 +109,11 @@ public final class SessionCore {
    */
   public void submit(SessionOperation call, long at) {
     now = at;
-    unroutedSince = unrouted.isEmpty() ? at : unroutedSince;
+    if (unrouted.isEmpty()) { unroutedSince = at; }
     route(new PendingOperation(call, at + call.timeoutNanos()));
   }
 
+  /** Adds an operation to its partition's queue, or keeps it until the topic's metadata arrives. The operation fails if it is too large or its partition does not exist. */
   private void route(PendingOperation pending) {
     if (partitions.isEmpty()) {
       unrouted.add(pending);
@@ -127,7 +135,7 @@ public final class SessionCore {
     } else if (call.kind() == OperationKind.COMMAND) {
       partition.commands().add(pending, countQueued());
     } else {
-      pending.afterCommands = call.kind().isLinearizableRead() ? partition.commands().added() : 0;
+      if (call.kind().isLinearizableRead()) { pending.orderAfter(partition.commands().added()); }
       for (ReadQueue reads : partition.reads()) {
         if (reads.kind() == call.kind()) {
           reads.add(pending, countQueued());
@@ -161,14 +169,15 @@ public final class SessionCore {
     isPaused = pauses;
   }
 
-  /** Sends what can be sent now. */
+  /** Sends the queued commands and queries that are ready, and requests the topic's metadata if it is missing or may be outdated. */
   public void flush(long at) {
     now = at;
     queued = 0;
     boolean suspects = !unrouted.isEmpty();
     boolean waits = false;
     for (Partition partition : partitions) {
-      if (!isPaused || partition.commands().isEmpty()) {
+      // Even during a pause, an empty queue sends keep-alives so that its session does not expire.
+if (!isPaused || partition.commands().isEmpty()) {
         partition.commands().send(now);
       }
       for (ReadQueue reads : partition.reads()) {
@@ -190,20 +199,21 @@ public final class SessionCore {
   }
 
   /**
-   * Returns when {@link #flush} must next be called to send a delayed batch, or the largest long if
+   * Returns when {@link #flush} must next be called to send a delayed batch, or {@code NEVER} if
    * no batch is delayed. This needs a much more precise timer than the regular tick.
    */
   public long nextDeadline() {
-    long next = Long.MAX_VALUE;
+    long next = NEVER;
     for (Partition partition : partitions) {
       next = Math.min(next, partition.commands().nextDeadline());
       for (ReadQueue reads : partition.reads()) {
         next = Math.min(next, reads.nextDeadline());
       }
     }
-    return isPaused ? Long.MAX_VALUE : next;
+    return isPaused ? NEVER : next;
   }
 
+  /** Applies the topic's metadata, and sends the operations that were waiting for it. A permanent error, such as a missing permission, fails all operations. */
   public void described(Described topic, long at) {
     if (topic.error() != ErrorCode.NONE) {
       if (!topic.error().isRetriable()) {
@@ -215,7 +225,7 @@ public final class SessionCore {
       partitions.forEach(it -> it.link().setMissing(deleted.formatted(setup.topic())));
     } else {
       if (!topic.id().equals(topicId)) {
-        replaceTopic(topic);
+        replaceTopic(topic.id(), topic.partitions().size());
       }
       for (int i = 0; i < Math.min(partitions.size(), topic.partitions().size()); i++) {
         partitions.get(i).link().described(topic.partitions().get(i), topic.maxBatchBytes());
@@ -227,21 +237,22 @@ public final class SessionCore {
     flush(at);
   }
 
-  private void replaceTopic(Described topic) {
+  /** Creates the queues for a topic's partitions. If the topic was recreated, the operations for the old topic fail first. */
+  private void replaceTopic(UUID newTopicId, int count) {
     if (topicId != null) {
       failAll(ErrorCode.UNKNOWN_TOPIC_ID, "its topic was deleted and created again");
     }
-    topicId = topic.id();
+    topicId = newTopicId;
     partitions.clear();
     // Never shed a journal's load. A failed write stops its entity, whose recovery would add more
     // load, and each entity has only one write outstanding anyway.
     boolean mayRefuse = !TopicName.isOfJournal(setup.topic());
-    int count = topic.partitions().size();
+    
     for (int i = 0; i < count; i++) {
       int index = i;
       PartitionRequestSender link =
           new PartitionRequestSender(
-              new PartitionId(topicId, i),
+              new PartitionId(newTopicId, i),
               new Wire(),
               pacing.alwaysOverlapping(),
               seen -> port.seen(index, count, seen));
@@ -270,6 +281,7 @@ public final class SessionCore {
     }
   }
 
+  /** Passes a response to the queue that sent the request. Duplicate responses and responses to cancelled requests are ignored. */
   public void answered(long requestId, SessionResponse response, long at) {
     now = at;
     Consumer<SessionResponse> handler = handlers.remove(requestId);

@@ -14,7 +14,7 @@ import java.util.function.IntUnaryOperator;
  *     to the same partition
  * @param partitionOf computes the target partition from the topic's number of partitions
  * @param body the serialized request, which only the receiver interprets. It must not be modified
- * @param position a log offset, or 0 if none applies. A query's answer reflects at least the
+ * @param position a log offset, or 0 if none applies. A query's reply reflects at least the
  *     records below this offset, and those that the client has already seen. A watch waits for a
  *     change at or above this offset
  * @param timeoutNanos the time limit for all attempts together
@@ -41,8 +41,9 @@ public record SessionOperation(
     ORDERED
   }
 
-  /** Gets exactly one result. It must not throw. */
+  /** Receives an operation's reply or its failure, exactly once. Its methods must not throw. */
   public interface Callback {
+    /** Returns on which thread, and in which order, this callback is to be run. */
     default Delivery delivery() {
       return Delivery.DIRECT;
     }
@@ -56,12 +57,16 @@ public record SessionOperation(
     }
 
     /**
+     * Receives the serialized reply of a successful operation.
+     *
      * @param position the reply reflects all records below this offset
      */
     void replied(ByteBuffer reply, long position);
 
     /**
-     * @param outcomeUnknown false if the call did not run and never will
+     * Receives the error of a failed operation.
+     *
+     * @param outcomeUnknown whether the command may have run; false if it did not run and never will
      */
     void failed(ErrorCode error, boolean outcomeUnknown, String reason);
   }
