@@ -263,7 +263,7 @@ class DispatchTest {
           new Exemption(
               "ReaderActor Command",
               "they are no calls; each has its own handler",
-              "Answered Close Described EpochChecked Tick"),
+              "Close EpochChecked MetadataReceived ResponseReceived Tick"),
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
@@ -306,7 +306,7 @@ class DispatchTest {
           new Exemption(
               "TransactionRunner TransactionEffect",
               "refused: it gets only results",
-              "AskCoordinator AskGroup AskTopic"));
+              "RequestMetadata SendGroupRequest SendTransactionRequest"));
 
   private final JavaClasses classes =
       new ClassFileImporter()

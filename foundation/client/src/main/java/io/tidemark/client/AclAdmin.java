@@ -58,6 +58,7 @@ public final class AclAdmin {
     return pool.deliver(list(new ArrayList<>()));
   }
 
+  /** Fetches the remaining rules page by page, and appends them to those fetched so far. */
   private CompletionStage<List<Acl>> list(List<Acl> known) {
     Acl after = known.isEmpty() ? null : known.get(known.size() - 1);
     return metadata

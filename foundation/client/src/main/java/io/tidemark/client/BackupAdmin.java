@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>The nodes do the work, so only they need access to the backup store. An operation has no
- * timeout as long as the controller keeps answering. The operation continues if the client stops.
+ * timeout as long as the controller keeps responding. The operation continues if the client stops.
  * Repeating {@code verify} or {@code restore} with the same arguments joins the running operation,
  * whereas {@code take} requests a new backup. A {@code progress} callback is called about ten times
  * a second.
@@ -128,6 +128,7 @@ public final class BackupAdmin {
             .thenApply(it -> ((ControllerResponse.BackupsDescribed) it).status()));
   }
 
+  /** Starts a task on the controller, and completes with the task's final state. */
   private CompletionStage<BackupTaskState> run(BackupTask task, Consumer<BackupProgress> progress) {
     Call call = new Call(task, progress);
     call.poll();
@@ -179,6 +180,7 @@ public final class BackupAdmin {
     }
   }
 
+  /** Sends a request to the controller, and turns a rejection into a {@link BackupException}. */
   private CompletionStage<ControllerResponse> require(ControllerRequest request) {
     return metadata
         .ask(request, BackupException::new)

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
@@ -26,12 +27,10 @@ import org.slf4j.Logger;
 final class BadRecordHandler {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
-  /** Limits the rate of log lines, because a topic may have very many such records. */
-  private static final long LOG_NANOS = 1_000_000_000;
+  /** The minimum time between log lines, because a topic may have very many bad records. */
+  private static final long LOG_NANOS = SECONDS.toNanos(1);
 
-  /**
-   * Limits the failure text in logs and headers, because an exception may quote the whole value.
-   */
+  /** The maximum length of the failure text in logs and headers, because an exception may quote the whole value. */
   private static final int MAX_REASON_LENGTH = 1_000;
 
   private final ConsumerSettings<?, ?> settings;
@@ -47,10 +46,7 @@ final class BadRecordHandler {
     log("Skipped a record", failure);
   }
 
-  /**
-   * Completes when the record is written unchanged to the dead-letter topic. Headers contain its
-   * origin, if there is room for them.
-   */
+  /** Copies a record to the dead-letter topic, and completes when the copy is acknowledged. Additional headers name the record's origin and the failure, unless they would make the record too large. */
   CompletionStage<RecordMetadata> send(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
     log("Sending a record to dead-letter topic " + settings.deadLetterTopic(), failure);
@@ -75,8 +71,7 @@ final class BadRecordHandler {
         .send(toDeadLetter(record, headers))
         .exceptionallyCompose(
             thrown ->
-                FailureCauses.cause(thrown) instanceof ProducerException cause
-                        && cause.error() == ErrorCode.MESSAGE_TOO_LARGE
+                isTooLarge(thrown)
                     ? producer.send(toDeadLetter(record, record.headers()))
                     : CompletableFuture.failedFuture(thrown));
   }
@@ -96,7 +91,9 @@ final class BadRecordHandler {
         headers);
   }
 
-  private static String reasonOf(SerializationException failure) {
+  private static boolean isTooLarge(Throwable failure) { return FailureCauses.cause(failure) instanceof ProducerException cause && cause.error() == ErrorCode.MESSAGE_TOO_LARGE; }
+
+private static String reasonOf(SerializationException failure) {
     String reason = String.valueOf(failure.getMessage());
     return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
   }

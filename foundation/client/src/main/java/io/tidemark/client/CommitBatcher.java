@@ -38,7 +38,9 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
 
   private final Inlet<CommittableOffset> in = Inlet.create("CommitBatcher.in");
   private final Outlet<CommittableOffsetBatch> out = Outlet.create("CommitBatcher.out");
+  /** The number of offsets at which a batch is committed at the next opportunity. */
   private final int dueSize;
+  /** The number of offsets at which a batch stops growing, and the stage applies backpressure. */
   private final int fullSize;
   private final Duration interval;
   private final boolean allowsGaps;
@@ -155,7 +157,8 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
 
     private void pushIfDue() {
       boolean isFull = batch.size() == fullSize;
-      if (!isDue || !isAvailable(out) || isTimerActive(Timer.PAUSE) && !isFull) {
+      boolean isPaused = isTimerActive(Timer.PAUSE) && !isFull;
+if (!isDue || !isAvailable(out) || isPaused) {
         return;
       }
       push(out, batch.build());

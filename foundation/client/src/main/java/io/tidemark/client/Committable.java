@@ -14,7 +14,7 @@ public interface Committable {
    * has stored the offset. If the partition has moved to another member in the meantime, the stage
    * also completes, and that member reads the records again.
    *
-   * <p>Fails with {@link GroupException} if the coordinator does not answer within the commit
+   * <p>Fails with {@link GroupException} if the coordinator does not respond within the commit
    * timeout, or the consumer has already shut down.
    */
   CompletionStage<Done> commit();

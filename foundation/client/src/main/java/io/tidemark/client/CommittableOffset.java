@@ -21,6 +21,7 @@ public final class CommittableOffset implements Committable {
   private final CommittedOffset next;
   private final ConsumerHandle consumer;
   private final OffsetGapDetector order;
+  /** The record's position among the records that the partition's source has emitted, starting at 1. */
   private final long number;
 
   CommittableOffset(
@@ -49,6 +50,7 @@ public final class CommittableOffset implements Committable {
     return offset;
   }
 
+  /** Returns the position after the record, which is what the group's coordinator stores. */
   CommittedOffset next() {
     return next;
   }
@@ -57,6 +59,7 @@ public final class CommittableOffset implements Committable {
     return consumer;
   }
 
+  /** Returns whether an earlier record of the partition has not been marked as processed yet. */
   boolean followsGap() {
     return order.hasGapBefore(number);
   }
@@ -73,11 +76,12 @@ public final class CommittableOffset implements Committable {
     }
   }
 
+  /** Tells the gap detector that the application has processed this record and all earlier records. */
   void pass() {
     order.pass(number);
   }
 
-  /** A cheap check by identity. If it is true, both offsets belong to the same partition. */
+  /** Returns whether both offsets come from the same {@link PartitionFeed}, and thus from the same consumer and partition. It compares references, because it runs for every record. */
   boolean isOfSameFeed(CommittableOffset other) {
     return consumer == other.consumer && next.partition() == other.next.partition();
   }

@@ -54,6 +54,7 @@ public final class CommittableOffsetBatch implements Committable {
       }
     }
 
+    /** Merges the furthest of the latest consecutive offsets from one partition into the batch. */
     private void endRun() {
       if (furthestOfRun != null) {
         CommittedOffset next = furthestOfRun.next();

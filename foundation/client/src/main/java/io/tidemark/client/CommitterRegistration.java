@@ -31,6 +31,7 @@ final class CommitterRegistration {
     }
   }
 
+  /** Tells every registered consumer that this stage has stopped, and will commit nothing more. */
   synchronized void ended() {
     consumers.forEach(it -> it.consumer().committers().add(-1));
     consumers.clear();

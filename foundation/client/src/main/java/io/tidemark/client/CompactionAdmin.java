@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * results.
  */
 final class CompactionAdmin {
-  /** A node runs one compaction pass at a time, so more concurrent requests would only wait. */
+  /** The maximum number of concurrent requests. A node runs one compaction pass at a time, so more requests would only wait. */
   private static final int PARALLELISM = 16;
 
   private final ActorSystem<?> system;
@@ -51,6 +51,7 @@ final class CompactionAdmin {
         .thenApply(Results.Compaction::new);
   }
 
+  /** Returns a partition's replicas, each with the leader's current high watermark, which the replica must reach before it compacts. */
   private CompletionStage<List<Target>> targets(
       String name, TopicDescription topic, int partition) {
     PartitionId id = new PartitionId(topic.topicId(), partition);

@@ -48,8 +48,10 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   private final ActorRef<Object> self;
 
   private final long origin = System.nanoTime();
+  /** The latest reason why the replica has not compacted, which is reported if the replica is skipped. */
   private String obstacle = "its broker does not answer";
   private @Nullable String address;
+  /** When the replica last reported that it was online and had caught up. The timeout runs from this time. */
   private long readyAt;
   private long sendAt;
   private boolean isRefused;
@@ -123,7 +125,7 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
 
   private boolean hasReplica(TopicDescribed topic) {
     int partition = target.partition().partition();
-    // The answering broker may not know an added partition yet.
+    // The responding broker may not know an added partition yet.
     return partition >= topic.partitions().size()
         || topic.partitions().get(partition).replicas().contains(target.broker());
   }
@@ -134,9 +136,9 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     } else if (replica.highWatermark() < target.committed()) {
       obstacle = "it is behind its leader";
     } else {
-      // Do not restart the timeout after a refusal, or a replica that keeps refusing would never be
+      // Do not restart the timeout after a rejection, or a replica that keeps rejecting the request would never be
       // skipped.
-      readyAt = isRefused ? readyAt : now();
+      if (!isRefused) { readyAt = now(); }
       isRefused = false;
       sendIfDue();
     }
@@ -172,7 +174,7 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> skip(String reason) {
-    return end(0, 0, reason);
+    return end(/* freedBytes= */ 0, /* remainingBytes= */ 0, reason);
   }
 
   private Behavior<Object> end(long freed, long remaining, @Nullable String skipped) {

@@ -42,7 +42,7 @@ import org.slf4j.Logger;
  * {@link ConsumerSettings#withBadRecords} for alternatives.
  */
 public final class Consumer {
-  /** More partitions than a cluster can have. */
+  /** The maximum number of partitions that one consumer reads, which is more than a cluster can have. */
   static final int MAX_PARTITIONS = 16_384;
 
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
@@ -200,6 +200,8 @@ public final class Consumer {
   }
 
   /**
+   * Returns a source that starts a consumer when it is materialized, and emits a {@link PartitionFeed} for each partition that the consumer is to read.
+   *
    * @throws IllegalArgumentException when the subscription needs a group but the settings have none
    */
   static Source<PartitionFeed, Control> feeds(
@@ -216,6 +218,7 @@ public final class Consumer {
                 start(settings, subscription, commits, queue, ForeignStages.detach(done)));
   }
 
+  /** Spawns the consumer's actor, and arranges for the actor to be told when the stream ends or the client shuts down. */
   private static Control start(
       ConsumerSettings<?, ?> settings,
       Subscription subscription,

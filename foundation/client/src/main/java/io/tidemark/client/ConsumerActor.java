@@ -63,10 +63,12 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
 
+  /** Moves the group's committed offset back, unless the partition's feed has been stopped meanwhile. */
   private record Rewind(
       BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result)
       implements Command {}
 
+  /** Says who commits the consumer's offsets. */
   enum Commits {
     NONE,
     BY_APPLICATION,
@@ -74,15 +76,17 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   /**
+   * Reports the outcome of a transaction that contained offsets of this consumer.
+   *
    * @param failure null when the transaction has committed the offsets
    */
   record TransactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure)
       implements Command {}
 
-  /** Emit no further records; emitted ones can still be committed. */
+  /** Stops emitting records. The offsets of emitted records can still be committed. */
   record Stop(CompletableFuture<Done> done) implements Command {}
 
-  /** Stop, return all partitions to the group, and end. */
+  /** Stops emitting records, returns all partitions to the group, and then stops the actor. */
   record Shutdown() implements Command {}
 
   /**
@@ -97,6 +101,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   record StreamEnded(@Nullable Throwable failure) implements Command {}
 
+  /** Reports that a revoked or lost partition has stopped, and that the application's listener has returned or timed out. */
   private record FeedEnded(PartitionId partition, PartitionFeed feed) implements Command {}
 
   private record Described(TopicDescribed topic) implements Command {}
@@ -115,6 +120,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       implements Command, DeadLetterSuppression {}
 
   /**
+   * The settings of a consumer, and its connections to its stream.
+   *
    * @param commits who commits offsets
    * @param feeds receives the partitions to read
    * @param memory shared by all partitions
@@ -175,13 +182,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** Feeds of the partitions that the subscription itself selects. */
   private final List<PartitionFeed> manuallyAssigned = new ArrayList<>();
 
+  /** The futures of the unfinished commits, by the token with which the core reports their results. */
   private final Map<Long, CompletableFuture<Done>> commits = new HashMap<>();
   private final long origin = System.nanoTime();
   private Map<Integer, String> brokers = Map.of();
   private @Nullable ConsumerHandle handle;
   private long nextToken;
 
-  /** Set by a stop or a shutdown, and when the consumer begins to leave its group. */
+  /** Whether a stop or a shutdown was requested, or the consumer has begun to leave its group. */
   private boolean stopping;
 
   private boolean awaitsCommits;
@@ -197,6 +205,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** Whether the stream ended without a stop or a shutdown. */
   private boolean cancelled;
 
+  /** The last time at which a further commit could still be expected. */
   private long committerSeenAt;
 
   private ConsumerActor(
@@ -345,8 +354,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       failStream(new TopicException(topic.error(), topic.topic(), TopicException.NOT_AUTHORIZED));
       return this;
     }
-    topicDiscovery.described(topic.topic(), topic.topicId() != null, now());
-    if (!TopicName.GROUPS.equals(topic.topic())) {
+    String topicName = requireNonNull(topic.topic(), "a consumer's metadata requests name a topic");
+topicDiscovery.described(topicName, topic.topicId() != null, now());
+    if (!TopicName.GROUPS.equals(topicName)) {
       return this;
     }
     if (topic.partitions().isEmpty()) {
@@ -360,6 +370,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> onFeedEnded(FeedEnded ended) {
     if (reading.get(ended.partition()) != ended.feed()) {
+// The partition was assigned again meanwhile, and its new feed must not be reported as stopped.
       return this;
     }
     CommittedOffset awaited = awaitsCommits ? ended.feed().end() : null;
@@ -384,10 +395,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return leave();
   }
 
-  /**
-   * Ends the consumer, unless it is already stopping. In that case, a later command says when all
-   * offsets are committed.
-   */
+  /** Logs the stream's failure, if any, and leaves the group. A consumer that the application has stopped stays in the group until {@link Shutdown} arrives, because offsets may still be committed. */
   private Behavior<Command> onStreamEnded(StreamEnded ended) {
     awaitsCommits &= ended.failure() == null;
     boolean systemEnds =
@@ -424,6 +432,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return failedAt >= 0 && now() - failedAt < Duration.ofMillis(limit).toNanos();
   }
 
+  /** Begins to leave the group, or stops the actor if no group is used. If the last commit of a failed stream is still expected, leaving is postponed to a later tick. */
   private Behavior<Command> leave() {
     stopping = true;
     leavesAfterLastCommit = !hasLeftGroup && awaitsLastCommit();
@@ -467,9 +476,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     } else if (effect instanceof GroupMemberEffect.Lost lost) {
       end(lost.partition(), ConsumerEvent.Lost::new);
     } else if (effect instanceof GroupMemberEffect.Committed committed) {
-      requireNonNull(commits.remove(committed.token())).complete(Done.getInstance());
+      removePendingCommit(committed.token()).complete(Done.getInstance());
     } else if (effect instanceof GroupMemberEffect.CommitFailed failed) {
-      requireNonNull(commits.remove(failed.token()))
+      removePendingCommit(failed.token())
           .completeExceptionally(new GroupException(failed.error(), groupId, failed.reason()));
     } else if (effect instanceof GroupMemberEffect.Rejected refused) {
       failStream(new GroupException(refused.error(), groupId, refused.reason()));
@@ -479,6 +488,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
+
+private CompletableFuture<Done> removePendingCommit(long token) { return requireNonNull(commits.remove(token), "the core reports one result for each commit"); }
 
   /**
    * Calls the application's listener on another thread, so that heartbeats and commits continue
@@ -542,6 +553,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             handle, setup.memory(), initialOffsets, byHand, setup.commits() != Commits.NONE));
   }
 
+  /** Passes a partition's feed to the stream, unless the consumer is stopping. Fails the stream if it does not accept the feed. */
   private void offer(PartitionFeed feed) {
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
@@ -552,8 +564,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
   }
 
+  /** Stops reading a revoked or lost partition, and notifies the application's listener. The core learns of the stop when the listener returns, or at the latest after the drain timeout. */
   private void end(PartitionId partition, Function<TopicPartition, ConsumerEvent> event) {
-    PartitionFeed feed = requireNonNull(reading.get(partition));
+    PartitionFeed feed = requireNonNull(reading.get(partition), "every assigned partition has a feed");
     feed.stop();
     ActorRef<Command> self = getContext().getSelf();
     CompletableFuture<Done> listenerDone = new CompletableFuture<>();
@@ -588,7 +601,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     manuallyAssigned.forEach(PartitionFeed::stop);
   }
 
-  /** Fails the stream if the consumer has failed, so that it does not look complete. */
+  /** Ends the stream and fails the pending commits. If the actor has stopped unexpectedly, the stream fails, so that it does not look complete. */
   private Behavior<Command> onPostStop(PostStop signal) {
     stopFeeds();
     if (stopping) {

@@ -37,6 +37,8 @@ record ConsumerHandle(
     void rewind(BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result);
 
     /**
+     * Tells the consumer the outcome of a transaction that contained these offsets.
+     *
      * @param failure null when the transaction has committed the offsets
      */
     void transactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure);
@@ -50,7 +52,7 @@ record ConsumerHandle(
    */
   record Membership(GroupRequest.CommitOffsets identity, AtomicBoolean abandoned) {}
 
-  /** Time for the answer, in addition to the consumer's own commit timeout. */
+  /** How much longer than the commit timeout a caller waits, so that the consumer can report its own timeout first. */
   private static final long MARGIN_MS = 5_000;
 
   CompletionStage<Done> commit(List<CommittedOffset> offsets) {
@@ -62,12 +64,13 @@ record ConsumerHandle(
     return ask(result -> consumer.rewind(isStopped, offset, result));
   }
 
+  /** Sends a request to the consumer and returns its result. The stage fails if the consumer stops or does not respond in time. */
   private CompletionStage<Done> ask(java.util.function.Consumer<CompletableFuture<Done>> send) {
     CompletableFuture<Done> result = new CompletableFuture<>();
     if (!ended.isDone()) {
       send.accept(result);
     }
-    // The consumer may stop with the request still in its mailbox, and would then never answer.
+    // The consumer may stop with the request still in its mailbox, and would then never respond.
     CompletableFuture.anyOf(result, ended)
         .thenRun(
             () -> {
@@ -86,6 +89,7 @@ record ConsumerHandle(
         .deliver(result.orTimeout(settings.commitTimeoutMs() + MARGIN_MS, TimeUnit.MILLISECONDS));
   }
 
+  /** Passes a transaction's outcome to the consumer. Unless the transaction was committed, all later transactions with offsets of this consumer are aborted, because they could skip records. */
   void transactionEnded(List<CommittedOffset> offsets, TransactionResult result) {
     Throwable failure = failureOf(result);
     membership.abandoned().compareAndSet(false, failure != null);

@@ -273,9 +273,7 @@ public final class ConsumerSettings<K, V> {
     return checked.deadLetterTopic();
   }
 
-  /**
-   * Returns at most the maximum frame size of remoting, because a larger answer would never arrive.
-   */
+  /** Returns the maximum size of one fetch. It is capped at the transport's frame size, because a larger response would never arrive. */
   int fetchMaxBytes() {
     return Math.min(checked.fetchMaxBytes(), client.maxBatchBytes());
   }

@@ -92,6 +92,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
           });
     }
 
+    /** Deserializes and emits the next record, or pulls the next fetch response if there is none. The remaining records of a stopped partition are discarded. */
     private void emitNext() {
       while (fetched != null) {
         Fetched from = fetched;
@@ -127,6 +128,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
       }
     }
 
+    /** Releases the current fetch response and its buffer memory if it has no more records. */
     private void releaseIfFinished() {
       if (fetched != null && !fetched.records().hasNext()) {
         fetched.run().share().markEmitted(fetched.lastOffset());
@@ -135,8 +137,9 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     }
 
     /**
-     * Returns whether to skip the record. False when the stream has failed, or when it waits for
-     * the write to the dead-letter topic.
+     * Applies the {@code bad-records} policy to a record that cannot be deserialized.
+     *
+     * @return whether to continue with the next record now; false if the stage has failed, or is waiting for the write to the dead-letter topic
      */
     private boolean isSkipped(
         ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.common.Header;
 import static java.util.Objects.requireNonNull;
 
 import io.tidemark.client.internal.KeyValueSerialization;
@@ -35,9 +36,10 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   private final List<RecordBatch> all;
   private final List<RecordBatch> visible;
 
-  /** The indexes of the next batch in both lists. */
+  /** The index of the next batch in {@link #all}. */
   private int nextOfAll;
 
+  /** The index of the next batch in {@link #visible}. */
   private int nextVisible;
   private @Nullable RecordReader reader;
   private int leaderEpoch;
@@ -57,10 +59,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    */
   private @Nullable AtomicLong expected;
 
-  /**
-   * Checks the checksums of all batches. Records before {@code from}, and from {@code until} on,
-   * are left out.
-   */
+  /** Creates an iterator over the response's records from offset {@code from} up to, but excluding, {@code until}. It verifies the checksums of all batches first. */
   FetchedRecords(
       String topic, UUID topicId, int partition, FetchResponse response, long from, long until) {
     this.all = RecordBatches.list(response.records());
@@ -114,12 +113,12 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   }
 
   /**
-   * The record that {@link #hasNext} has found. It stays the next one until {@link #skip}.
+   * Deserializes the record that {@link #hasNext} has found, without consuming it. Call {@link #skip} to move on.
    *
    * @throws SerializationException when a deserializer fails
    */
   <K, V> ConsumerRecord<K, V> peek(Deserializer<K> keys, Deserializer<V> values) {
-    RecordReader current = requireNonNull(reader);
+    RecordReader current = currentReader();
     long offset = current.offset();
     long next = nextOffset(current);
     return new ConsumerRecord<>(
@@ -133,19 +132,23 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
             RecordPart.KEY, keys, topic, partition, offset, current.key()),
         KeyValueSerialization.deserialize(
             RecordPart.VALUE, values, topic, partition, offset, current.value()),
-        expected != null && next - expected.get() > 1
-            ? CompactionGapHeader.addTo(current.headers(), partition, expected.get(), next)
-            : current.headers(),
-        topicId);
-  }
+        headersOf(current, next), topicId); }
 
-  private long nextOffset(RecordReader current) {
+/** Returns the current record's headers, plus a gap header if compaction has removed adjacent records and gaps are being marked. */
+private List<Header> headersOf(RecordReader current, long nextOffset) {
+if (expected != null && nextOffset - expected.get() > 1) { return CompactionGapHeader.addTo(current.headers(), partition, expected.get(), nextOffset); }
+return current.headers(); }
+
+  private RecordReader currentReader() { if (reader == null) { throw new IllegalStateException("hasNext must find a record before it is read"); } return reader; }
+
+private long nextOffset(RecordReader current) {
     return current.isAtLast() ? hiddenEnd : current.offset() + 1;
   }
 
+  /** Consumes the record that {@link #hasNext} has found. */
   void skip() {
     if (expected != null) {
-      expected.set(nextOffset(requireNonNull(reader)));
+      expected.set(nextOffset(currentReader()));
     }
     isAtRecord = false;
   }

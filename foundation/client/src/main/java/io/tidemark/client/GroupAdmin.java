@@ -39,8 +39,11 @@ import java.util.stream.IntStream;
  * that group coordinators use.
  */
 final class GroupAdmin {
-  /** Number of parallel lookups of log ends. */
+  /** The maximum number of concurrent lookups of end offsets or topics. */
   private static final int PARALLELISM = 16;
+
+/** The description of a group that its coordinator does not know. */
+private static final GroupDescribed UNKNOWN_GROUP = new GroupDescribed(ErrorCode.NONE, GroupState.EMPTY, /* protocolType= */ "", /* protocol= */ "", /* members= */ List.of(), /* classicMembers= */ List.of(), /* consumers= */ List.of(), /* consumerEpoch= */ 0);
 
   private final ActorSystem<?> system;
   private final MetadataClient metadata;
@@ -73,6 +76,7 @@ final class GroupAdmin {
             });
   }
 
+  /** Fetches the groups of one coordinator partition page by page, and adds them to those fetched so far. */
   private CompletionStage<SortedMap<String, GroupState>> list(
       ListGroups request, SortedMap<String, GroupState> known) {
     return groups
@@ -80,12 +84,9 @@ final class GroupAdmin {
         .thenCompose(
             page -> {
               page.groups().forEach(it -> known.put(it.id(), it.state()));
-              return page.more()
-                  ? list(
-                      new ListGroups(
-                          request.partition(), page.groups().get(page.groups().size() - 1).id()),
-                      known)
-                  : CompletableFuture.completedFuture(known);
+              if (!page.more()) { return CompletableFuture.completedFuture(known); }
+String lastGroupId = page.groups().get(page.groups().size() - 1).id();
+return list(new ListGroups(request.partition(), lastGroupId), known);
             });
   }
 
@@ -112,26 +113,17 @@ final class GroupAdmin {
                         }));
   }
 
+  /** Fetches a group's state and members from its coordinator. An unknown group is described as empty. */
   private CompletionStage<GroupDescribed> membership(String groupId) {
     return groups
         .ask(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
             thrown ->
-                FailureCauses.cause(thrown) instanceof GroupException cause
-                        && cause.error() == ErrorCode.GROUP_ID_NOT_FOUND
-                    ? CompletableFuture.completedFuture(
-                        new GroupDescribed(
-                            ErrorCode.NONE,
-                            GroupState.EMPTY,
-                            "",
-                            "",
-                            List.of(),
-                            List.of(),
-                            List.of(),
-                            0))
-                    : CompletableFuture.failedFuture(thrown));
+                { if (FailureCauses.cause(thrown) instanceof GroupException cause && cause.error() == ErrorCode.GROUP_ID_NOT_FOUND) { return CompletableFuture.completedFuture(UNKNOWN_GROUP); }
+return CompletableFuture.failedFuture(thrown); });
   }
 
+  /** Returns each member's partitions by member ID, omitting the topics whose names are unknown. */
   private static Map<String, List<TopicPartition>> membersOf(
       GroupDescribed group, Map<UUID, String> names) {
     Map<String, List<TopicPartition>> members = new TreeMap<>();
@@ -148,7 +140,7 @@ final class GroupAdmin {
   }
 
   private static TopicPartition named(PartitionId id, Map<UUID, String> names) {
-    return new TopicPartition(requireNonNull(names.get(id.topicId())), id.partition());
+    return new TopicPartition(requireNonNull(names.get(id.topicId()), "callers omit unknown topics"), id.partition());
   }
 
   private CompletionStage<SortedMap<TopicPartition, GroupDescription.Progress>> progress(
@@ -171,10 +163,7 @@ final class GroupAdmin {
         .thenApply(progress -> Map.entry(partition, progress));
   }
 
-  /**
-   * Reports no lag if only offsets without records, such as transaction markers, remain. A consumer
-   * would never commit past them, so the lag would never reach zero.
-   */
+  /** Looks up a partition's end offset, and computes the group's lag. The lag is 0 if only offsets without records, such as transaction markers, remain, because a consumer would never commit past them. */
   private static CompletionStage<GroupDescription.Progress> progress(
       PartitionReader reader, long committed) {
     return reader
@@ -211,7 +200,7 @@ final class GroupAdmin {
   }
 
   private static PartitionId idOf(TopicPartition partition, Map<String, TopicDescription> topics) {
-    TopicDescription topic = requireNonNull(topics.get(partition.topic()));
+    TopicDescription topic = requireNonNull(topics.get(partition.topic()), "every requested topic was described");
     int partitions = topic.partitions().size();
     if (partition.partition() < 0 || partition.partition() >= partitions) {
       throw new TopicException(

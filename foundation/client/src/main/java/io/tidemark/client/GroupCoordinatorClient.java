@@ -35,22 +35,21 @@ final class GroupCoordinatorClient {
     this.retrier = retrier;
   }
 
-  /** Fails with {@link GroupException}. */
+  /** Fetches a group's committed offsets. The stage fails with {@link GroupException} if the request is rejected or times out. */
   CompletionStage<List<CommittedOffset>> committedOffsets(String groupId) {
     // Kafka's clients commit a negative offset to say that they have no position.
     return ask(new FetchOffsets(groupId), OffsetsFetched.class)
         .thenApply(all -> all.offsets().stream().filter(it -> it.offset() >= 0).toList());
   }
 
-  /**
-   * Commits like a consumer that is not a member of the group. Fails with {@link GroupException}.
-   */
+  /** Commits offsets for a group without being one of its members. The stage fails with {@link GroupException} if the request is rejected or times out. */
   CompletionStage<Done> commit(String groupId, List<CommittedOffset> offsets) {
-    return ask(new CommitOffsets(groupId, "", 0, 0, 0, offsets), GroupResponse.Done.class)
+    var request = new CommitOffsets(groupId, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, /* sequence= */ 0, offsets);
+return ask(request, GroupResponse.Done.class)
         .thenApply(done -> Done.getInstance());
   }
 
-  /** Fails with {@link GroupException}. */
+  /** Sends a request to its group's coordinator, and retries after retriable errors. The stage fails with {@link GroupException} unless a response of the expected type arrives in time. */
   <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
     return RequestRetrier.orFail(
             retrier.retryUntilFinal(
@@ -85,26 +84,14 @@ final class GroupCoordinatorClient {
             left.get())
         .thenCompose(
             topic -> {
-              List<PartitionState> partitions = topic.partitions();
-              int leader =
-                  partitions.isEmpty()
-                      ? PartitionState.NO_LEADER
-                      : partitions
-                          .get(GroupRequestRules.partitionFor(request, partitions.size()))
-                          .leader();
-              String address = topic.brokers().get(leader);
-              return address == null || left.get().isZero()
-                  ? CompletableFuture.completedFuture(
-                      new GroupResponse.Failed(
-                          ErrorCode.LEADER_NOT_AVAILABLE,
-                          "the group has no coordinator at the moment; try again"))
-                  : nodes
-                      .ask(
-                          address,
-                          GroupAnswered.class,
-                          replyTo -> new BrokerMessage.AskGroup(0, request, replyTo),
-                          left.get())
-                      .thenApply(GroupAnswered::response);
+              String address = topic.brokers().get(coordinatorOf(request, topic.partitions()));
+if (address == null || left.get().isZero()) { return CompletableFuture.completedFuture(new GroupResponse.Failed(ErrorCode.LEADER_NOT_AVAILABLE, "the group has no coordinator at the moment; try again")); }
+return nodes.ask(address, GroupAnswered.class, replyTo -> new BrokerMessage.AskGroup(0, request, replyTo), left.get()).thenApply(GroupAnswered::response);
             });
   }
+
+/** Returns the ID of the broker that coordinates the request's group, or {@link PartitionState#NO_LEADER} if there is none. */
+private static int coordinatorOf(GroupRequest request, List<PartitionState> partitions) {
+if (partitions.isEmpty()) { return PartitionState.NO_LEADER; }
+return partitions.get(GroupRequestRules.partitionFor(request, partitions.size())).leader(); }
 }

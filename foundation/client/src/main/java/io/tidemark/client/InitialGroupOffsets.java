@@ -52,9 +52,7 @@ final class InitialGroupOffsets {
     this.client = settings.client();
   }
 
-  /**
-   * Returns the group's offsets by partition, and keeps retrying while the topic is unavailable.
-   */
+  /** Returns the group's committed offsets in a topic by partition, after committing the end offsets if there are none. It retries while the topic is unavailable, until {@code isStopped} returns true. */
   CompletionStage<Map<Integer, Long>> of(String topic, UUID id, BooleanSupplier isStopped) {
     searches.values().removeIf(CompletableFuture::isDone);
     return searches
@@ -100,6 +98,7 @@ final class InitialGroupOffsets {
             });
   }
 
+  /** Commits the end offsets of all partitions. The coordinator ignores this commit if the group already has an offset in the topic. */
   private CompletionStage<GroupResponse.Done> commitEnds(String topic, UUID id) {
     return client
         .describeTopic(topic)

@@ -35,7 +35,7 @@ public final class LogTruncationException extends TidemarkException {
     return divergesAt;
   }
 
-  /** Leader epoch of the record before {@link #divergesAt}; −1 when there is none. */
+  /** Returns the leader epoch of the record before {@link #divergesAt}, or −1 if there is no such record. */
   int lastEpoch() {
     return lastEpoch;
   }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Refuses the removal of a state machine type that has {@link UnfinishedMessages}, because other
+ * Rejects the removal of a state machine type that has {@link UnfinishedMessages}, because other
  * state machines would wait for their outcome forever, or that has {@link UnpublishedEvents}, which
  * an outbox has promised to publish. A type can only be removed when no node runs it, so no leader
  * knows about its messages. This class therefore reads the type's log, one partition at a time. The
@@ -39,6 +39,7 @@ final class MachineTypeRemovalCheck {
     this.partitions = topic.partitions().size();
   }
 
+  /** Checks all partitions, and fails with {@link TopicException} if the type must not be removed. */
   CompletionStage<Done> run() {
     return checkFrom(0);
   }
@@ -58,6 +59,7 @@ final class MachineTypeRemovalCheck {
                     : checkFrom(partition + 1));
   }
 
+  /** Reads one partition, and returns the reason why it prevents the removal, if there is one. */
   private CompletionStage<Optional<String>> findObstacle(PartitionReader reader, int partition) {
     UnfinishedMessages messages = new UnfinishedMessages(type);
     UnpublishedEvents events = new UnpublishedEvents();
@@ -75,6 +77,7 @@ final class MachineTypeRemovalCheck {
         .thenApply(outbox -> messages.obstacle().or(() -> outbox));
   }
 
+  /** Compares each outbox's committed offset with the partition's last event, and returns an error message if an outbox has not published that event. */
   private CompletionStage<Optional<String>> findOutboxBehind(
       int partition, UnpublishedEvents events) {
     CompletionStage<Optional<String>> obstacle =
@@ -99,6 +102,7 @@ final class MachineTypeRemovalCheck {
     return obstacle;
   }
 
+  /** Fetches the batches from offset {@code from} until {@code end} is reached, and passes their records to {@code search}. */
   private CompletionStage<Done> read(
       PartitionReader reader, int partition, long from, long end, Consumer<Record> search) {
     if (from >= end) {
@@ -115,9 +119,8 @@ final class MachineTypeRemovalCheck {
                 }
                 next = batch.nextOffset();
               }
-              return next > from
-                  ? read(reader, partition, next, end, search)
-                  : refuse(
+              if (next > from) { return read(reader, partition, next, end, search); }
+return refuse(
                       ErrorCode.REQUEST_TIMED_OUT,
                       "partition %s returned no records during the search for unfinished messages. Try again"
                           .formatted(partition));

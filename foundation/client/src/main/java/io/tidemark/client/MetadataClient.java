@@ -45,7 +45,11 @@ final class MetadataClient {
     return new TopicException(response.error(), topic, message);
   }
 
-  /** Like {@link #ask}, but an error becomes a {@link TopicException}. */
+  /**
+   * Sends a request to the controller, and fails with {@link TopicException} if the response has an error. The request is retried if no response arrives, so it must be safe to repeat.
+   *
+   * @param topic the topic to name in the exception, or null for a request about the whole cluster
+   */
   CompletionStage<ControllerResponse> require(@Nullable String topic, ControllerRequest request) {
     return ask(topic, request, error -> true)
         .thenApply(
@@ -94,6 +98,7 @@ final class MetadataClient {
         .thenApply(ControllerAnswered::response);
   }
 
+  /** Creates a topic unless it exists, and returns its ID in either case. */
   CompletionStage<UUID> ensureTopic(CreateTopic request) {
     String topic = request.name();
     // At a cluster's first start, the other brokers may register later.
@@ -110,7 +115,7 @@ final class MetadataClient {
 
   /**
    * Looks up the ID of an existing topic. It retries while the topic is unknown, because the broker
-   * that answers may learn of the topic later than the controller.
+   * that responds may learn of the topic later than the controller.
    */
   private CompletionStage<UUID> idOf(String topic) {
     return lookUp(topic, found -> found.topicId() != null || found.error() != ErrorCode.NONE)
@@ -144,7 +149,7 @@ final class MetadataClient {
   }
 
   /**
-   * Returns a broker's answer, in which an unknown topic has a null ID and no partitions.
+   * Fetches a topic's metadata from any broker. An unknown topic is not an error, but has a null ID and no partitions.
    *
    * @param topic null to ask only about the brokers
    */

@@ -59,10 +59,7 @@ public final class OwnedPartition {
             offset - 1,
             offset,
             leaderEpoch,
-            0,
-            null,
-            null,
-            List.of());
+            /* timestamp= */ 0, /* key= */ null, /* value= */ null, /* headers= */ List.of());
     return feed.mayEmit(last) ? Optional.of(feed.forTransaction(last)) : Optional.empty();
   }
 }

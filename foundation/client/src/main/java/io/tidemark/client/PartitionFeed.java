@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.internal.dispatch.FailureCauses;
 import static java.util.Objects.requireNonNull;
 
 import akka.NotUsed;
@@ -121,7 +122,9 @@ final class PartitionFeed {
   private volatile ReadPosition end = NOTHING;
 
   /**
-   * @param topicId null when the group did not provide it
+   * Creates a feed, which fetches nothing until its {@link #source} is run.
+   *
+   * @param topicId the topic ID from the group's assignment, or null for a manually assigned partition
    */
   PartitionFeed(
       TopicPartition partition,
@@ -167,6 +170,7 @@ final class PartitionFeed {
     }
   }
 
+  /** Returns a flow that passes elements through, and completes when this feed is stopped. */
   <T> Flow<T, T, NotUsed> untilStopped() {
     return Flow.<T>create().via(kill.flow());
   }
@@ -175,14 +179,12 @@ final class PartitionFeed {
     return id;
   }
 
-  /**
-   * The position after the last emitted record; null when there was none. Call this only after a
-   * stop.
-   */
+  /** Returns the position after the last emitted record, or null if no record was emitted. Call this method only after {@link #stop}. */
   @Nullable CommittedOffset end() {
     ReadPosition last = end;
-    return last == NOTHING ? null : new CommittedOffset(id, last.offset(), last.lastEpoch());
-  }
+    return last == NOTHING ? null : new CommittedOffset(requirePartitionId(), last.offset(), last.lastEpoch()); }
+
+private PartitionId requirePartitionId() { PartitionId knownId = id; if (knownId == null) { throw new IllegalStateException("the topic ID is known before the first record is emitted"); } return knownId; }
 
   /** Stops the feed: it emits no further records. */
   void stop() {
@@ -198,14 +200,14 @@ final class PartitionFeed {
   }
 
   /**
-   * Must be called directly before a record is emitted.
+   * Advances the emitted position past a record, unless the feed has been stopped. Call this method directly before emitting the record.
    *
    * @return false when the record must not be emitted, because another consumer may already have
    *     the partition
    */
   boolean mayEmit(ConsumerRecord<?, ?> record) {
     ReadPosition next = new ReadPosition(record.nextOffset(), record.leaderEpoch());
-    // Update atomically, so that only a stop refuses the record, and not a concurrent update by a
+    // Update atomically, so that only a stop rejects the record, and not a concurrent update by a
     // cancelled run that is still emitting.
     return emitted.accumulateAndGet(next, (old, now) -> old == STOPPED ? old : now) != STOPPED;
   }
@@ -214,7 +216,7 @@ final class PartitionFeed {
     return new CommittableOffset(
         partition,
         record.offset(),
-        new CommittedOffset(id, record.nextOffset(), record.leaderEpoch()),
+        new CommittedOffset(requirePartitionId(), record.nextOffset(), record.leaderEpoch()),
         consumer,
         order);
   }
@@ -223,6 +225,7 @@ final class PartitionFeed {
     return new PartitionOffset(committable(record, counts.order), counts);
   }
 
+  /** Returns a source of this partition's fetch responses, which completes when the feed is stopped. Each materialization opens a reader of its own. */
   Source<Fetched, NotUsed> source() {
     return Source.lazySource(this::open).via(kill.flow()).mapMaterializedValue(used -> notUsed());
   }
@@ -263,6 +266,7 @@ final class PartitionFeed {
             });
   }
 
+  /** Resolves a start position, such as a timestamp or the log's end, to the first offset to fetch. */
   private CompletionStage<ReadPosition> begin(PartitionReader reader, StartPosition start) {
     if (start instanceof StartPosition.At at) {
       return CompletableFuture.completedFuture(new ReadPosition(at.offset(), at.lastEpoch()));
@@ -302,9 +306,10 @@ final class PartitionFeed {
     return new ReadPosition(offset, -1);
   }
 
+  /** Returns the offset at which a group with {@code offset-reset = latest} starts in this partition. A partition that was added after the group first read the topic starts at its earliest offset. */
   private CompletionStage<Long> firstOfGroup(PartitionReader reader) {
     return first
-        .of(partition.topic(), requireNonNull(assigned), this::isStopped)
+        .of(partition.topic(), requireNonNull(assigned, "only partitions that a group has assigned use its initial offsets"), this::isStopped)
         .thenApply(offsets -> offsets.get(partition.partition()))
         .thenCompose(
             own -> own == null ? reader.earliest() : CompletableFuture.completedFuture(own));
@@ -322,6 +327,7 @@ final class PartitionFeed {
                 missing < earliest ? CompletableFuture.completedFuture(earliest) : reader.latest());
   }
 
+  /** Returns the offset that the {@code offset-reset} policy selects, or fails with the given exception if the policy is {@code fail}. */
   private CompletionStage<Long> byPolicy(PartitionReader reader, RuntimeException otherwise) {
     return switch (settings.offsetReset()) {
       case EARLIEST -> reader.earliest();
@@ -330,6 +336,7 @@ final class PartitionFeed {
     };
   }
 
+  /** Fetches once, as soon as the memory limit allows it. Returns the next position, which may result from an offset reset, and the fetched records, if any. */
   private CompletionStage<Pair<ReadPosition, Optional<Fetched>>> next(
       PartitionReader reader, ReadPosition from, Run run) {
     return run.share()
@@ -344,9 +351,9 @@ final class PartitionFeed {
             (served, failure) -> {
               if (failure != null) {
                 Throwable cause =
-                    failure instanceof CompletionException ? failure.getCause() : failure;
+                    FailureCauses.cause(failure);
                 boolean isForeign = cause instanceof OffsetOutOfRangeException it && it.isForeign();
-                return recoverPosition(reader, from, requireNonNull(cause))
+                return recoverPosition(reader, from, cause)
                     .thenCompose(place -> rewindGroup(from, place, isForeign))
                     .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
               }
@@ -364,6 +371,7 @@ final class PartitionFeed {
         .thenCompose(result -> result);
   }
 
+  /** Charges a fetch response to the buffer memory, and returns the next position together with the response's records, if it has any. */
   private Pair<ReadPosition, Optional<Fetched>> accept(
       ReaderActor.FetchResult served, ReadPosition from, Run run) {
     FetchResponse response = served.response();
@@ -385,7 +393,7 @@ final class PartitionFeed {
     return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, run)));
   }
 
-  /** Handles a log that does not have the next offset to read. */
+  /** Chooses where to continue after a log truncation or an out-of-range offset, and notifies the application's listener. Other failures are passed on, as are these two with {@code offset-reset = fail}. */
   private CompletionStage<ReadPosition> recoverPosition(
       PartitionReader reader, ReadPosition from, Throwable failure) {
     if (failure instanceof LogTruncationException truncated
@@ -396,9 +404,9 @@ final class PartitionFeed {
           new ReadPosition(next, truncated.lastEpoch()));
     }
     if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      return (usesInitialGroupOffsets && !outOfRange.isForeign()
-              ? nearest(reader, from.offset())
-              : byPolicy(reader, outOfRange))
+      boolean movesToNearest = usesInitialGroupOffsets && !outOfRange.isForeign();
+CompletionStage<Long> resetOffset = movesToNearest ? nearest(reader, from.offset()) : byPolicy(reader, outOfRange);
+return resetOffset
           .thenCompose(
               next ->
                   tell(
@@ -409,15 +417,16 @@ final class PartitionFeed {
   }
 
   /**
-   * Replaces a group's offset that would do harm if it stayed. An offset beyond the log's end would
+   * Commits the new position after an offset reset, if the group's old offset lay beyond that position or came from another cluster. An offset beyond the log's end would
    * make each restart skip the new records. The higher leader epoch of an offset from another
    * cluster would make all later commits look outdated.
    */
   private synchronized CompletionStage<ReadPosition> rewindGroup(
       ReadPosition from, ReadPosition to, boolean isForeign) {
-    // Do not commit once records have been emitted, because they may not be processed yet.
+    boolean mustReplaceOffset = isForeign || (commitsInGroup && to.offset() < from.offset());
+// Do not commit once records have been emitted, because they may not be processed yet.
     if (emitted.get() != NOTHING
-        || !(isForeign || (commitsInGroup && to.offset() < from.offset()))) {
+        || !mustReplaceOffset) {
       return CompletableFuture.completedFuture(to);
     }
     start = new StartPosition.At(to.offset(), to.lastEpoch());
@@ -429,6 +438,7 @@ final class PartitionFeed {
         .thenApply(done -> to);
   }
 
+  /** Calls the application's listener on the callback pool, and completes with the given position when the listener has returned. */
   private CompletionStage<ReadPosition> tell(ConsumerEvent event, ReadPosition next) {
     return CompletableFuture.runAsync(() -> settings.listener().accept(event), client.pool())
         .thenApply(told -> next);

@@ -15,7 +15,7 @@ public final class PartitionOffset {
   static final class OffsetCounters {
     final OffsetGapDetector order = new OffsetGapDetector();
     private final AtomicLong emitted = new AtomicLong();
-    volatile long committed;
+    private volatile long committed;
   }
 
   final CommittableOffset read;
@@ -32,6 +32,11 @@ public final class PartitionOffset {
     this.number = counts.emitted.incrementAndGet();
   }
 
+  /**
+   * Notes that output records have been produced for this input record.
+   *
+   * @throws IllegalStateException on a second call, because a transaction could commit this offset between the two sets of output records
+   */
   synchronized void claim() {
     if (hasRecords) {
       throw new IllegalStateException(
@@ -40,6 +45,12 @@ public final class PartitionOffset {
     }
     hasRecords = true;
   }
+
+/** Returns whether this record was emitted directly after the last record that a transaction has committed. */
+boolean followsLastCommitted() { return number == counts.committed + 1; }
+
+/** Records that a transaction has committed the partition's records up to and including this one. */
+void markCommitted() { counts.committed = number; }
 
   /** Returns the partition from which the record was read. */
   public TopicPartition partition() {

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A reader is thread-safe, follows leader changes, and handles one request at a time. A request
- * that gets no answer within {@code tidemark.client.api-timeout} fails with {@link ReadException},
+ * that gets no response within {@code tidemark.client.api-timeout} fails with {@link ReadException},
  * but the streams from {@link #source(long)} wait without a time limit. Once the reader, its client
  * or the actor system has stopped, requests fail with {@link IllegalStateException}.
  */
@@ -62,7 +62,9 @@ public final class PartitionReader {
   private volatile int servedBy = -1;
 
   /**
-   * @param timeout time limit for a call; null for none
+   * Creates the handle of a running reader actor.
+   *
+   * @param timeout the timeout of each request, or null to wait indefinitely
    */
   PartitionReader(
       ReaderActor.Setup setup,
@@ -78,6 +80,7 @@ public final class PartitionReader {
     ended.thenRun(() -> unanswered.forEach(this::failAsClosed));
   }
 
+  /** Sends a request to the reader's actor and returns its result. The stage fails if the reader stops first. */
   @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
   private <T> CompletionStage<T> ask(Function<CompletableFuture<T>, ReaderActor.Call> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -85,7 +88,8 @@ public final class PartitionReader {
     CompletionStage<T> answer =
         result.whenComplete((answered, failure) -> unanswered.remove(result));
     actor.tell(call.apply(result));
-    if (ended.isDone()) {
+    // The reader may have failed its pending requests before this request was added to them.
+if (ended.isDone()) {
       failAsClosed(result);
     }
     return answer;
@@ -166,8 +170,7 @@ public final class PartitionReader {
   private record FetchedBatches(ByteBuffer records, long highWatermark) implements Batches {}
 
   /**
-   * Like {@link #fetch(long)}, but without a time limit. Can also fail with {@link
-   * LogTruncationException}.
+   * Fetches record batches from an offset, without a timeout. Fails with {@link OffsetOutOfRangeException} if the offset is not in the log, and with {@link LogTruncationException} if the preceding records have been replaced.
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
@@ -186,7 +189,7 @@ public final class PartitionReader {
             });
   }
 
-  /** Returns the ID of the broker that answered the last fetch, or -1 before the first fetch. */
+  /** Returns the ID of the broker that served the last fetch, or -1 before the first fetch. */
   public int servedBy() {
     return servedBy;
   }
@@ -211,12 +214,13 @@ public final class PartitionReader {
             expected ->
                 Source.unfoldAsync(
                     new ReadPosition(offset, -1), from -> next(from, until, expected)))
-        // Not mapConcat, which would decompress and build all records of an answer at once.
+        // Not mapConcat, which would decompress and build all records of a response at once.
         .flatMapConcat(records -> Source.fromIterator(() -> records))
         // A resuming supervision strategy would silently drop the rest of a fetch response.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
+  /** Fetches once, and returns the next position with the records, or empty if the position has reached {@code until}. */
   private CompletionStage<Optional<Pair<ReadPosition, FetchedRecords>>> next(
       ReadPosition from, long until, AtomicLong expected) {
     if (from.offset() >= until) {
@@ -244,7 +248,7 @@ public final class PartitionReader {
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
   record ReadPosition(long offset, int lastEpoch) {
-    /** The position after an answer, which may contain only markers and aborted records. */
+    /** Returns the position that follows a fetch response. It advances even if the response contains only transaction markers and aborted records. */
     ReadPosition behind(FetchResponse response) {
       List<RecordBatch> batches = RecordBatches.list(response.records());
       if (batches.isEmpty()) {
@@ -270,12 +274,9 @@ public final class PartitionReader {
               long next = new ReadPosition(from, -1).behind(served.response()).offset();
               // If the fetch made no progress, the rest of the range is unknown, so assume a
               // record.
-              return next <= from
-                      || new FetchedRecords(
-                              topic, served.topicId(), partition, served.response(), from, until)
-                          .hasNext()
-                  ? CompletableFuture.completedFuture(true)
-                  : hasRecord(next, until);
+              if (next <= from) { return CompletableFuture.completedFuture(true); }
+var records = new FetchedRecords(topic, served.topicId(), partition, served.response(), from, until);
+return records.hasNext() ? CompletableFuture.completedFuture(true) : hasRecord(next, until);
             });
   }
 

@@ -30,7 +30,9 @@ final class PartitionReaderFactory {
   }
 
   /**
-   * @param timeout time limit for each call of the reader; null for none
+   * Starts a reader for one partition, without checking that the partition exists.
+   *
+   * @param timeout the timeout of each of the reader's requests, or null to wait indefinitely
    */
   CompletionStage<PartitionReader> open(
       String topic, int partition, ReaderActor.Source source, @Nullable Duration timeout) {

@@ -21,6 +21,8 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Run
   private long bytes;
 
   /**
+   * Creates the future for one record.
+   *
    * @param counter tells the record's transaction the result before the application sees it; null
    *     outside of transactions
    */
@@ -30,6 +32,7 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Run
     this.counter = counter;
   }
 
+  /** Stores the record's result and reports it to the record's transaction, if any. The future is completed later, by {@link #run}. */
   void settle(@Nullable RecordMetadata metadata, @Nullable Throwable thrown, long reservedBytes) {
     written = metadata;
     failure = thrown;

@@ -120,10 +120,7 @@ public final class Producer<K, V> {
             sent -> then(sent.result(), written -> new Result<>(written, sent.message())));
   }
 
-  /**
-   * Like thenApply, but keeps the original exception, because the supervision strategy checks its
-   * class.
-   */
+  /** Maps a stage's result like {@code thenApply}, but does not wrap a failure in a {@code CompletionException}, because the stream's supervision strategy checks the exception's class. */
   private static <A, B> CompletionStage<B> then(CompletionStage<A> stage, Function<A, B> function) {
     CompletableFuture<B> result = new CompletableFuture<>();
     stage.whenComplete(
@@ -138,7 +135,7 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Completes when the record is acknowledged according to the acks setting. Fails immediately with
+   * Sends a record, and completes when it is acknowledged according to the acks setting. Fails immediately with
    * {@link BufferExhaustedException} when the buffer is full. The caller may then send more slowly
    * and try this record again.
    */
@@ -198,7 +195,7 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Completes when all records that were sent before this call are acknowledged or have failed.
+   * Sends the buffered records without lingering, and completes when all records that were sent before this call are acknowledged or have failed.
    * This does not cover transactions that have not begun; wait for their results.
    */
   public CompletionStage<Done> flush() {

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.DeadLetterSuppression;
@@ -74,7 +76,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private static final Duration TICK = Duration.ofMillis(10);
 
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
-  private static final long REPORT_NANOS = 200_000_000;
+  private static final long REPORT_NANOS = MILLISECONDS.toNanos(200);
 
   private final String topic;
   private final ClusterNodes nodes;
@@ -93,18 +95,16 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final Map<Long, CompletableFuture<Void>> flushes = new HashMap<>();
   private final long origin = System.nanoTime();
 
-  /**
-   * Time at which the current sends are processed. Reading the clock for each record would cost
-   * more.
-   */
+  /** When the actor began to drain the send queue. All drained records share this time, which saves reading the clock for each record. */
   private long takenAt;
 
   private Map<Integer, String> brokers = Map.of();
   private long nextFlush;
 
-  /** Number of records passed to the core, and how many of them have a reported result. */
+  /** The number of records that have been passed to the core. */
   private long submitted;
 
+  /** The number of records whose result has been reported. */
   private long reported;
 
   /**
@@ -115,7 +115,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private long reportAt;
   private boolean ticking;
-  private long lingersUntil = Long.MAX_VALUE;
+  private long lingersUntil = NEVER;
 
   private ProducerActor(
       ActorContext<Command> context,
@@ -253,7 +253,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private Behavior<Command> onLingered(Lingered lingered) {
-    lingersUntil = Long.MAX_VALUE;
+    lingersUntil = NEVER;
     return perform(core.timePassed(now()));
   }
 
@@ -269,6 +269,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     }
   }
 
+  /** Schedules the next tick if records are pending, and the linger timer if a batch is due earlier than before. */
   private Behavior<Command> resume() {
     if (!ticking && !core.isIdle()) {
       ticking = true;
@@ -306,7 +307,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (effect instanceof ProducerEffect.AskProducerId ask) {
       nodes.sendToAny(new AskController(ask.requestId(), new InitProducerId(), ids));
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
-      results.flushed(requireNonNull(flushes.remove(flushed.token())));
+      results.flushed(requireNonNull(flushes.remove(flushed.token()), "the core completes each flush once"));
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -320,16 +321,13 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     results.report(records, written, failure);
   }
 
-  /**
-   * Fails the remaining records. There are some only if the actor system ends without its
-   * coordinated shutdown.
-   */
+  /** Fails the records that have no result yet, and completes the pending flushes. Records remain only if this actor has failed, or the actor system has terminated without closing the producer. */
   private Behavior<Command> onPostStop(PostStop signal) {
     memory.close();
     String reason = "the actor system has terminated";
     performAll(core.failPending(reason));
     ProducerException failure =
-        new ProducerException(ErrorCode.CLIENT_CLOSED, topic, -1, false, reason);
+        new ProducerException(ErrorCode.CLIENT_CLOSED, topic, ProducerRecord.ANY_PARTITION, /* mayBeWritten= */ false, reason);
     if (recordThatThrew != null && reported < submitted) {
       results.fail(recordThatThrew, failure);
     }

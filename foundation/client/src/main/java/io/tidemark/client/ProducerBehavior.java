@@ -42,7 +42,7 @@ public final class ProducerBehavior {
 
   /** The result of a send. */
   public sealed interface Reply {
-    /** The same object that was sent. */
+    /** Returns the record that was sent, as the same instance. */
     ProducerRecord<?, ?> record();
   }
 

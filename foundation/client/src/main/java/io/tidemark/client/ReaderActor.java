@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.Objects.requireNonNull;
 
 import akka.Done;
@@ -44,7 +45,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   sealed interface Command {}
 
-  /** A request to the reader. Requests are answered one after the other. */
+  /** A request to the reader. Requests are handled one after the other. */
   sealed interface Call extends Command {
     CompletableFuture<?> result();
 
@@ -61,9 +62,10 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       CompletableFuture<FetchResult> result)
       implements Call {}
 
-  /** An answer, with the broker that gave it and the topic's ID. */
+  /** A fetch response, with the broker that sent it and the ID of the topic that was read. */
   record FetchResult(FetchResponse response, int broker, UUID topicId) {}
 
+  /** Looks up the earliest offset, the latest offset, or the offset for a timestamp. */
   record Find(
       Position position, long timestamp, @Nullable Duration timeout, CompletableFuture<Long> result)
       implements Call {}
@@ -82,7 +84,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private record Tick() implements Command {}
 
   /**
-   * A queued call.
+   * A request in the reader's queue.
    *
    * @param expiresAt deadline on the clock of {@link #now}
    */
@@ -147,6 +149,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   }
 
   /**
+   * Says which partition the actor reads, and how it reaches the brokers.
+   *
    * @param ended completes when the actor stops
    */
   record Setup(
@@ -182,10 +186,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       return this;
     }
     Duration timeout = call.timeout();
-    calls.add(new Waiting(call, timeout == null ? Long.MAX_VALUE : now() + timeout.toNanos()));
+    calls.add(new Waiting(call, timeout == null ? NEVER : now() + timeout.toNanos()));
     return calls.size() == 1 ? perform(begin(call)) : this;
   }
 
+  /** Passes a request to the core, together with the newest leader epoch that any reader of this client has seen for the partition. */
   private List<ReaderEffect> begin(Call call) {
     if (topicId != null) {
       core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), -1));
@@ -220,12 +225,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       return this;
     }
     brokers = found.brokers();
-    if (found.partitions().size() <= partition
-        || (onlyTopic != null && !onlyTopic.equals(found.topicId()))) {
+    UUID describedId = found.topicId();
+if (describedId == null || found.partitions().size() <= partition || (onlyTopic != null && !onlyTopic.equals(describedId))) {
       return perform(core.described(null, null, now()));
     }
-    core.topicIs(found.topicId());
-    topicId = found.topicId();
+    core.topicIs(describedId); topicId = describedId;
     PartitionState state = found.partitions().get(partition);
     int known = Math.max(core.leastEpoch(), state.leaderEpoch());
     core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), known));
@@ -239,6 +243,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     return perform(core.timePassed(now()));
   }
 
+  /** Fails the requests whose deadlines have passed, and cancels the core's current request if it is among them. */
   private void expireOverdue(long now) {
     Waiting first = calls.peek();
     for (Waiting waiting : List.copyOf(calls)) {
@@ -259,6 +264,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     }
   }
 
+  /** Executes the core's effects, and then starts the next queued request if the core is idle. */
   private Behavior<Command> perform(List<ReaderEffect> effects) {
     for (ReaderEffect effect : effects) {
       perform(effect);
@@ -288,7 +294,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
       ((Read) calls.remove().call())
           .result()
-          .complete(new FetchResult(deliver.response(), deliver.broker(), requireNonNull(topicId)));
+          .complete(new FetchResult(deliver.response(), deliver.broker(), requireNonNull(topicId, "metadata arrives before the first fetch")));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
       Call call = calls.remove().call();
       if (call instanceof Find find) {

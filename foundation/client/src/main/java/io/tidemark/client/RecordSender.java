@@ -34,6 +34,7 @@ final class RecordSender<K, V> {
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
+  /** The queue, result dispatcher and actor with which the producer writes to one topic. */
   record Topic(
       SendQueue sends, SendResultDispatcher results, ActorRef<ProducerActor.Command> actor) {
     void add(SendQueueItem item) {
@@ -77,21 +78,27 @@ final class RecordSender<K, V> {
   }
 
   /**
-   * Calls the callback a moment later. A caller that repeats a rejected record immediately would
+   * Reports a record's rejection to its callback after a delay of 1 ms. A caller that repeats a rejected record immediately would
    * otherwise keep all threads busy, and the actor that frees the memory could not run.
    */
   void refuse(SendCallback callback, RuntimeException refusal) {
     LATER.execute(() -> stages.execute(() -> SendResultDispatcher.call(callback, null, refusal)));
   }
 
+  /**
+   * Creates the future for a record that the current thread is sending.
+   *
+   * @param counter reports the result to the record's transaction; null outside of transactions
+   */
   PendingSend newStage(@Nullable SendCallback counter) {
     return new PendingSend(client.pool().currentTask(), memory, counter);
   }
 
   /**
-   * Returns null if the callback will be called, otherwise the reason why it will not.
+   * Serializes and queues a record if the buffer has room for it now.
    *
-   * @param callback a {@link SendCallback} or a {@link PendingSend}
+   * @param callback a {@link SendCallback} or a {@link PendingSend}, which is notified only if the record is accepted
+   * @return the reason for rejecting the record, or null if it was accepted
    */
   @Nullable RuntimeException offer(
       ProducerRecord<K, V> record, Object callback, @Nullable OpenTransaction transaction) {
@@ -106,7 +113,7 @@ final class RecordSender<K, V> {
     }
   }
 
-  /** Completes when the record is accepted; fails when it will never be sent. */
+  /** Serializes a record, and queues it as soon as the buffer has room. The stage then completes with the future of the record's acknowledgement, or fails if the record is rejected. */
   CompletionStage<PendingSend> sendWithRoom(
       ProducerRecord<K, V> record,
       @Nullable SendCallback counter,
@@ -171,9 +178,8 @@ final class RecordSender<K, V> {
    */
   private static Header copyOf(Header header) {
     ByteBuffer value = header.value();
-    return value == null
-        ? header
-        : new Header(
+    if (value == null) { return header; }
+return new Header(
             header.key(), ByteBuffer.allocate(value.remaining()).put(value.duplicate()).flip());
   }
 
@@ -200,44 +206,30 @@ final class RecordSender<K, V> {
 
   private Topic topic(String topic) {
     Topic known = topics.get(topic);
-    return known != null
-        ? known
-        : topics.computeIfAbsent(
-            topic,
-            name -> {
-              String problem = problemOf(name);
-              if (problem != null) {
-                throw new ProducerException(
-                    ErrorCode.INVALID_TOPIC_EXCEPTION, name, -1, false, problem);
-              }
-              SendQueue sends = new SendQueue();
-              SendResultDispatcher results =
-                  new SendResultDispatcher(client.pool(), stages, memory);
-              return new Topic(
-                  sends,
-                  results,
-                  client.startProducer(name, sends, results, settings.core(), memory));
-            });
-  }
+    return known != null ? known : topics.computeIfAbsent(topic, this::startTopicActor); }
 
-  private static String problemOf(String topic) {
+/** Validates a topic's name, and starts the actor that writes to the topic. */
+private Topic startTopicActor(String name) {
+String problem = problemOf(name);
+if (problem != null) { throw new ProducerException(ErrorCode.INVALID_TOPIC_EXCEPTION, name, ProducerRecord.ANY_PARTITION, /* mayBeWritten= */ false, problem); }
+SendQueue sends = new SendQueue();
+SendResultDispatcher results = new SendResultDispatcher(client.pool(), stages, memory);
+return new Topic(sends, results, client.startProducer(name, sends, results, settings.core(), memory)); }
+
+  /** Returns why a producer cannot write to a topic of this name, or null if the name is valid. */
+  private static @Nullable String problemOf(String topic) {
     return TopicName.isInternal(topic)
         ? "only brokers can write to the internal topic '" + topic + "'"
         : TopicName.problemOf(topic);
   }
 
+  /** Returns the exception for a record that got no buffer memory, because the record is too large, the producer is closed or the buffer is full. */
   private ProducerException bufferFullFailure(ProducerRecord<?, ?> record, long size) {
     if (size > memory.limit()) {
       return settings.exceedsMemory(record, size);
     }
-    return memory.isClosed()
-        ? new ProducerException(
-            ErrorCode.CLIENT_CLOSED,
-            record.topic(),
-            record.partition(),
-            false,
-            "the producer is closed")
-        : new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
+    if (memory.isClosed()) { return new ProducerException(ErrorCode.CLIENT_CLOSED, record.topic(), record.partition(), /* mayBeWritten= */ false, "the producer is closed"); }
+return new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
   }
 
   private static ProducerException refusal(ProducerRecord<?, ?> record, String reason) {
@@ -247,15 +239,15 @@ final class RecordSender<K, V> {
 
   CompletionStage<Done> flush() {
     synchronized (topics) {
-      CompletionStage<Void> flushed =
-          memory.isClosed()
-              ? memory.close()
-              : CompletableFuture.allOf(
-                  topics.values().stream().map(Topic::flush).toArray(CompletableFuture[]::new));
+      CompletionStage<Void> flushed;
+if (memory.isClosed()) {
+// Closing has already flushed the topics, so only wait until the buffer is empty.
+flushed = memory.close(); } else { flushed = CompletableFuture.allOf(topics.values().stream().map(Topic::flush).toArray(CompletableFuture[]::new)); }
       return stages.deliver(flushed.thenApply(nothing -> Done.getInstance()));
     }
   }
 
+  /** Rejects further records, waits for the results of the buffered records, and then stops the topics' actors. */
   CompletionStage<Done> close() {
     CompletionStage<Void> empty = memory.close();
     topics.values().forEach(Topic::flush);

@@ -36,6 +36,11 @@ final class SendResultDispatcher {
     this.memory = memory;
   }
 
+  /**
+   * Schedules the futures and callbacks of records that have succeeded or failed together.
+   *
+   * @param written returns a record's metadata by its index, or null if the records have failed
+   */
   void report(
       Settled records, IntFunction<@Nullable RecordMetadata> written, @Nullable Throwable failure) {
     List<Runnable> batch = new ArrayList<>();
@@ -44,6 +49,7 @@ final class SendResultDispatcher {
       if (records.callbacks().get(i) instanceof PendingSend stage) {
         stage.settle(written.apply(i), failure, bytesOf(records, i));
         if (pool.isRunning(stage.caller)) {
+// The sender may be blocked on this result, which must therefore not queue behind it.
           pool.urgent().execute(stage);
         } else {
           batch.add(stage);
@@ -63,7 +69,7 @@ final class SendResultDispatcher {
     report(new Settled(List.of(record.callback), record.bytes), i -> null, failure);
   }
 
-  /** Completes a flush after the earlier results. */
+  /** Completes a flush's future, after the results that were reported before it. */
   void flushed(CompletableFuture<Void> flush) {
     Runnable complete = () -> flush.complete(null);
     if (hasCallbacks) {
@@ -88,11 +94,13 @@ final class SendResultDispatcher {
     }
   }
 
+  /** Returns how much buffer memory to release for one record. Only the records' total is known, so each gets an equal share, and the first also gets the remainder. */
   private static long bytesOf(Settled records, int index) {
     int count = records.callbacks().size();
     return records.reservedBytes() / count + (index == 0 ? records.reservedBytes() % count : 0);
   }
 
+  /** Invokes an application's callback, and logs anything that it throws. */
   static void call(
       SendCallback callback, @Nullable RecordMetadata written, @Nullable Throwable failure) {
     try {

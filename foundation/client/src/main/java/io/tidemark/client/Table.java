@@ -67,7 +67,7 @@ public final class Table<K, V> implements AutoCloseable {
   /**
    * Starts to read all partitions of the topic, and returns at once.
    *
-   * @param settings the table uses their deserializers, rack, sizes and choice for bad records. It
+   * @param settings the table uses their deserializers, rack, sizes and policy for bad records. It
    *     has no group, and commits no offsets
    */
   public static <K, V> Table<K, V> of(ConsumerSettings<K, V> settings, String topic) {
@@ -77,8 +77,7 @@ public final class Table<K, V> implements AutoCloseable {
 
   /**
    * Completes when the table has all records that were committed before this call, up to each
-   * partition's first open transaction. It asks the partitions' leaders, and waits while one is
-   * missing. At most 10,000 calls can wait; further ones fail.
+   * partition's first open transaction. It requests the end offsets from the partitions' leaders, and therefore waits while a partition has no leader. At most 10,000 calls can wait; further ones fail.
    */
   public CompletionStage<Done> caughtUp() {
     CompletableFuture<Done> done = new CompletableFuture<>();

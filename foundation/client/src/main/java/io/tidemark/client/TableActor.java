@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   sealed interface Command {}
 
+  /** Requests that the table read all records that are committed now. Such requests are numbered from 1. */
   record CatchUp(long call) implements Command {}
 
   record Close() implements Command {}
@@ -151,7 +152,8 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> onReadFailed(Throwable failure) {
-    return isDenied(failure) ? fail(failure) : perform(core.readFailed(failure.getMessage()));
+    if (isDenied(failure)) { return fail(failure); }
+return perform(core.readFailed(String.valueOf(failure.getMessage())));
   }
 
   private static boolean isDenied(Throwable failure) {
@@ -200,6 +202,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     await(readers.fetch(partition, from), served -> new Fetched(partition, from, served));
   }
 
+  /** Sends the outcome of a read to this actor, tagged with the current readers so that it is ignored after a reload. */
   private <T> void await(CompletionStage<T> call, Function<T, Answer> answer) {
     TableReaders<K, V> asked = readers;
     getContext()

@@ -46,7 +46,7 @@ final class TableReaders<K, V> {
     this.skipped = skipped;
   }
 
-  /** Opens the next partition, and returns its first offset. */
+  /** Opens the readers of a partition, and returns its earliest offset. Partitions must be opened in order, starting at 0. */
   CompletionStage<Long> open(UUID topicId, int partition) {
     forRecords.add(reader(topicId, partition));
     forEnds.add(reader(topicId, partition));
@@ -63,6 +63,7 @@ final class TableReaders<K, V> {
             IsolationLevel.READ_COMMITTED);
   }
 
+  /** Looks up the last stable offset of every open partition, and returns the offsets in partition order. */
   CompletionStage<List<Long>> ends() {
     List<CompletableFuture<Long>> ends =
         forEnds.stream()
@@ -72,7 +73,7 @@ final class TableReaders<K, V> {
         .thenApply(all -> ends.stream().map(CompletableFuture::join).toList());
   }
 
-  /** Each partition has one fetch at a time, and an equal share of the memory. */
+  /** Fetches a partition's next records. The fetch size is limited to an equal share of the buffer memory, because all partitions fetch concurrently. */
   CompletionStage<FetchResult> fetch(int partition, ReadPosition from) {
     long share = Math.max(LEAST_FETCH_BYTES, settings.bufferMemory() / forRecords.size());
     int bytes = (int) Math.min(share, settings.fetchMaxBytes());
@@ -82,7 +83,9 @@ final class TableReaders<K, V> {
   }
 
   /**
-   * @throws SerializationException at a bad record, unless the settings skip it
+   * Deserializes a fetch response into table rows, omitting records without a key.
+   *
+   * @throws SerializationException if a record cannot be deserialized, unless the settings skip bad records
    */
   Fetch<K, V> decode(int partition, FetchResult served, long from, long next) {
     FetchResponse response = served.response();
@@ -102,6 +105,7 @@ final class TableReaders<K, V> {
     return new Fetch<>(partition, rows, next, log);
   }
 
+  /** Wraps a key deserializer so that it rejects arrays, which a map would compare by identity. */
   private static <T> Deserializer<T> withoutArrays(Deserializer<T> keys) {
     return (topic, data) -> {
       T key = keys.deserialize(topic, data);
@@ -113,6 +117,7 @@ final class TableReaders<K, V> {
     };
   }
 
+  /** Deserializes a key or value. Returns null if there is none, or if it is malformed and the settings skip bad records. */
   private <T> @Nullable T decode(
       RecordPart part, Deserializer<T> with, ConsumerRecord<?, ?> of, @Nullable ByteBuffer data) {
     // A copy, because a result that refers to the bytes would keep the whole fetch in memory.

@@ -104,6 +104,7 @@ final class TableView<K, V> {
     return answeredCalls + waiting.size();
   }
 
+  /** Completes the futures of the waiting callers, up to and including the one with this sequence number. */
   synchronized void caughtUp(long calls) {
     for (; answeredCalls < calls && !waiting.isEmpty(); answeredCalls++) {
       waiting.remove().complete(Done.getInstance());
@@ -135,15 +136,18 @@ final class TableView<K, V> {
   }
 
   private void change(K key, @Nullable V value) {
-    V old = value == null ? values.remove(key) : values.put(key, value);
+    V old;
+if (value == null) { old = values.remove(key); } else { old = values.put(key, value); }
     for (Subscriber<K, V> subscriber : subscribers) {
       boolean isKnown = subscriber.pending.computeIfAbsent(key, it -> old != null);
       if (value == null && !isKnown) {
+// The stream never saw this key. Keeping its deletion would let a stalled stream fill the heap.
         subscriber.pending.remove(key);
       }
     }
   }
 
+  /** Registers a stream of changes, which first receives the current value of every key. */
   synchronized Subscriber<K, V> subscribe() {
     Subscriber<K, V> subscriber = new Subscriber<>();
     values.keySet().forEach(key -> subscriber.pending.put(key, false));
@@ -168,6 +172,7 @@ final class TableView<K, V> {
     return demand;
   }
 
+  /** Completes a subscriber's outstanding request if there are changes for it, or if the table has ended. */
   private void deliver(Subscriber<K, V> subscriber) {
     var demand = subscriber.demand;
     if (demand == null || (subscriber.pending.isEmpty() && !hasEnded)) {

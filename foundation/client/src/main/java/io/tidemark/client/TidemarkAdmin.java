@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Unless a method names another exception, its stage fails with {@link TopicException} if the
- * request is rejected or gets no answer within {@code tidemark.client.api-timeout}. After a
+ * request is rejected or gets no response within {@code tidemark.client.api-timeout}. After a
  * timeout, a change may or may not have been made. Brokers apply a change shortly after its stage
  * completes, so a description that is requested immediately may not show the change yet.
  */
@@ -106,13 +106,13 @@ public final class TidemarkAdmin {
    * or settings are invalid.
    */
   public CompletionStage<UUID> createTopic(NewTopic topic) {
-    CreateTopic request = topic.request(false);
+    CreateTopic request = topic.request(/* validateOnly= */ false);
     return pool.deliver(change(topic.name(), request).thenApply(done -> request.topicId()));
   }
 
   /** Fails as {@link #createTopic} would, but creates nothing. */
   public CompletionStage<Done> validateTopic(NewTopic topic) {
-    return pool.deliver(change(topic.name(), topic.request(true)));
+    return pool.deliver(change(topic.name(), topic.request(/* validateOnly= */ true)));
   }
 
   /**
@@ -227,14 +227,7 @@ public final class TidemarkAdmin {
             .lookUp(null)
             .thenApply(
                 cluster ->
-                    cluster.brokers().keySet().stream()
-                        .sorted()
-                        .<BrokerDescription>map(
-                            id ->
-                                new Results.Broker(
-                                    id,
-                                    requireNonNull(cluster.brokers().get(id)),
-                                    !cluster.unfenced().contains(id)))
+                    cluster.brokers().entrySet().stream().sorted(Map.Entry.comparingByKey()).<BrokerDescription>map(broker -> new Results.Broker(broker.getKey(), broker.getValue(), !cluster.unfenced().contains(broker.getKey())))
                         .toList()));
   }
 
@@ -311,7 +304,7 @@ public final class TidemarkAdmin {
 
   /**
    * Returns the state of every consumer group that has members or committed offsets, by group ID.
-   * Fails with {@link GroupException} if a coordinator does not answer.
+   * Fails with {@link GroupException} if a coordinator does not respond.
    */
   public CompletionStage<SortedMap<String, GroupState>> listGroups() {
     return pool.deliver(groups.list());
@@ -336,8 +329,8 @@ public final class TidemarkAdmin {
 
   /**
    * Returns a consumer group's members, committed offsets and lag. An unknown group is described as
-   * empty. Fails with {@link GroupException} if the group's coordinator does not answer, and with
-   * {@link ReadException} if a partition's leader does not answer.
+   * empty. Fails with {@link GroupException} if the group's coordinator does not respond, and with
+   * {@link ReadException} if a partition's leader does not respond.
    */
   public CompletionStage<GroupDescription> describeGroup(String groupId) {
     return pool.deliver(groups.describe(groupId));
@@ -345,11 +338,10 @@ public final class TidemarkAdmin {
 
   /**
    * Sets the offsets from which a group continues, for example to process records again. Stop all
-   * members of the group first: a group with members is refused. {@link PartitionReader} looks up
+   * members of the group first: a group with members is rejected. {@link PartitionReader} looks up
    * offsets by time.
    *
-   * <p>Fails with {@link GroupException} when the group has members or its coordinator does not
-   * answer, and with {@link TopicException} when a partition does not exist. Then no offset is
+   * <p>Fails with {@link GroupException} when the group has members or its coordinator does not respond, and with {@link TopicException} when a partition does not exist. Then no offset is
    * changed.
    *
    * @param offsets the next record to read in each partition, from 0; the group's other partitions
@@ -363,7 +355,7 @@ public final class TidemarkAdmin {
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
    * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and
-   * with {@link ReadException} when the partition does not exist, its leader does not answer, or it
+   * with {@link ReadException} when the partition does not exist, its leader does not respond, or it
    * has too few in-sync replicas to confirm the deletion.
    *
    * @param offset the first record that stays; −1 deletes all committed records
@@ -434,7 +426,7 @@ public final class TidemarkAdmin {
     return pool.deliver(changeVoters(new RemoveVoter(brokerId), brokerId));
   }
 
-  /** Sends the request to one broker only, because a completed change cannot be repeated. */
+  /** Sends a request to add or remove a voter. It is never retried, because repeating a change that has succeeded would report an error. */
   private CompletionStage<Done> changeVoters(ControllerRequest change, int brokerId) {
 
     CompletionStage<ControllerAnswered> answer =
@@ -472,20 +464,19 @@ public final class TidemarkAdmin {
             });
   }
 
-  /** Reports a failed lookup of the controller as the exception that voter changes promise. */
+  /** Converts the {@link TopicException} of a failed controller lookup to the {@link VoterException} that callers of a voter change expect. Other failures are returned unchanged. */
   private static Throwable notSent(Throwable failure, int brokerId) {
-    return FailureCauses.cause(failure) instanceof TopicException lookup
-        ? new VoterException(
+    if (FailureCauses.cause(failure) instanceof TopicException lookup) { return new VoterException(
             lookup.error(),
             brokerId,
             "the change was not sent, because looking up the controller failed with "
-                + lookup.getMessage())
-        : failure;
+                + lookup.getMessage()); }
+return failure;
   }
 
   /**
    * Asks a broker for the state of its replica of a partition. Fails if the given description lists
-   * no such replica, or if the broker does not answer within 3 seconds.
+   * no such replica, or if the broker does not respond within 3 seconds.
    *
    * @param topic the result of {@link #describeTopic}, which supplies the broker's address
    */

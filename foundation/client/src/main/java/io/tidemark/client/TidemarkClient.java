@@ -157,7 +157,7 @@ public final class TidemarkClient {
         new SettingsReader(config).millis(API_TIMEOUT, Duration.ofMillis(10), Duration.ofHours(1)));
   }
 
-  /** A new ID for a group member or a transactional producer, see {@link NodeTag}. */
+  /** Generates a random ID for a group member or a transactional producer. If this actor system has a remote address, the ID carries that address's {@link NodeTag}. */
   UUID newInstance() {
     Address self = system.address();
     UUID random = UUID.randomUUID();
@@ -230,9 +230,9 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a reader whose calls have no time limit, so that a stream continues after any outage.
+   * Creates a reader whose requests have no timeout, so that a stream continues after any outage.
    *
-   * @param topicId the only topic to read; null for whichever has the name
+   * @param topicId the ID that the topic must have, or null to read any topic of that name
    */
   CompletionStage<PartitionReader> retryingReader(
       TopicPartition partition, @Nullable UUID topicId, String rack, IsolationLevel isolation) {
@@ -323,12 +323,12 @@ public final class TidemarkClient {
    * @return the ID of the new or existing topic
    */
   public CompletionStage<UUID> ensureTopic(NewTopic topic) {
-    return pool.deliver(metadata.ensureTopic(topic.request(false)));
+    return pool.deliver(metadata.ensureTopic(topic.request(/* validateOnly= */ false)));
   }
 
   /**
    * Describes a topic as one of the brokers currently knows it. Fails with {@link TopicException}
-   * if no broker answers or the topic is unknown. In the latter case the error is {@link
+   * if no broker responds or the topic is unknown. In the latter case the error is {@link
    * ErrorCode#UNKNOWN_TOPIC_OR_PARTITION}, which can also occur briefly after a topic was created.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
@@ -337,7 +337,7 @@ public final class TidemarkClient {
 
   /**
    * Describes the cluster as one of the brokers currently knows it. Fails with {@link
-   * TopicException} when no broker answers.
+   * TopicException} when no broker responds.
    */
   public CompletionStage<ClusterDescription> describeCluster() {
     return pool.deliver(

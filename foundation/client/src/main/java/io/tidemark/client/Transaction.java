@@ -118,11 +118,12 @@ public final class Transaction<K, V> {
     }
   }
 
-  /** Completes when the record has its memory and is accepted; fails when it will never be sent. */
+  /** Adds a record to the transaction as soon as the producer's buffer has room. The stage completes when the record is accepted, and fails if it is rejected. */
   CompletionStage<PendingSend> sendWithRoom(ProducerRecord<K, V> record) {
     return sender.sendWithRoom(record, counter, adding);
   }
 
+  /** Wraps an application's callback so that this transaction learns the record's result first. */
   private SendCallback counting(SendCallback callback) {
     return (written, failed) -> {
       count(written, failed);
@@ -138,10 +139,12 @@ public final class Transaction<K, V> {
     }
   }
 
+  /** Marks the transaction to be aborted. Only the first reason is kept, and a null reason has no effect. */
   void fail(@Nullable Throwable reason) {
     failure.compareAndSet(null, reason);
   }
 
+  /** Sends a record, or buffers it while the previous transaction is still running. */
   private synchronized void add(RecordSender.Topic topic, OutgoingRecord record) {
     requireOpen();
     if (held != null) {
@@ -154,6 +157,7 @@ public final class Transaction<K, V> {
     }
   }
 
+  /** Queues a record for its topic's actor, or fails the record if the transaction has already failed. */
   private void pass(RecordSender.Topic topic, OutgoingRecord record) {
     Throwable failed = failure.get();
     if (failed != null) {
@@ -161,7 +165,7 @@ public final class Transaction<K, V> {
       return;
     }
     if (topics.add(topic)) {
-      topic.add(new SendQueue.Begin(identity));
+      topic.add(new SendQueue.Begin(requireNonNull(identity, "a transaction that could not begin has a failure")));
     }
     sent++;
     topic.add(record);
@@ -181,13 +185,13 @@ public final class Transaction<K, V> {
   }
 
   /**
-   * Writes the records. Completes when the body has ended and every record has a result.
+   * Sends the buffered records, and lets later records be sent directly. The stage completes when the body has ended and every record has a result.
    *
    * @param begun the producer ID and epoch, or null if the transaction could not begin
    */
   CompletionStage<Void> write(@Nullable TransactionalProducer begun) {
     synchronized (this) {
-      List<BufferedRecords> waiting = requireNonNull(held);
+      List<BufferedRecords> waiting = requireNonNull(held, "a transaction is written only once");
       identity = begun;
       held = null;
       waiting.forEach(each -> each.records().forEach(record -> pass(each.topic(), record)));
@@ -219,6 +223,7 @@ public final class Transaction<K, V> {
     return sent > 0;
   }
 
+  /** Returns one offset commit request for each consumer whose offsets are part of this transaction. */
   List<GroupRequest.CommitOffsets> commits() {
     return offsets.entrySet().stream()
         .map(it -> it.getKey().membership().identity().with(List.copyOf(it.getValue().values())))

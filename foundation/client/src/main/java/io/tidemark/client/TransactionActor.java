@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class TransactionActor extends AbstractBehavior<TransactionActor.Command> {
   sealed interface Command extends DeadLetterSuppression {}
 
-  /** Begins or ends a transaction. There is one call at a time. */
+  /** Begins, commits or aborts a transaction. The sender must wait for the result before it sends the next operation. */
   record Call(
       BiFunction<TransactionCore, Long, List<TransactionEffect>> input,
       CompletableFuture<TransactionEffect> result)
@@ -76,7 +76,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     this.stopped = stopped;
     this.nodes = settings.client().nodes();
     TransactionalProducer unknown =
-        new TransactionalProducer(settings.transactionalId(), -1, (short) -1, false);
+        new TransactionalProducer(settings.transactionalId(), /* producerId= */ -1, /* epoch= */ (short) -1, /* legacy= */ false);
     String owner =
         "the producer in process %s of %s"
             .formatted(ProcessHandle.current().pid(), context.getSystem().address());
@@ -155,14 +155,14 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
           brokers.get(ask.broker()),
           new ReplicaMessage.Ask(ask.requestId(), ask.request(), replies));
     } else if (effect instanceof TransactionEffect.AskGroup ask) {
-      nodes.tell(
-          brokers.get(ask.broker()),
+      String address = requireNonNull(brokers.get(ask.broker()), "metadata that names a leader also has its address");
+nodes.tell(address,
           new BrokerMessage.AskGroup(ask.requestId(), ask.request(), groupAnswers));
     } else if (effect instanceof TransactionEffect.AskTopic ask) {
       nodes.describe(ask.topic(), descriptions);
 
     } else if (effect instanceof TransactionEffect.Result) {
-      requireNonNull(result).complete(effect);
+      requireNonNull(result, "the core reports results only for requested operations").complete(effect);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }

@@ -29,15 +29,14 @@ final class TransactionOffsetRange {
    * after the previous transaction has ended.
    */
   @Nullable RuntimeException failure() {
-    PartitionOffset wrong = first.number == first.counts.committed + 1 ? misplaced : first;
-    return wrong == null
-        ? null
-        : new IllegalStateException(
+    PartitionOffset wrong = first.followsLastCommitted() ? misplaced : first;
+    if (wrong == null) { return null; }
+return new IllegalStateException(
             "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of())"
                 .formatted(wrong));
   }
 
   void committed() {
-    last.counts.committed = last.number;
+    last.markCommitted();
   }
 }

@@ -17,7 +17,7 @@ public sealed interface TransactionResult {
   record Aborted(Throwable reason) implements TransactionResult {}
 
   /**
-   * The commit got no answer. The transaction takes effect either completely or not at all, and
+   * The commit got no response. The transaction takes effect either completely or not at all, and
    * only reading the topic can tell which.
    *
    * @param reason why the outcome is unknown

@@ -48,6 +48,7 @@ final class TransactionRunner {
     stopped.thenRun(() -> call.complete(STOPPED));
   }
 
+  /** Queues a transaction behind the earlier ones, and returns its outcome. The transaction is aborted if the producer is closed or too many transactions are waiting. */
   synchronized CompletionStage<TransactionResult> run(Transaction<?, ?> transaction) {
     if (closed || waiting.get() >= MAX_WAITING) {
       String reason =
@@ -65,6 +66,7 @@ final class TransactionRunner {
     return result.whenComplete((ended, failure) -> waiting.decrementAndGet());
   }
 
+  /** Writes a transaction's records, and then commits or aborts it. If the transaction could not begin, its records fail instead of being sent. */
   private CompletionStage<TransactionResult> write(
       Transaction<?, ?> transaction, TransactionEffect begin) {
     TransactionalProducer producer =
@@ -78,6 +80,7 @@ final class TransactionRunner {
         .thenApply(transaction::ended);
   }
 
+  /** Commits a transaction, or aborts it if anything has failed. The coordinator is not contacted if no records were sent and there are no offsets to commit. */
   private CompletionStage<TransactionResult> end(Transaction<?, ?> transaction) {
     Throwable failure = transaction.failure();
     List<GroupRequest.CommitOffsets> commits = failure == null ? transaction.commits() : List.of();
@@ -114,6 +117,7 @@ final class TransactionRunner {
     return new TransactionException(failure.error(), id, failure.reason());
   }
 
+  /** Runs an operation of the core on the transaction actor, and returns the result. The result is {@code Unknown} if the actor stops first. */
   private CompletionStage<TransactionEffect> ask(
       BiFunction<TransactionCore, Long, List<TransactionEffect>> input) {
     CompletableFuture<TransactionEffect> answer = new CompletableFuture<>();
@@ -125,7 +129,7 @@ final class TransactionRunner {
     return answer;
   }
 
-  /** Refuses further transactions, and completes when the earlier ones have ended. */
+  /** Rejects further transactions, and completes when the earlier ones have ended. */
   synchronized CompletionStage<Void> close() {
     if (!closed) {
       closed = true;

@@ -174,7 +174,7 @@ public final class Transactional {
         .mapMaterializedValue(ended -> NotUsed.getInstance());
   }
 
-  /** Like {@link #flow}. Completes when all envelopes are committed. */
+  /** Returns a sink that writes the envelopes in transactions, like {@link #flow}. Its stage completes when all envelopes are committed. */
   public static <K, V> Sink<Envelope<K, V>, CompletionStage<Done>> sink(
       ProducerSettings<K, V> settings, String transactionalId) {
     return flow(settings, transactionalId)
@@ -214,6 +214,7 @@ public final class Transactional {
     }
   }
 
+  /** Writes the envelopes' records and offsets in one transaction. The stage completes with the envelopes if the transaction is committed, and fails otherwise. */
   private static <K, V> CompletionStage<List<Serialized<K, V>>> commit(
       Producer<ByteBuffer, ByteBuffer> producer,
       List<Serialized<K, V>> envelopes,
@@ -235,11 +236,7 @@ public final class Transactional {
                       .run(materializer));
             })
         .thenApply(ConsumerHandle::failureOf)
-        .thenApply(
-            failure ->
-                failure == null
-                    ? committed.complete(envelopes)
-                    : committed.completeExceptionally(failure));
+        .thenAccept(failure -> { if (failure == null) { committed.complete(envelopes); } else { committed.completeExceptionally(failure); } });
     return committed;
   }
 }

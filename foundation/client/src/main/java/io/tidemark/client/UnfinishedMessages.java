@@ -32,6 +32,7 @@ final class UnfinishedMessages {
     this.type = type;
   }
 
+  /** Updates the parked and undelivered messages from the partition's next record. */
   void apply(Record record) {
     String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
     if (key.startsWith(PARKED_QUEUE)) {
@@ -50,7 +51,7 @@ final class UnfinishedMessages {
     }
   }
 
-  /** Says what is unfinished and how to finish it, or is empty if nothing is. */
+  /** Returns an error message that says which messages are parked or undelivered and what to do about them, or empty if there are none. */
   Optional<String> obstacle() {
     if (!parkedQueues.isEmpty()) {
       return Optional.of(

@@ -24,6 +24,7 @@ final class UnpublishedEvents {
 
   private long lastEvent = -1;
 
+  /** Updates the outboxes' compaction limits, or the offset of the last event, from the partition's next record. */
   void apply(Record record) {
     String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
     ByteBuffer value = record.value();

@@ -12,7 +12,7 @@ import io.tidemark.common.TidemarkException;
  *   <li>Rejected changes: {@link ErrorCode#DUPLICATE_VOTER}, {@link ErrorCode#VOTER_NOT_FOUND},
  *       {@link ErrorCode#BROKER_ID_NOT_REGISTERED}, {@link ErrorCode#INVALID_REQUEST}, {@link
  *       ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
- *   <li>The cluster cannot take the request yet: {@link ErrorCode#BROKER_NOT_AVAILABLE}, {@link
+ *   <li>The cluster cannot accept the request yet: {@link ErrorCode#BROKER_NOT_AVAILABLE}, {@link
  *       ErrorCode#RESTORING}
  *   <li>No result, so the change may still take effect: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link
  *       ErrorCode#CLIENT_CLOSED}
