@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.call;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -26,7 +28,7 @@ public record ExternalCallEnding(Kind kind, String detail) {
   private static final String HEADER = "ended";
   private static final List<Kind> KINDS = List.of(Kind.values());
 
-  /** Records contain the position of the constant, so add new constants at the end. */
+  /** The ways in which work can end. The log stores the ordinal, so add new constants at the end. */
   public enum Kind {
     /** The function has succeeded, and the result handler has run if there is one. */
     RESULT,
@@ -38,21 +40,23 @@ public record ExternalCallEnding(Kind kind, String detail) {
     DISCARDED
   }
 
+  /** Returns the ending of a call whose failure handler has run for the given failure. */
   public static ExternalCallEnding of(StoredFailure failure) {
     return new ExternalCallEnding(Kind.FAILURE, "%.200s".formatted(failure.summary()));
   }
 
+  /** Encodes this value as the headers of the tombstone that ends the work. */
   public List<Header> headers() {
     return List.of(
         new Header(HEADER, new FieldWriter().number(KINDS.indexOf(kind)).text(detail).toBuffer()));
   }
 
-  /** Returns null if the headers contain no ending. */
-  public static ExternalCallEnding in(List<Header> headers) {
+  /** Decodes from a tombstone's headers how the work has ended, or returns null if they do not say. */
+  public static @Nullable ExternalCallEnding in(List<Header> headers) {
     if (headers.isEmpty() || !headers.get(0).key().equals(HEADER)) {
       return null;
     }
-    FieldReader in = new FieldReader(headers.get(0).value());
+    FieldReader in = new FieldReader(requireNonNull(headers.get(0).value(), "this header is always written with a value"));
     long kind = in.number();
     if (kind < 0 || kind >= KINDS.size()) {
       throw NewerFormatException.ofKind("end of an external call", kind);

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.call;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -17,7 +19,7 @@ public record ExternalCallPolicy(
     long maxAttempts,
     List<Class<?>> nonRetryable) {
   public static final ExternalCallPolicy DEFAULT =
-      new ExternalCallPolicy(64, 30_000, 1_000, 60_000, Long.MAX_VALUE, List.of());
+      new ExternalCallPolicy(/* concurrency= */ 64, /* timeoutMs= */ SECONDS.toMillis(30), /* initialBackoffMs= */ SECONDS.toMillis(1), /* maxBackoffMs= */ MINUTES.toMillis(1), /* maxAttempts= */ Long.MAX_VALUE, /* nonRetryable= */ List.of());
 
   /** Limits the search through an exception's causes, which can form a cycle. */
   private static final int MAX_CAUSES = 16;
@@ -51,7 +53,7 @@ public record ExternalCallPolicy(
         Stream.concat(nonRetryable.stream(), Stream.of(exception)).toList());
   }
 
-  /** Retries yield to waiting first attempts, but keep a small share so that they cannot starve. */
+  /** Returns how many retries may run at once. Retries get half of the concurrency limit, or an eighth while first attempts are waiting, but always at least one slot, so that they cannot starve. */
   public int retryConcurrency(boolean firstAttemptsWait) {
     return Math.max(1, concurrency / (firstAttemptsWait ? 8 : 2));
   }

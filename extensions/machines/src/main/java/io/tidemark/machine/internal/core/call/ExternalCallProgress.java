@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.call;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.util.UUID;
@@ -16,24 +17,32 @@ import java.util.UUID;
  * @param lastFailure why the latest attempt failed, or null if none has failed
  */
 public record ExternalCallProgress(
-    UUID id, long firstOffset, long createdMs, long retryAtMs, StoredFailure lastFailure) {
+    UUID id, long firstOffset, long createdMs, long retryAtMs, @Nullable StoredFailure lastFailure) {
+  /** Returns the progress of a call that has no failed attempts. */
   public static ExternalCallProgress ofNew(UUID id) {
-    return new ExternalCallProgress(id, -1, -1, 0, null);
+    return new ExternalCallProgress(id, /* firstOffset= */ -1, /* createdMs= */ -1, /* retryAtMs= */ 0, /* lastFailure= */ null);
   }
 
   public boolean hasFailed() {
     return lastFailure != null;
   }
 
-  public long failedAttempts() {
-    return hasFailed() ? lastFailure.attempts() : 0;
+  /** Returns why the latest attempt failed, for a call that is known to have a failed attempt. */
+public StoredFailure requireLastFailure() {
+if (lastFailure == null) { throw new IllegalStateException("the external call " + id + " must have a failed attempt"); }
+return lastFailure;
+}
+
+public long failedAttempts() {
+    return lastFailure != null ? lastFailure.attempts() : 0;
   }
 
-  /** Describes the failure of the attempt that follows the stored attempts. */
+  /** Creates the failure of the call's current attempt, counting one attempt more than have failed so far. */
   public StoredFailure nextFailure(StoredFailure.Kind kind, String exceptionClass, String message) {
     return new StoredFailure(kind, id.toString(), failedAttempts() + 1, exceptionClass, message);
   }
 
+  /** Creates the final failure of a call that has succeeded, but whose result does not fit into a log record. */
   public StoredFailure resultTooLarge(long bytes, int maxBytes) {
     return nextFailure(
         StoredFailure.Kind.RESULT_NOT_STORED,
@@ -48,16 +57,16 @@ public record ExternalCallProgress(
         StoredFailure.Kind.DISCARDED,
         id.toString(),
         failedAttempts(),
-        hasFailed() ? lastFailure.exceptionClass() : "",
+        lastFailure != null ? lastFailure.exceptionClass() : "",
         "an operator discarded the external call"
-            + (hasFailed() ? " after " + lastFailure.message() : ""));
+            + (lastFailure != null ? " after " + lastFailure.message() : ""));
   }
 
   public void writeTo(FieldWriter out) {
     out.number(id.getMostSignificantBits())
         .number(id.getLeastSignificantBits())
         .number(firstOffset);
-    if (hasFailed()) {
+    if (lastFailure != null) {
       lastFailure.writeTo(out.number(createdMs).number(retryAtMs));
     }
   }
@@ -65,9 +74,8 @@ public record ExternalCallProgress(
   public static ExternalCallProgress read(FieldReader in) {
     UUID id = new UUID(in.number(), in.number());
     long firstOffset = in.number();
-    return firstOffset < 0
-        ? ofNew(id)
-        : new ExternalCallProgress(
+    if (firstOffset < 0) { return ofNew(id); }
+return new ExternalCallProgress(
             id, firstOffset, in.number(), in.number(), StoredFailure.read(in));
   }
 }

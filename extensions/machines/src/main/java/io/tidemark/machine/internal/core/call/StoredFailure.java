@@ -19,7 +19,7 @@ public record StoredFailure(
     Kind kind, String callId, long attempts, String exceptionClass, String message) {
   private static final List<Kind> KINDS = List.of(Kind.values());
 
-  /** Records contain the position of the constant, so add new constants at the end. */
+  /** Whether the failure is final, and why. The log stores the ordinal, so add new constants at the end. */
   public enum Kind {
     /** Another attempt follows, so the state machine is not told. */
     RETRYING,
@@ -34,16 +34,17 @@ public record StoredFailure(
     message = "%.1000s".formatted(message);
   }
 
-  /** The failure of a message that an operator has discarded. */
+  /** Creates the failure that a state machine receives when an operator discards a message whose result it awaits. */
   public static StoredFailure ofDiscardedMessage(String message) {
-    return new StoredFailure(Kind.DISCARDED, "", 0, "", message);
+    return new StoredFailure(Kind.DISCARDED, /* callId= */ "", /* attempts= */ 0, /* exceptionClass= */ "", message);
   }
 
+  /** Returns whether no further attempt follows this failure. */
   public boolean isFinal() {
     return kind != Kind.RETRYING;
   }
 
-  /** One line for operators. */
+  /** Formats the kind of failure and its error message for operators. */
   public String summary() {
     return kind.name().toLowerCase(Locale.ROOT).replace('_', ' ') + ": " + message;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
@@ -24,13 +25,10 @@ import java.util.UUID;
 public final class ExternalCallRecords {
   private static final String PREFIX = "tidemark.call.";
 
-  /**
-   * Leaves room for the prefix, so that the full key still fits into an operator's request to retry
-   * or discard the call.
-   */
+  /** The maximum length of a call's key. It leaves room for the prefix, so that the full key still fits into an operator's request to retry or discard the call. */
   private static final int MAX_KEY_LENGTH = 900;
 
-  /** Precedes the type of a call that wants no result. */
+  /** The prefix of the stored type name of a call whose result the state machine does not need. */
   private static final String ONE_WAY = "one-way ";
 
   /** Starts the keys that the runtime generates for calls without a name. */
@@ -38,7 +36,7 @@ public final class ExternalCallRecords {
 
   private ExternalCallRecords() {}
 
-  /** Returns the application's key, or throws if it is not allowed. */
+  /** Returns the key that the application has chosen for a call, or throws an {@link IllegalArgumentException} if the key is invalid. */
   public static String checked(String key) {
     if (key.startsWith(GENERATED)) {
       throw new IllegalArgumentException(
@@ -48,10 +46,12 @@ public final class ExternalCallRecords {
     return MachineCall.checked("key of an external call", key, MAX_KEY_LENGTH);
   }
 
+  /** Returns whether the timer with this key holds an external call or its outcome. */
   public static boolean isKey(String timerKey) {
     return timerKey.startsWith(PREFIX);
   }
 
+  /** Returns whether the timer key belongs to a call for which the application chose no key. */
   public static boolean isGenerated(String timerKey) {
     return timerKey.startsWith(PREFIX + GENERATED);
   }
@@ -84,9 +84,8 @@ public final class ExternalCallRecords {
       if (request != null && !call.wantsResult()) {
         request = new Payload(ONE_WAY + request.type(), request.bytes());
       }
-      var timer =
-          new MachineLogic.Timer(
-              PREFIX + (call.key().isEmpty() ? unique : call.key()), request, 0, -1);
+      String key = call.key().isEmpty() ? unique : call.key();
+var timer = MachineLogic.Timer.immediate(PREFIX + key, request);
       if (request == null) {
         records.add(
             new TimerRecord(step.machineId(), timer, nowMs, null, ExternalCallEnding.CANCELLED));
@@ -99,40 +98,38 @@ public final class ExternalCallRecords {
     return records;
   }
 
-  /**
-   * Returns whether this record repeats an earlier call, with the failure of its latest attempt.
-   */
+  /** Returns whether the record holds a pending external call with at least one failed attempt. */
   public static boolean isFailedCall(TimerRecord record) {
-    return isCall(record) && record.progress().hasFailed();
+    return isCall(record) && record.requireProgress().hasFailed();
   }
 
   /** Returns the record that replaces the call at this offset after a failed attempt. */
   public static TimerRecord afterFailure(
       TimerRecord call, long offset, StoredFailure failure, ExternalCallPolicy policy, long nowMs) {
-    ExternalCallProgress before = call.progress();
-    var after =
+    ExternalCallProgress before = call.requireProgress();
+    long retryAtMs = failure.isFinal() ? NEVER : nowMs + policy.backoffMs(failure.attempts(), offset + nowMs);
+var after =
         new ExternalCallProgress(
             before.id(),
             before.hasFailed() ? before.firstOffset() : offset,
             before.hasFailed() ? before.createdMs() : call.startedMs(),
-            failure.isFinal()
-                ? Long.MAX_VALUE
-                : nowMs + policy.backoffMs(failure.attempts(), offset + nowMs),
+            retryAtMs,
             failure);
     return new TimerRecord(call.id(), call.timer(), nowMs, after, null);
   }
 
+  /** Returns whether the record holds a pending external call, rather than an ordinary timer, a tombstone or a call's outcome. */
   public static boolean isCall(TimerRecord record) {
     Payload command = record.timer().command();
     return isKey(record.timer().key()) && command != null && !ResultCommand.isOne(command);
   }
 
-  /** Returns the call in the record, or null for an ordinary timer, a cancellation or a result. */
+  /** Decodes the external call in a record for which {@link #isCall} is true. */
   public static ExternalCallAction callOf(TimerRecord record) {
     if (!isCall(record)) {
-      return null;
+      throw new IllegalStateException("the timer record must hold an external call");
     }
-    Payload stored = record.timer().command();
+    Payload stored = record.requireCommand();
     boolean isOneWay = stored.type().startsWith(ONE_WAY);
     String type = stored.type().substring(isOneWay ? ONE_WAY.length() : 0);
     return new ExternalCallAction(
@@ -142,18 +139,18 @@ public final class ExternalCallRecords {
   /**
    * Returns the timer that runs the call's result or failure handler.
    *
-   * @param call a call, or its parked result
+   * @param call the record of the call, or of its result if the result handler has failed
    */
   public static TimerRecord resultOf(TimerRecord call, Payload reply, long nowMs) {
     Payload request =
-        isCall(call) ? callOf(call).request() : ResultCommand.of(call.timer().command()).request();
+        isCall(call) ? callOf(call).requireRequest() : ResultCommand.of(call.requireCommand()).request();
     Payload result = new ResultCommand(0, ResultCommand.OUTSIDE, request, reply).toCommand();
     // The last failure is left out, because there may be no room for it beside the reply.
     return new TimerRecord(
         call.id(),
-        new MachineLogic.Timer(call.timer().key(), result, 0, -1),
+        MachineLogic.Timer.immediate(call.timer().key(), result),
         nowMs,
-        ExternalCallProgress.ofNew(call.progress().id()),
+        ExternalCallProgress.ofNew(call.requireProgress().id()),
         null);
   }
 }

@@ -22,9 +22,10 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
   }
 
   /**
-   * Checks a text that becomes a part of a record's key.
+   * Validates and returns a string that becomes part of a log record's key, such as a state machine's ID.
    *
-   * @throws IllegalArgumentException when it is not allowed
+   * @param what names the string in the error message
+   * @throws IllegalArgumentException if the string is empty, is too long, or contains U+0000 or an unpaired surrogate
    */
   public static String checked(String what, String text) {
     return checked(what, text, MAX_LENGTH);
@@ -54,8 +55,9 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
     return partitionOfHash(id.hashCode(), partitions);
   }
 
+  /** Returns the partition that stores the state machine whose ID has the given hash code. */
   public static int partitionOfHash(int hash, int partitions) {
-    return Math.floorMod(hash * 0x9E3779B9 >>> 8, partitions);
+    return Math.floorMod((hash * 0x9E3779B9) >>> 8, partitions);
   }
 
   public ByteBuffer encode() {
@@ -65,6 +67,8 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
   }
 
   /**
+   * Decodes and validates a client's request.
+   *
    * @throws IllegalArgumentException if the bytes are not a valid client request
    */
   public static MachineCall decode(ByteBuffer bytes) {

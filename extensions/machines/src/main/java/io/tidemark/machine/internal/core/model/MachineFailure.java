@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -14,9 +15,12 @@ public final class MachineFailure extends RuntimeException {
   public final ErrorCode error;
 
   /** What a replica would need in order to succeed, or null if another release would not help. */
-  public final transient RequiredCapability requiredCapability;
+  public final transient @Nullable RequiredCapability requiredCapability;
 
+  /** The exception that the application's code threw, followed by its causes. It is empty if there was none. */
   public final transient List<SerializedThrowable> thrown;
+
+private final String reason;
 
   public MachineFailure(ErrorCode error, String reason) {
     this(error, reason, null, List.of());
@@ -25,40 +29,44 @@ public final class MachineFailure extends RuntimeException {
   public MachineFailure(
       ErrorCode error,
       String reason,
-      RequiredCapability requiredCapability,
+      @Nullable RequiredCapability requiredCapability,
       List<SerializedThrowable> thrown) {
-    super(reason, null, false, false);
+    super(reason, /* cause= */ null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
+this.reason = reason;
     this.error = error;
     this.requiredCapability = requiredCapability;
     this.thrown = thrown;
   }
+
+/** Returns the reason for the failure, which is never null. */
+@Override
+public String getMessage() { return reason; }
 
   /** Converts an exception from the application's code into a failure. */
   public static MachineFailure from(Throwable e) {
     if (e instanceof MachineFailure it) {
       return it;
     } else if (e instanceof UnreadablePayloadException) {
-      return new MachineFailure(ErrorCode.HANDLER_FAILED, e.getMessage());
+      return new MachineFailure(ErrorCode.HANDLER_FAILED, String.valueOf(e.getMessage()));
     }
     List<SerializedThrowable> chain = SerializedThrowable.chainOf(e);
     String root = chain.size() == 1 ? "" : "; caused by " + chain.get(chain.size() - 1).summary();
     return new MachineFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);
   }
 
-  /**
-   * Returns this failure, adding a {@link RequiredCapability} if this release cannot deserialize
-   * the request.
-   */
+  /** Returns this failure, adding a {@link RequiredCapability} if this release of the application cannot deserialize the request. The leader then looks for a replica that can. */
   public MachineFailure of(Payload call, MachineLogic<?> logic) {
     return canRead(logic, call)
         ? this
         : new MachineFailure(error, getMessage(), new RequiredCapability.Call(call.copy()), thrown);
   }
 
+  /** Returns whether this release of the application can deserialize a command or query. */
   public static boolean canRead(MachineLogic<?> logic, Payload call) {
     return succeeds(() -> logic.decodeCall(call));
   }
 
+  /** Runs the application's code, and returns whether it produced a non-null value without throwing. */
   public static boolean succeeds(Supplier<?> code) {
     try {
       return guarded(code) != null;
@@ -80,15 +88,16 @@ public final class MachineFailure extends RuntimeException {
     }
   }
 
-  /** Reads bytes from a client, which may be invalid. */
+  /** Runs a parser over bytes from a client, and converts an {@link IllegalArgumentException} into an {@code INVALID_REQUEST} failure. */
   public static <T> T parsed(Supplier<T> reading) {
     try {
       return reading.get();
     } catch (IllegalArgumentException e) {
-      throw new MachineFailure(ErrorCode.INVALID_REQUEST, e.getMessage());
+      throw new MachineFailure(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()));
     }
   }
 
+  /** Throws a {@code MESSAGE_TOO_LARGE} failure, which begins with the description, if the size exceeds the maximum. */
   public static void requireFits(long bytes, int maxBytes, String what) {
     if (bytes > maxBytes) {
       throw new MachineFailure(
@@ -97,6 +106,7 @@ public final class MachineFailure extends RuntimeException {
     }
   }
 
+  /** Encodes this failure as the error reply to the client. */
   public ByteBuffer reply() {
     return MachineReply.failed(error, getMessage(), thrown);
   }

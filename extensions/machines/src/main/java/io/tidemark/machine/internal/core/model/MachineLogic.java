@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.reflect.ValueConverters;
@@ -33,27 +34,36 @@ public interface MachineLogic<S> {
    * @param delayMs the delay, or −1 if the timer fires at a wall-clock time
    * @param atMs that time in milliseconds since the epoch, or −1 if the timer has a delay
    */
-  record Timer(String key, Payload command, long delayMs, long atMs) {}
+  record Timer(String key, @Nullable Payload command, long delayMs, long atMs) {
+/** Returns a timer that is due as soon as it is committed. */
+static Timer immediate(String key, @Nullable Payload command) { return new Timer(key, command, /* delayMs= */ 0, /* atMs= */ -1); }
+}
 
   /**
-   * A command for another machine.
+   * A command for another state machine.
    *
-   * @param command as the receiver's type serializes it
+   * @param command the command, serialized with the codec of the receiver's type
    */
   record Message(String type, String id, Payload command, boolean wantsResult) {}
 
   /**
    * Starts or cancels an external call.
    *
-   * @param key empty if the runtime is to generate one
-   * @param request null cancels the call
+   * @param key identifies the call within its state machine, or is empty if the runtime generates the key
+   * @param request the serialized request, or null to cancel the call
    */
-  record ExternalCallAction(String key, Payload request, boolean wantsResult) {}
+  record ExternalCallAction(String key, @Nullable Payload request, boolean wantsResult) {
+/** Returns the request of an action that is known to start a call. */
+public Payload requireRequest() {
+if (request == null) { throw new IllegalStateException("the cancellation of an external call has no request"); }
+return request;
+}
+}
 
   /** A class of external calls, whose attempts share a concurrency limit on each node (E11). */
   record CallClass(String name, ExternalCallPolicy policy) {}
 
-  /** What a command does. The runtime applies the events, and then asks for the reply. */
+  /** The effects of a command. The runtime applies the events, and then computes the reply from the new state. */
   record Decision<S>(
       List<Payload> events,
       List<Timer> timers,
@@ -65,10 +75,12 @@ public interface MachineLogic<S> {
     }
   }
 
+  /** Returns the name of the state machine type. */
   String name();
 
   MachineSettings settings();
 
+  /** Returns the empty (initial) state, which a state machine has before its first event. */
   S empty();
 
   /** Returns a value that changes with the classes of the events and of the state. */
@@ -76,12 +88,12 @@ public interface MachineLogic<S> {
     return "";
   }
 
-  /** Returns the converters for classes whose fields must not be examined. */
+  /** Returns the application's custom serialization functions. The runtime does not use reflection on the classes that they cover. */
   default ValueConverters converters() {
     return ValueConverters.NONE;
   }
 
-  /** The condition of each list, by its name (E12). */
+  /** Returns, by the name of each list (secondary index), the condition that a state must meet to be listed (E12). */
   default Map<String, Predicate<? super S>> lists() {
     return Map.of();
   }
@@ -98,7 +110,7 @@ public interface MachineLogic<S> {
     throw new UnreadablePayloadException("type '%s' has no operator commands".formatted(name()));
   }
 
-  /** Returns whether the snapshot has the empty state, or one that is declared as a former one. */
+  /** Returns whether the snapshot holds the empty (initial) state of this release, or a state that the application has declared as the empty state of an earlier release. */
   default boolean wasEmpty(Payload snapshot) {
     return matches(empty(), snapshot);
   }
@@ -112,11 +124,13 @@ public interface MachineLogic<S> {
     return true;
   }
 
-  /** Reads a command, a query or a {@link ResultCommand}, and runs no handler. */
+  /** Deserializes a command, a query or a {@link ResultCommand}, without running a handler. */
   Object decodeCall(Payload call);
 
   /**
-   * @param command may be a {@link ResultCommand}, whose reply is empty
+   * Runs the command handler, and returns its effects without applying them.
+   *
+   * @param command the serialized command. It may be a {@link ResultCommand}, whose reply is empty
    */
   Decision<S> decide(S state, Payload command, Context context);
 
@@ -136,7 +150,7 @@ public interface MachineLogic<S> {
   default Runnable attempt(
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<Payload, Throwable> outcome) {
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
     throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
   }
 
@@ -145,8 +159,10 @@ public interface MachineLogic<S> {
     return false;
   }
 
+  /** Runs the event handler, and returns the new state. */
   S apply(S state, Payload event);
 
+  /** Runs the query handler, and returns the serialized reply. */
   Payload query(S state, Payload query);
 
   /**
@@ -155,8 +171,9 @@ public interface MachineLogic<S> {
    */
   Payload snapshot(S state);
 
+  /** Deserializes a state from its snapshot. */
   S restore(Payload snapshot);
 
-  /** Returns whether the snapshot has this state. */
+  /** Returns whether the state that is serialized in the snapshot equals the given state. */
   boolean matches(S state, Payload snapshot);
 }

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.KeepFromHeader;
@@ -42,22 +44,26 @@ public final class MachineRecords {
 
   public static final char CHUNK = 'c';
 
-  /** Marks the last chunk, which supersedes the state machine's records before {@code BEGIN}. */
+  /** Marks the last chunk, which supersedes the state machine's records before {@link #BEGIN}. */
   public static final char END = 'e';
 
   /** The header of a snapshot's record. */
-  public record Part(char kind, String type) {}
+  public record Part(char kind, String type) {
+/** Returns whether this release can read this kind of snapshot record. */
+public boolean hasKnownKind() { return kind == WHOLE || kind == BEGIN || kind == CHUNK || kind == END; }
+}
 
   /**
    * A hash of the leader's state after an event, with which followers detect divergence (M16). To
    * save space, it shares the header that links to the previous record.
    *
-   * @param version of the leader's code
+   * @param version the version of the state machine type that the leader ran
    */
   public record Check(int version, int fingerprint) {}
 
   private MachineRecords() {}
 
+  /** Returns the record key of a state machine's events, snapshots and tombstone. */
   public static ByteBuffer key(String id) {
     return ByteBuffer.wrap(id.getBytes(StandardCharsets.UTF_8));
   }
@@ -83,7 +89,7 @@ public final class MachineRecords {
     return text.substring(text.indexOf(0, 1) + 1);
   }
 
-  /** Returns whether this is the key of a machine's events, snapshots and tombstone. */
+  /** Returns whether this is the key of a state machine's events, snapshots and tombstone, rather than of an auxiliary record such as a timer. */
   public static boolean isOfMachine(ByteBuffer key) {
     return key.get(key.position()) != 0;
   }
@@ -103,6 +109,7 @@ public final class MachineRecords {
     return new String(copy, StandardCharsets.UTF_8);
   }
 
+  /** Returns the headers of an event, which hold its type, the link to the previous record and the hash of the resulting state. */
   public static List<Header> eventHeaders(StreamLinkHeader link, String type, Check check) {
     ByteBuffer more = link.fields(Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
     Varint.put(more, check.version());
@@ -117,6 +124,8 @@ public final class MachineRecords {
   }
 
   /**
+   * Returns the headers of a record that holds a snapshot or a part of one.
+   *
    * @param keepFrom compaction may remove the state machine's records below this offset
    */
   public static List<Header> snapshotHeaders(StreamLinkHeader link, Part part, long keepFrom) {
@@ -124,18 +133,18 @@ public final class MachineRecords {
   }
 
   /** Returns the event in a record, or null if the record is not an event. */
-  public static Payload eventOf(ByteBuffer value, List<Header> headers) {
+  public static @Nullable Payload eventOf(@Nullable ByteBuffer value, List<Header> headers) {
     String type = header(headers, TYPE);
     return type == null || value == null ? null : new Payload(type, value);
   }
 
   /** Returns a record's snapshot header, or null if the record is not part of a snapshot. */
-  public static Part partOf(List<Header> headers) {
+  public static @Nullable Part partOf(List<Header> headers) {
     String text = header(headers, SNAPSHOT);
     return text == null ? null : new Part(text.charAt(0), text.substring(1));
   }
 
-  private static String header(List<Header> headers, String name) {
+  private static @Nullable String header(List<Header> headers, String name) {
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
       if (header.key().equals(name) && header.value() != null) {
@@ -144,4 +153,10 @@ public final class MachineRecords {
     }
     return null;
   }
+
+/** Returns the parameters of a log read that yields only the record at this offset, with its whole value. */
+public static StreamWalk singleRecordWalk(long offset) {
+// A page always contains its first record, and this size leaves no room for a second.
+return new StreamWalk(offset, /* minOffset= */ 0, /* minSequenceNr= */ 0, /* maxBytes= */ 1, /* maxValueBytes= */ Integer.MAX_VALUE);
+}
 }

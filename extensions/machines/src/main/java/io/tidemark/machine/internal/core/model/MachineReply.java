@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -16,8 +17,14 @@ import java.util.List;
  *     there was none
  */
 public record MachineReply(
-    ErrorCode error, Payload value, String reason, List<SerializedThrowable> thrown) {
-  public static ByteBuffer of(Payload value) {
+    ErrorCode error, @Nullable Payload value, String reason, List<SerializedThrowable> thrown) {
+  /** Returns the serialized reply of a request that is known to have succeeded. */
+public Payload requireValue() {
+if (value == null) { throw new IllegalStateException("a reply with the error " + error + " has no value"); }
+return value;
+}
+
+public static ByteBuffer of(Payload value) {
     return value.end(new FieldWriter(1 + value.usualBytes()).number(ErrorCode.NONE.code()));
   }
 

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
+import static java.util.concurrent.TimeUnit.DAYS;
+
 /**
  * The application version of a state machine type, and its settings for caching, snapshots and
  * idempotency keys. Limits apply to each partition separately.
@@ -26,7 +28,7 @@ public record MachineSettings(
   public static final int MAX_KEY_HASH_BITS = 44;
 
   public static final MachineSettings DEFAULT =
-      new MachineSettings(1, Integer.MAX_VALUE, 86_400_000, 4 << 10, 128 << 10, MAX_KEY_HASH_BITS);
+      new MachineSettings(/* version= */ 1, /* maxInMemory= */ Integer.MAX_VALUE, /* idempotencyMs= */ DAYS.toMillis(1), /* snapshotBytes= */ 4 << 10, /* chunkBytes= */ 128 << 10, MAX_KEY_HASH_BITS);
 
   public MachineSettings withVersion(int other) {
     return new MachineSettings(

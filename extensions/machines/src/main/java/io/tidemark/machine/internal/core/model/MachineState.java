@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.StateFingerprint;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 
@@ -24,7 +25,7 @@ public record MachineState<S>(
     String id,
     long offset,
     long number,
-    S state,
+    @Nullable S state,
     int fingerprint,
     int otherVersion,
     long eventBytes,
@@ -33,20 +34,33 @@ public record MachineState<S>(
   /** The approximate overhead of a record, excluding its key and value. */
   private static final int RECORD_BYTES = 64;
 
+  /** Wraps an application's state and computes its hash. The sizes of its events and snapshot start at zero. */
   public static <S> MachineState<S> of(
       String id, long offset, long number, S state, ValueConverters converters) {
-    return new MachineState<>(
-        id,
-        offset,
-        number,
-        state,
-        StateFingerprint.of(state, number, converters),
-        0,
-        0,
-        0,
-        converters);
-  }
+    return ofFingerprinted(id, offset, number, state, StateFingerprint.of(state, number, converters), converters);
+}
 
+/** Returns the empty (initial) state of a state machine that has no records, with a hash that was computed earlier. */
+public static <S> MachineState<S> initial(String id, S state, int fingerprint, ValueConverters converters) {
+return ofFingerprinted(id, /* offset= */ -1, 0, state, fingerprint, converters);
+}
+
+/** Returns the placeholder for a state machine whose records, which end at the offset, cannot be read. */
+public static <S> MachineState<S> unavailable(String id, long offset, ValueConverters converters) {
+return ofFingerprinted(id, offset, 0, /* state= */ null, /* fingerprint= */ 0, converters);
+}
+
+private static <S> MachineState<S> ofFingerprinted(String id, long offset, long number, @Nullable S state, int fingerprint, ValueConverters converters) {
+return new MachineState<>(id, offset, number, state, fingerprint, /* otherVersion= */ 0, /* eventBytes= */ 0, /* snapshotBytes= */ 0, converters);
+}
+
+/** Returns the application's state, once the caller has checked that this replica could compute it. */
+public S requireState() {
+if (state == null) { throw new IllegalStateException("the state of an unavailable state machine must not be used"); }
+return state;
+}
+
+  /** Returns the successor of this state, given an event and the state that the event handler computed from it. */
   public MachineState<S> afterEvent(long at, Payload event, S next) {
     long bytes = eventBytes + RECORD_BYTES + id.length() + event.bytes().remaining();
     return new MachineState<>(
@@ -61,12 +75,12 @@ public record MachineState<S>(
         converters);
   }
 
-  /** The size of the records that a load reads. */
+  /** Returns the size of the last snapshot and the later events, which must be read to load the state machine. */
   public long storedBytes() {
     return eventBytes + snapshotBytes;
   }
 
-  /** Returns false if a handler has changed the state in place. */
+  /** Returns whether the state still has its original hash. It does not if a handler has mutated the state in place. */
   public boolean isIntact() {
     try {
       return state == null || StateFingerprint.of(state, number, converters) == fingerprint;
@@ -77,7 +91,8 @@ public record MachineState<S>(
     }
   }
 
-  public MachineState<S> with(long at, long events, S other) {
+  /** Returns a copy with another offset, sequence number and state object. The hash is not recomputed. */
+  public MachineState<S> with(long at, long events, @Nullable S other) {
     return new MachineState<>(
         id, at, events, other, fingerprint, otherVersion, eventBytes, snapshotBytes, converters);
   }
@@ -87,6 +102,7 @@ public record MachineState<S>(
         id, offset, number, state, fingerprint, otherVersion, ofEvents, ofSnapshot, converters);
   }
 
+  /** Returns a copy that records that the given version of the state machine type, which is not the running version, has written an event. */
   public MachineState<S> withOtherVersion(int version) {
     return new MachineState<>(
         id,

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.MachineOperation;
@@ -41,8 +42,8 @@ public record MachineView(
   public record Cursor(long link, long before) {
     public static final Cursor NEWEST = new Cursor(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** Reads the result of {@link #toString}, and returns null for any other text. */
-    public static Cursor parse(String text) {
+    /** Parses the result of {@link #toString}, and returns null for any other text. */
+    public static @Nullable Cursor parse(String text) {
       String[] parts = text.split("_", -1);
       return text.matches("\\d{1,18}_-?\\d{1,18}")
           ? new Cursor(Long.parseLong(parts[1]), Long.parseLong(parts[0]))
@@ -75,6 +76,7 @@ public record MachineView(
       return new Entry(timeMs, kind, action, otherType, otherId, type, text);
     }
 
+    /** Returns a copy that names the other state machine, which has sent or received the message. */
     public Entry with(String peerType, String peerId) {
       return new Entry(timeMs, kind, action, peerType, peerId, type, value);
     }
@@ -127,14 +129,20 @@ public record MachineView(
   }
 
   /**
+   * The timing and the failed attempts of a pending timer, message or external call.
+   *
    * @param sinceMs when the work was stored, in ms since the epoch; −1 if that is unknown
    * @param dueMs when it runs next; −1 unless it waits for a time
    * @param attempts the number of failed attempts on this leader or, for an external call, on all
    *     leaders
    * @param reason why it has failed, or waits
    */
-  public record Progress(long sinceMs, long dueMs, long attempts, String reason, String trace) {}
+  public record Progress(long sinceMs, long dueMs, long attempts, String reason, String trace) {
+/** Returns the progress of work that has neither failed nor a due time, and waits for the given reason. */
+public static Progress waiting(String reason) { return new Progress(/* sinceMs= */ -1, /* dueMs= */ -1, /* attempts= */ 0, reason, /* trace= */ ""); }
+}
 
+  /** Creates the request to inspect a state machine, with the page of its history that begins at the cursor. */
   public static MachineCall request(String id, Cursor from) {
     Payload position =
         new Payload("", new FieldWriter().number(from.link).number(from.before).toBuffer());

@@ -11,21 +11,21 @@ import java.util.List;
  * to the receiver. The leader epoch and offset of its record form the ID by which the receiver
  * detects duplicates (E2).
  *
- * @param from the ID of the sending machine
- * @param to the ID of the receiving machine
+ * @param from the ID of the sending state machine
+ * @param to the ID of the receiving state machine
  */
 public record MessageEnvelope(
     int epoch, long offset, String from, String to, Role role, Payload payload) {
   private static final List<Role> ROLES = List.of(Role.values());
 
-  /** Records have the position of the constant, so add new ones at the end. */
+  /** The part that a message plays in an exchange. The log stores the ordinal, so add new constants at the end. */
   public enum Role {
     /** A command whose reply is dropped. */
     COMMAND,
     /** A command whose reply returns as a result. */
     REQUEST,
-    RESULT
-  }
+    /** The reply to a request, or its failure. */
+RESULT }
 
   public ByteBuffer value() {
     FieldWriter out = new FieldWriter(16 + from.length() + to.length() + payload.usualBytes());

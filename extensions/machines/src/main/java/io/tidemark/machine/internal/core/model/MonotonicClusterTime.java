@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.model;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.record.Record;
@@ -24,18 +28,19 @@ import java.util.List;
  */
 public final class MonotonicClusterTime {
   public static final char KIND = 'w';
-  public static final long NEVER = Long.MAX_VALUE;
+  
 
   private static final ByteBuffer KEY = MachineRecords.key(KIND, "", "").asReadOnlyBuffer();
-  private static final long NANOS_PER_MS = 1_000_000;
+  
 
   // A restart loses the time since the last logged reading. Logging this often keeps the loss to a
   // sixteenth of the shortest remaining wait, within the interval limits below.
   private static final int CHECKPOINTS_PER_WAIT = 16;
-  private static final long MIN_INTERVAL_MS = 1_000;
-  private static final long MAX_INTERVAL_MS = 60_000;
+  private static final long MIN_INTERVAL_MS = SECONDS.toMillis(1);
+  private static final long MAX_INTERVAL_MS = MINUTES.toMillis(1);
 
   private final ReplicatedStateContext host;
+  /** The reading that this clock had at the local monotonic time {@link #readAt}. */
   private long readingMs;
   private long readAt;
   private long checkpointMs;
@@ -47,17 +52,14 @@ public final class MonotonicClusterTime {
   }
 
   public long read() {
-    return readingMs + Math.max(0, host.now() - readAt) / NANOS_PER_MS;
+    return readingMs + NANOSECONDS.toMillis(Math.max(0, host.now() - readAt));
   }
 
   public void setLeading(boolean isLeading) {
     leads = isLeading;
   }
 
-  /**
-   * Adopts a logged reading on a follower, even a lower one, because the leader's delays count from
-   * it.
-   */
+  /** Sets a follower's clock to a reading from the log. That may set the clock back, which is necessary because the leader's delays count from that reading. */
   public void applied(long ms) {
     if (!leads) {
       readingMs = ms;
@@ -65,9 +67,10 @@ public final class MonotonicClusterTime {
     }
   }
 
+  /** Sets a follower's clock to the reading in a committed record. The leader ignores its own records. */
   public void apply(Record checkpoint) {
     if (!leads) {
-      checkpointMs = new FieldReader(checkpoint.value()).number();
+      checkpointMs = new FieldReader(checkpoint.requireValue()).number();
       applied(checkpointMs);
     }
   }
@@ -76,7 +79,7 @@ public final class MonotonicClusterTime {
    * Appends the clock's reading to the log if it is time to. The readings in the records of timers
    * and idempotency keys are not enough, because compaction may remove them.
    *
-   * @param dueMs the earliest deadline on this clock, or {@link #NEVER}, in which case nothing is
+   * @param dueMs the earliest deadline on this clock, or {@code NEVER}, in which case nothing is
    *     written
    */
   public void checkpointIfDue(long dueMs, ReplicatedStateLog log) {

@@ -30,14 +30,11 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
     return ExternalCallRecords.isKey(timerKey) ? timerKey + "@" + offset : timerKey;
   }
 
-  /**
-   * A call keeps the key of its first record, so that an operator's request does not race with its
-   * retries.
-   */
+  /** Returns the key that operators see for the work in this record. An external call is written again after each failed attempt, but keeps the key of its first record, so that an operator's request does not race with the retries. */
   public static String shownKey(TimerRecord work, long offset) {
     return shownKey(
         work.timer().key(),
-        ExternalCallRecords.isFailedCall(work) ? work.progress().firstOffset() : offset);
+        ExternalCallRecords.isFailedCall(work) ? work.requireProgress().firstOffset() : offset);
   }
 
   /**
@@ -47,11 +44,12 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
     return ExternalCallRecords.isKey(key) && !ResultCommand.isType(command);
   }
 
+  /** Converts a key that operators see into the key of the timer that stores the work. */
   public static String timerKey(String shownKey) {
     return ExternalCallRecords.isKey(shownKey) ? shownKey.replaceFirst("@\\d+$", "") : shownKey;
   }
 
-  /** Names the work that is shown with this key. */
+  /** Returns a description of the work with this key for log lines, such as "timer 'deadline'". */
   public static String nameOf(String key) {
     if (key.startsWith(MESSAGE_KEY_PREFIX)) {
       return "received message";
@@ -77,7 +75,7 @@ public record ParkedWorkEntry(String id, String key, String command, long attemp
     return new Payload("", new FieldWriter().list(entries, FieldWriter::bytes).toBuffer());
   }
 
-  /** Each entry has a length, so a later release can add fields. */
+  /** Decodes a list of entries. Each entry is prefixed with its length, so that a later release can add fields. */
   public static List<ParkedWorkEntry> decode(Payload list) {
     return new FieldReader(list.bytes())
         .list(

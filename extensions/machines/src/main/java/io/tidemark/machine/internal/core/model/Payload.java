@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
 public record Payload(String type, ByteBuffer bytes) {
   public static final Payload NONE = new Payload("", LengthPrefixedList.NONE);
 
-  /** Writes the payload as the last field. */
+  /** Writes the payload as the writer's last field, and returns the finished buffer. */
   public ByteBuffer end(FieldWriter out) {
     return out.text(type).rest(bytes).toBuffer();
   }
@@ -26,10 +26,12 @@ public record Payload(String type, ByteBuffer bytes) {
     return 1 + type.length() + bytes.remaining();
   }
 
+  /** Reads a payload from the reader's remaining bytes, without copying them. */
   public static Payload read(FieldReader in) {
     return new Payload(in.text(), in.rest());
   }
 
+  /** Returns a payload with its own copy of the bytes, which can be kept without retaining a larger buffer. */
   public Payload copy() {
     return new Payload(type, LengthPrefixedList.copyOf(bytes));
   }

@@ -48,6 +48,7 @@ public sealed interface RequiredCapability {
     }
   }
 
+  /** Returns whether a replica needs this capability to serve the client's request. */
   default boolean concerns(MachineCall call) {
     return this instanceof State it ? it.id().equals(call.id()) : equals(new Call(call.message()));
   }

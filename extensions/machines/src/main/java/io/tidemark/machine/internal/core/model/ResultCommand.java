@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.call.StoredFailure;
@@ -17,6 +18,7 @@ import java.util.UUID;
  * @param source the type name of the state machine that has replied, or empty for an external call
  */
 public record ResultCommand(long asker, String source, Payload request, Payload reply) {
+  /** The value of {@link #source} in the outcome of an external call. */
   public static final String OUTSIDE = "";
 
   /** Starts the type name of a result. The spaces keep it from colliding with a class name. */
@@ -27,6 +29,7 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
   /** The type of a reply that holds a {@link StoredFailure}. */
   private static final String NO_RESULT = "no result";
 
+  /** Returns whether a serialized command holds the result or the failure of a message or external call. */
   public static boolean isOne(Payload command) {
     return isType(command.type());
   }
@@ -36,13 +39,13 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
     return type.startsWith(PREFIX) || type.startsWith(FAILURE_PREFIX);
   }
 
-  /** Returns the reply that stands for this failure. */
+  /** Encodes a failure so that it can be stored in place of a reply. */
   public static Payload replyOf(StoredFailure failure) {
     return new Payload(NO_RESULT, failure.writeTo(new FieldWriter()).toBuffer());
   }
 
-  /** Returns null for the reply of a request that has succeeded. */
-  public static StoredFailure failureIn(Payload reply) {
+  /** Decodes the failure that is stored in place of a reply, or returns null if the request has succeeded. */
+  public static @Nullable StoredFailure failureIn(Payload reply) {
     return reply.type().equals(NO_RESULT)
         ? StoredFailure.read(new FieldReader(reply.bytes()))
         : null;
@@ -52,8 +55,8 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
     return reply.type().equals(NO_RESULT);
   }
 
-  /** Null unless the request has failed. */
-  public StoredFailure failure() {
+  /** Returns why the request has failed, or null if it has succeeded. */
+  public @Nullable StoredFailure failure() {
     return failureIn(reply);
   }
 
@@ -65,11 +68,12 @@ public record ResultCommand(long asker, String source, Payload request, Payload 
     return topic.getLeastSignificantBits() & Integer.MAX_VALUE;
   }
 
-  /** Reads the {@code asker} field of a serialized result without decoding the rest. */
+  /** Reads the hash of the requester's topic ID from a serialized result, without decoding the rest. */
   public static long askerIn(Payload command) {
     return new FieldReader(command.bytes()).number();
   }
 
+  /** Serializes this outcome as a command for the requesting state machine. */
   public Payload toCommand() {
     return new Payload(
         (isFailure() ? FAILURE_PREFIX : PREFIX) + request.type(),

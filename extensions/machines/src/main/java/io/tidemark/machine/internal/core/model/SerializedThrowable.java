@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.util.List;
@@ -21,13 +22,13 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
 
   /** Stands for the exception, whose class the caller may not have. */
   private static final class RemoteException extends RuntimeException {
-    RemoteException(SerializedThrowable thrown, Throwable cause) {
+    RemoteException(SerializedThrowable thrown, @Nullable Throwable cause) {
       super(thrown.text(), cause);
       setStackTrace(thrown.frames().toArray(StackTraceElement[]::new));
     }
   }
 
-  /** The exception and its causes. */
+  /** Captures an exception, followed by its first few causes. If the exception's own methods throw, only its class name is kept. */
   static List<SerializedThrowable> chainOf(Throwable first) {
     try {
       return Stream.iterate(first, Objects::nonNull, Throwable::getCause)
@@ -62,7 +63,7 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
     return LIBRARIES.stream().noneMatch(frame.getClassName()::startsWith);
   }
 
-  /** One line, with the application's innermost method. */
+  /** Formats the exception's class and message, followed by the innermost stack frame of the application's code. */
   String summary() {
     return text
         + frames.stream()
@@ -84,8 +85,8 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
     return "%.16000s".formatted(out);
   }
 
-  /** Returns null for an empty chain. */
-  public static Throwable toException(List<SerializedThrowable> chain) {
+  /** Rebuilds an exception with its causes on the client, or returns null if the chain is empty. */
+  public static @Nullable Throwable toException(List<SerializedThrowable> chain) {
     return chain.isEmpty()
         ? null
         : new RemoteException(chain.get(0), toException(chain.subList(1, chain.size())));

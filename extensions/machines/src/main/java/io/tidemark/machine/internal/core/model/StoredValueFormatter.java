@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
@@ -16,30 +18,32 @@ public final class StoredValueFormatter {
 
   private StoredValueFormatter() {}
 
-  /** The first bytes as text if they are text, otherwise in hexadecimal. Null stays null. */
-  public static String of(ByteBuffer content) {
+  /** Formats the first 2,000 bytes as text if they are printable UTF-8, and otherwise in hexadecimal. Returns null if the content is null. */
+  public static @Nullable String of(@Nullable ByteBuffer content) {
     return content == null ? null : of(content, SHOWN_BYTES);
   }
 
-  /** Shows a command. For a result, it shows the request and the reply or the failure. */
+  /** Formats a command. The outcome of a message or external call is shown as its request, followed by the reply or the failure. */
   public static String ofCommand(Payload command) {
     if (!ResultCommand.isOne(command)) {
-      return of(command.bytes());
+      return of(command.bytes(), SHOWN_BYTES);
     }
     ResultCommand result = ResultCommand.of(command);
-    return of(result.request().bytes())
-        + " -> "
-        + (result.isFailure() ? result.failure().summary() : ofReply(result.reply()));
+    StoredFailure failure = result.failure();
+String outcome = failure == null ? ofReply(result.reply()) : failure.summary();
+return of(result.request().bytes(), SHOWN_BYTES) + " -> " + outcome;
   }
 
+  /** Formats a reply as its type and content, or as "Done" or "null" for these two special replies. */
   public static String ofReply(Payload reply) {
     return switch (reply.type()) {
       case "+" -> "Done";
       case "-" -> "null";
-      default -> (reply.type() + " " + of(reply.bytes())).strip();
+      default -> (reply.type() + " " + of(reply.bytes(), SHOWN_BYTES)).strip();
     };
   }
 
+  /** Formats up to {@code maxBytes} as text if they are printable UTF-8, and otherwise in hexadecimal. Truncated content is followed by its full size. */
   public static String of(ByteBuffer content, int maxBytes) {
     byte[] bytes = new byte[Math.min(content.remaining(), maxBytes)];
     content.duplicate().get(bytes);

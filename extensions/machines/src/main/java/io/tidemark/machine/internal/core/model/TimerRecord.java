@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.model;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -25,8 +26,8 @@ public record TimerRecord(
     String id,
     MachineLogic.Timer timer,
     long startedMs,
-    ExternalCallProgress progress,
-    ExternalCallEnding ending) {
+    @Nullable ExternalCallProgress progress,
+    @Nullable ExternalCallEnding ending) {
   public static final char KIND = 't';
 
   /** The latest format version, which is used only for records with an external call's progress. */
@@ -42,16 +43,36 @@ public record TimerRecord(
    * Returns the timer that hands the failure of a discarded message to its sender, in the sender's
    * own partition.
    *
-   * @param offset at which the timer is appended, which makes its key unique
+   * @param offset the log offset at which the timer is appended, which makes its key unique
    */
   public static TimerRecord ofFailure(String id, ResultCommand failure, long offset, long nowMs) {
     return new TimerRecord(
         id,
-        new MachineLogic.Timer("tidemark.failure." + offset, failure.toCommand(), 0, -1),
+        MachineLogic.Timer.immediate("tidemark.failure." + offset, failure.toCommand()),
         nowMs);
   }
 
-  public static ByteBuffer keyOf(String id, String name) {
+  /** Returns the command of a record that is known not to be a tombstone. */
+public Payload requireCommand() {
+Payload command = timer.command();
+if (command == null) { throw new IllegalStateException("the tombstone of a timer has no command"); }
+return command;
+}
+
+/** Returns the call's ID and failed attempts, for a record that is known to hold an external call or its outcome. */
+public ExternalCallProgress requireProgress() {
+if (progress == null) { throw new IllegalStateException("the record of an external call must hold its progress"); }
+return progress;
+}
+
+/** Returns an upper bound for the size of this record in the log. */
+public long sizeInBytes() {
+ByteBuffer value = value();
+int valueBytes = value == null ? 0 : value.remaining();
+return (long) MachineRecords.RECORD_BYTES + key().remaining() + valueBytes;
+}
+
+public static ByteBuffer keyOf(String id, String name) {
     return MachineRecords.key(KIND, id, name);
   }
 
@@ -61,20 +82,25 @@ public record TimerRecord(
 
   /** Returns the tombstone that removes this timer once its command has run. */
   public TimerRecord cancellation() {
-    if (progress == null || !ResultCommand.isOne(timer.command())) {
+    if (progress == null || !ResultCommand.isOne(requireCommand())) {
       return endedAs(null);
     }
-    StoredFailure failure = ResultCommand.of(timer.command()).failure();
+    StoredFailure failure = ResultCommand.of(requireCommand()).failure();
     return endedAs(failure == null ? ExternalCallEnding.RESULT : ExternalCallEnding.of(failure));
   }
 
-  public TimerRecord endedAs(ExternalCallEnding how) {
+  /**
+   * Returns the tombstone that removes this timer.
+   *
+   * @param how why the work has ended, or null for a timer or message that has run normally
+   */
+  public TimerRecord endedAs(@Nullable ExternalCallEnding how) {
     return new TimerRecord(
-        id, new MachineLogic.Timer(timer.key(), null, -1, -1), startedMs, null, how);
+        id, new MachineLogic.Timer(timer.key(), /* command= */ null, /* delayMs= */ -1, /* atMs= */ -1), startedMs, null, how);
   }
 
   /** Returns the record's value, or null for a tombstone. */
-  public ByteBuffer value() {
+  public @Nullable ByteBuffer value() {
     if (timer.command() == null) {
       return null;
     }
