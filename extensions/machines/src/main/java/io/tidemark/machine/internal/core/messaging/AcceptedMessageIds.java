@@ -25,9 +25,7 @@ import java.util.UUID;
 public final class AcceptedMessageIds {
   public static final char KIND = 'a';
 
-  /**
-   * IDs are ordered by epoch first, because offsets are reused if the sender's log loses its tail.
-   */
+  /** A message's ID: the leader epoch and the offset of its record in the sender's log. IDs are ordered by epoch first, because offsets are reused if the sender's log loses its tail. */
   public record LastAcceptedId(int epoch, long offset) {
     public static final LastAcceptedId NONE = new LastAcceptedId(-1, -1);
   }
@@ -39,7 +37,7 @@ public final class AcceptedMessageIds {
   }
 
   public void apply(Record record) {
-    String[] name = MachineRecords.nameOf(record.key()).split("/", 2);
+    String[] name = MachineRecords.nameOf(record.requireKey()).split("/", 2);
     PartitionId from = new PartitionId(UUID.fromString(name[0]), Integer.parseInt(name[1]));
     if (record.value() == null) {
       lastBySender.remove(from);
@@ -62,14 +60,15 @@ public final class AcceptedMessageIds {
     return lastBySender.getOrDefault(from, LastAcceptedId.NONE);
   }
 
+  /** Returns whether this message, or a later one from the same partition, has already been accepted. */
   boolean covers(PartitionId from, MessageEnvelope envelope) {
     LastAcceptedId lastAccepted = lastBySender.get(from);
-    return lastAccepted != null
-        && (envelope.epoch() == lastAccepted.epoch()
-            ? envelope.offset() <= lastAccepted.offset()
-            : envelope.epoch() < lastAccepted.epoch());
+    if (lastAccepted == null) { return false; }
+if (envelope.epoch() != lastAccepted.epoch()) { return envelope.epoch() < lastAccepted.epoch(); }
+return envelope.offset() <= lastAccepted.offset();
   }
 
+  /** Makes this message the last one accepted from the sending partition, and appends its ID to the log. */
   void append(PartitionId from, MessageEnvelope last, ReplicatedStateLog log) {
     lastBySender.put(from, new LastAcceptedId(last.epoch(), last.offset()));
     ByteBuffer value = new FieldWriter().number(last.epoch()).number(last.offset()).toBuffer();

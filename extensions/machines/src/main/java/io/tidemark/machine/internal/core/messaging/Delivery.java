@@ -53,6 +53,8 @@ public record Delivery(
   }
 
   /**
+   * Decodes a batch of messages that another partition's leader has sent.
+   *
    * @throws IllegalArgumentException if the bytes are not a valid delivery
    */
   public static Delivery decode(ByteBuffer bytes) {

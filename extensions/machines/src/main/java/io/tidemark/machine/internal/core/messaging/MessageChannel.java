@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -44,14 +48,14 @@ public final class MessageChannel {
   /** The heap overhead of a cached message. */
   private static final int OWN_BYTES = 150;
 
-  private static final long MAX_PAUSE_NANOS = 500_000_000;
+  private static final long MAX_PAUSE_NANOS = MILLISECONDS.toNanos(500);
 
   /**
    * The retry backoff is the time for which deliveries have been failing, divided by this value.
    */
   private static final int PAUSE_FRACTION = 16;
 
-  private static final long STALLED_NANOS = 5_000_000_000L;
+  private static final long STALLED_NANOS = SECONDS.toNanos(5);
 
   /** What the channels of one sending partition share. */
   public record Sender(
@@ -63,7 +67,7 @@ public final class MessageChannel {
 
   private final Sender sender;
   private final ReplicatedStateContext host;
-  private final PartitionId to;
+  private final @Nullable PartitionId to;
   private final Queue<Entry> queue;
   private final Runnable acknowledged;
   private Map<Long, ByteBuffer> cached = new HashMap<>();
@@ -75,15 +79,17 @@ public final class MessageChannel {
   private boolean isClosed;
 
   /** Why the last delivery failed, or null if it did not fail. */
-  private String failure;
+  private @Nullable String failure;
 
   private long failingSince;
   private long retryAt;
 
   /**
+   * Creates the channel that delivers the messages in the queue.
+   *
    * @param to the receiving partition, or null while the receiving type has no topic
    */
-  MessageChannel(Sender sender, PartitionId to, Queue<Entry> queue, Runnable acknowledged) {
+  MessageChannel(Sender sender, @Nullable PartitionId to, Queue<Entry> queue, Runnable acknowledged) {
     this.sender = sender;
     this.host = sender.host();
     this.to = to;
@@ -97,7 +103,7 @@ public final class MessageChannel {
    */
   void offer(Record message) {
     if (failure == null && hasRoom()) {
-      keep(message.offset(), message.value());
+      keep(message.offset(), message.requireValue());
     }
   }
 
@@ -115,7 +121,7 @@ public final class MessageChannel {
     sender.memory().add(bytes);
   }
 
-  /** Starts a delivery if one is due. */
+  /** Sends the next batch, unless the queue is empty, a request is in flight or the retry backoff has not elapsed. */
   void advance() {
     if (isBusy || queue.isEmpty() || (failure != null && host.now() < retryAt)) {
       return;
@@ -130,7 +136,7 @@ public final class MessageChannel {
     }
   }
 
-  /** After a failure, one message is enough to find out whether the receiver is back. */
+  /** Returns as many of the oldest unacknowledged messages as fit into one delivery. After a failure it returns only one, which is enough to find out whether the receiver is back. */
   private List<Entry> nextBatch() {
     int most = sender.memory().hasRoom(BATCH_BYTES) ? BATCH_BYTES : BATCH_BYTES / 16;
     int room = failure == null ? Math.min(most, host.maxBytes() / 2) : 0;
@@ -145,6 +151,7 @@ public final class MessageChannel {
     return batch;
   }
 
+  /** Sends a batch to the receiving partition's leader, after reading any uncached messages from the log. */
   private void send(List<Entry> batch) {
     List<ByteBuffer> values = new ArrayList<>(batch.size());
     for (Entry entry : batch) {
@@ -157,15 +164,16 @@ public final class MessageChannel {
       }
       values.add(value);
     }
-    UUID cluster = Delivery.clusterOf(host.image());
-    host.deliver(
-        to,
+    PartitionId receiver = requireReceiver();
+UUID cluster = Delivery.clusterOf(host.image());
+    host.deliver(receiver,
         new Delivery(
-                cluster, host.partition(), sender.type(), values, sender.accepted().lastFrom(to))
+                cluster, host.partition(), sender.type(), values, sender.accepted().lastFrom(receiver))
             .encode(),
         whileOpen(it -> answered(batch, it)));
   }
 
+  /** Wraps a callback so that responses are ignored once the channel is closed. */
   private <T> Consumer<T> whileOpen(Consumer<T> then) {
     return it -> {
       if (!isClosed) {
@@ -174,6 +182,7 @@ public final class MessageChannel {
     };
   }
 
+  /** Caches the messages that were read from the log and continues to send the batch, or backs off if the message at the offset was unreadable. */
   private void fetched(List<Entry> batch, long offset, FetchResponse response) {
     if (!batch.get(0).equals(queue.peek())) {
       // A delivery in the opposite direction has acknowledged a part of the batch meanwhile.
@@ -196,6 +205,7 @@ public final class MessageChannel {
     }
   }
 
+  /** Caches those of the fetched records that the batch needs, stopping at the first wrong checksum. */
   private void keepFetched(List<Entry> batch, ByteBuffer records) {
     Set<Long> missing = new HashSet<>();
     batch.stream().map(Entry::offset).filter(it -> !cached.containsKey(it)).forEach(missing::add);
@@ -205,16 +215,17 @@ public final class MessageChannel {
       }
       for (RecordReader reader = stored.reader(); reader.next(); ) {
         if (missing.remove(reader.offset())) {
-          keep(reader.offset(), LengthPrefixedList.copyOf(reader.record().value()));
+          keep(reader.offset(), LengthPrefixedList.copyOf(reader.record().requireValue()));
         }
       }
     }
   }
 
+  /** Removes the messages that the receiver has accepted and sends the next batch, or backs off if it has accepted none. */
   private void answered(List<Entry> batch, SessionResponse response) {
     if (!(response instanceof Delivered delivered) || delivered.accepted() <= 0) {
       String reason = response.error() == ErrorCode.NONE ? "it is busy" : response.message();
-      failed("its partition %s accepts nothing: %s".formatted(to.partition(), reason));
+      failed("its partition %s accepts nothing: %s".formatted(requireReceiver().partition(), reason));
       return;
     }
     long last = batch.get(Math.min(delivered.accepted(), batch.size()) - 1).offset();
@@ -245,16 +256,19 @@ public final class MessageChannel {
     return true;
   }
 
+  /** Removes the oldest message, which the receiver has acknowledged, from the queue and the cache. */
   private void removeOldest() {
     long offset = queue.element().offset();
-    count(-((long) OWN_BYTES + cached.remove(offset).remaining()));
+    ByteBuffer value = requireNonNull(cached.remove(offset), "a message stays cached while it is being delivered");
+count(-((long) OWN_BYTES + value.remaining()));
     sender.pending().removeBelow(queue, offset + 1);
     failure = null;
     acknowledged.run();
   }
 
+  /** Records why a delivery has failed and schedules the retry, with a backoff that grows the longer deliveries keep failing. */
   private void failed(String reason) {
-    failingSince = failure == null ? host.now() : failingSince;
+    if (failure == null) { failingSince = host.now(); }
     failure = reason;
     retryAt =
         host.now() + 1 + Math.min(MAX_PAUSE_NANOS, (host.now() - failingSince) / PAUSE_FRACTION);
@@ -273,10 +287,11 @@ public final class MessageChannel {
   /**
    * Returns the reason if deliveries have failed for longer than a failover takes, or else null.
    */
-  String stall() {
+  @Nullable String stall() {
     return !queue.isEmpty() && host.now() - failingSince >= STALLED_NANOS ? failure : null;
   }
 
+  /** Returns whether the channel has messages for an existing receiver, and so needs frequent ticks to retry them. */
   boolean isDueSoon() {
     return to != null && !queue.isEmpty();
   }
@@ -285,4 +300,9 @@ public final class MessageChannel {
     isClosed = true;
     clearCache();
   }
+
+private PartitionId requireReceiver() {
+if (to == null) { throw new IllegalStateException("nothing is sent until the receiving type has a topic"); }
+return to;
+}
 }

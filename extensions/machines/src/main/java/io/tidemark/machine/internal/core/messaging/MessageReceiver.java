@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -49,7 +50,7 @@ public final class MessageReceiver {
     void accept(ReceivedMessage message);
   }
 
-  /** A received batch whose sender has not been answered yet. */
+  /** A received batch whose sender is still waiting for the response. */
   private static final class PendingDelivery {
     private final Delivery delivery;
     private final List<MessageEnvelope> messages;
@@ -59,7 +60,7 @@ public final class MessageReceiver {
     private boolean awaitsLoad;
 
     /** Why the next message could be neither run nor parked, or null. */
-    private MachineFailure refusal;
+    private @Nullable MachineFailure refusal;
 
     PendingDelivery(Delivery delivery, Consumer<SessionResponse> answer) {
       this.delivery = delivery;
@@ -67,22 +68,22 @@ public final class MessageReceiver {
       this.answer = answer;
     }
 
-    /** Returns the first message that is not yet accepted, or null if all are. */
+    /** Returns the first message that is not yet accepted. */
     MessageEnvelope next() {
-      return accepted < messages.size() ? messages.get(accepted) : null;
-    }
+      return messages.get(accepted); }
 
+boolean hasNext() { return accepted < messages.size(); }
+
+    /** Returns whether any of the remaining messages is the reply to, or the failure of, a message that this partition has sent. */
     boolean hasResults() {
       return messages.stream()
           .skip(accepted)
           .anyMatch(it -> it.role() == MessageEnvelope.Role.RESULT);
     }
 
+    /** Tells the sender how many messages were accepted, or why the first one was rejected. */
     void acknowledge() {
-      answer.accept(
-          refusal != null && accepted == 0
-              ? SessionResponse.failed(refusal.error, refusal.getMessage())
-              : new Delivered(accepted));
+      if (refusal != null && accepted == 0) { answer.accept(SessionResponse.failed(refusal.error, refusal.getMessage())); } else { answer.accept(new Delivered(accepted)); }
     }
   }
 
@@ -112,12 +113,13 @@ public final class MessageReceiver {
     this.turn = log.newTurn(this::resume);
   }
 
+  /** Validates a batch from another partition's leader, skips the duplicates and queues the other messages to run. The batch replaces any unfinished batch from the same partition. */
   public void delivered(ByteBuffer bytes, Consumer<SessionResponse> answer) {
     PendingDelivery fresh;
     try {
       fresh = new PendingDelivery(Delivery.decode(bytes), answer);
     } catch (IllegalArgumentException e) {
-      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, e.getMessage()));
+      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage())));
       return;
     }
     SessionResponse refusal = refusalOf(fresh);
@@ -125,7 +127,7 @@ public final class MessageReceiver {
       answer.accept(refusal);
       return;
     }
-    while (fresh.next() != null && acceptedIds.covers(fresh.delivery.from(), fresh.next())) {
+    while (fresh.hasNext() && acceptedIds.covers(fresh.delivery.from(), fresh.next())) {
       fresh.accepted++;
     }
     if (fresh.hasResults() && !sender.acknowledgeRequests(fresh.delivery)) {
@@ -134,15 +136,18 @@ public final class MessageReceiver {
       fresh.acknowledge();
       return;
     }
-    PendingDelivery replaced =
-        fresh.next() == null ? fresh : open.put(fresh.delivery.from(), fresh);
-    if (replaced != null) {
-      replaced.acknowledge();
-    }
+    if (fresh.hasNext()) {
+PendingDelivery replaced = open.put(fresh.delivery.from(), fresh);
+if (replaced != null) { replaced.acknowledge(); }
+} else {
+// All messages were duplicates.
+fresh.acknowledge();
+}
     resume();
   }
 
-  private SessionResponse refusalOf(PendingDelivery pending) {
+  /** Returns the error response if the whole batch must be rejected, or null if its messages may run. */
+  private @Nullable SessionResponse refusalOf(PendingDelivery pending) {
     if (!pending.delivery.cluster().equals(Delivery.clusterOf(host.image()))) {
       return SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it belongs to another cluster");
     }
@@ -171,17 +176,19 @@ public final class MessageReceiver {
     }
   }
 
+  /** Returns whether another message may run, which requires time left in the time slice and a log without too many uncommitted records. */
   private boolean mayRun() {
     return !turn.isPaused() && !log.isBusy();
   }
 
+  /** Runs a batch's messages until one must wait or is rejected, and appends the last accepted ID. Then it responds to the sender, or queues the rest of the batch behind the other senders' batches. */
   private void serve(PendingDelivery pending) {
     open.remove(pending.delivery.from());
     log.endGroup();
     int recorded = pending.accepted;
     boolean goesOn = true;
     while (goesOn) {
-      goesOn = acceptNext(pending) && pending.next() != null && mayRun();
+      goesOn = acceptNext(pending) && pending.hasNext() && mayRun();
       // End the atomic group of records while it is still small, or the largest possible effects of
       // the next message might not fit into the same record batch.
       if (pending.accepted > recorded && (!goesOn || log.openBytes() >= host.maxBytes() / 12)) {
@@ -190,14 +197,14 @@ public final class MessageReceiver {
         log.endGroup();
       }
     }
-    if (pending.next() == null || pending.refusal != null) {
+    if (!pending.hasNext() || pending.refusal != null) {
       pending.acknowledge();
     } else {
       open.put(pending.delivery.from(), pending);
     }
   }
 
-  /** Returns false if the message must wait for its machine, or is refused. */
+  /** Runs the batch's next message. Returns false if the message is rejected, or must wait for its state machine to load. */
   private boolean acceptNext(PendingDelivery pending) {
     MessageEnvelope next = pending.next();
     if (runner.prepare(next.to())) {
@@ -212,6 +219,7 @@ public final class MessageReceiver {
     return false;
   }
 
+  /** Passes a message to its state machine, and counts it as accepted or remembers why it was rejected. */
   private void accept(PendingDelivery pending, MessageEnvelope next) {
     try {
       long asker = ResultCommand.askerOf(pending.delivery.from().topicId());
@@ -222,10 +230,7 @@ public final class MessageReceiver {
     }
   }
 
-  /**
-   * Runs the message at once, because its receiver could be passivated again before the next time
-   * slice.
-   */
+  /** Continues a batch as soon as the next message's receiver is loaded, because the receiver could be passivated again before the next time slice. */
   private void loaded(PendingDelivery pending) {
     pending.awaitsLoad = false;
     if (open.get(pending.delivery.from()) == pending) {
@@ -233,16 +238,17 @@ public final class MessageReceiver {
     }
   }
 
+  /** Continues the waiting batches, and forgets the last accepted IDs of senders whose topic was deleted. */
   public void timePassed() {
     resume();
-    // Wait for open deliveries, which could write a removed sender's last accepted ID again.
+    // Wait for pending deliveries, which could write a removed sender's last accepted ID again.
     if (checkedImage != host.image().nextOffset() && open.isEmpty()) {
       checkedImage = host.image().nextOffset();
       acceptedIds.removeDeleted(host.image(), log);
     }
   }
 
-  /** Drops the unanswered deliveries. The replication layer sends their senders an error. */
+  /** Drops the unfinished deliveries. The replication layer sends their senders an error. */
   public void close() {
     open.clear();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -50,7 +51,7 @@ public final class MessageSender {
     private final Target target;
 
     /** The ID of the receiving type's topic, or null while that topic does not exist. */
-    private final UUID topic;
+    private final @Nullable UUID topic;
 
     private final List<MessageChannel> channels = new ArrayList<>();
 
@@ -63,13 +64,14 @@ public final class MessageSender {
     Route(Target target) {
       this.target = target;
       topic = topicOf(target);
-      target.spreadOver(topic == null ? 1 : host.image().topicsById().get(topic).partitions());
-      for (Queue<PendingMessages.Entry> queue : target.queues) {
+      target.spreadOver(topic == null ? 1 : host.image().requireTopic(topic).partitions());
+      for (Queue<PendingMessages.Entry> queue : target.queues()) {
         PartitionId to = topic == null ? null : new PartitionId(topic, channels.size());
         channels.add(new MessageChannel(sender, to, queue, () -> hasUnloggedAcks = true));
       }
     }
 
+    /** Appends a record that says which messages the receivers have acknowledged, if that has changed. */
     void appendAcknowledgement() {
       if (hasUnloggedAcks) {
         hasUnloggedAcks = false;
@@ -77,6 +79,7 @@ public final class MessageSender {
       }
     }
 
+    /** Returns whether the receiving type's topic has been created, deleted or recreated since these channels were opened. */
     boolean isOutdated() {
       return !Objects.equals(topic, topicOf(target));
     }
@@ -112,7 +115,8 @@ public final class MessageSender {
     advance();
   }
 
-  private UUID topicOf(Target target) {
+  /** Returns the ID of the receiving type's topic, or null if no node has started that type. */
+  private @Nullable UUID topicOf(Target target) {
     TopicImage topic = host.image().topicsByName().get(TopicName.MACHINES + target.type);
     return topic == null ? null : topic.id();
   }
@@ -143,10 +147,11 @@ public final class MessageSender {
     return bytes;
   }
 
+  /** Appends a state machine's outgoing messages to the log. They are sent once they are committed. */
   public void append(String from, List<MachineLogic.Message> messages) {
     for (int i = 0; i < messages.size(); i++) {
       MachineLogic.Message message = messages.get(i);
-      int epoch = host.image().partition(host.partition()).leaderEpoch();
+      int epoch = host.image().requirePartition(host.partition()).leaderEpoch();
       log.append(
           keys.computeIfAbsent(message.type(), PendingMessages::keyOf),
           new MessageEnvelope(
@@ -167,19 +172,17 @@ public final class MessageSender {
         : MessageEnvelope.Role.COMMAND;
   }
 
-  /**
-   * Applies a committed message or discard. The leader has already applied its acknowledgements.
-   */
+  /** Applies a committed record that adds a message or discards messages. Acknowledgement records are ignored, because the leader removed their messages when the receivers responded. */
   public void committed(Record record) {
     if (PendingMessages.isMessage(record)) {
-      Target target = pending.targetOf(record.key());
+      Target target = pending.targetOf(record.requireKey());
       Route route = routes.computeIfAbsent(target, Route::new);
       route.channels.get(pending.add(target, record)).offer(record);
       uncommitted--;
       hasNewMessages = true;
     } else if (discards.remove(record.offset())) {
       pending.apply(record);
-      renewRoute(pending.targetOf(record.key()));
+      renewRoute(pending.targetOf(record.requireKey()));
     }
   }
 
@@ -191,7 +194,7 @@ public final class MessageSender {
    * @return a reply whose type field holds the number of discarded messages, and whose bytes are
    *     not empty if more remain; or null if the request must wait for a log read or a commit
    */
-  public ByteBuffer discard(String type, BiConsumer<String, ResultCommand> failed) {
+  public @Nullable ByteBuffer discard(String type, BiConsumer<String, ResultCommand> failed) {
     if (host.image().topicsByName().containsKey(TopicName.MACHINES + type)) {
       throw new MachineFailure(
           ErrorCode.INVALID_REQUEST,
@@ -201,11 +204,12 @@ public final class MessageSender {
     Target target =
         pending.targets().stream().filter(it -> it.type.equals(type)).findAny().orElse(null);
     List<Long> offsets = target == null ? List.of() : nextToDiscard(target);
-    if (offsets.isEmpty()) {
+    if (target == null || offsets.isEmpty()) {
       return MachineReply.of(new Payload("0", LengthPrefixedList.NONE));
     }
     // Until an earlier discard is committed, its messages still look pending, and would fail twice.
-    List<ByteBuffer> values = discards.isEmpty() ? lookup.take(offsets) : null;
+    if (!discards.isEmpty()) { return null; }
+List<ByteBuffer> values = lookup.take(offsets);
     if (values == null) {
       return null;
     }
@@ -222,16 +226,17 @@ public final class MessageSender {
     discards.add(
         PendingMessages.appendFirsts(target, List.of(offsets.get(offsets.size() - 1) + 1), log));
     host.warn("discards %s messages to type '%s' on request".formatted(offsets.size(), type));
-    boolean hasMore = target.queues.stream().mapToLong(Queue::size).sum() > offsets.size();
+    boolean hasMore = target.queues().stream().mapToLong(Queue::size).sum() > offsets.size();
     return MachineReply.of(
         new Payload(String.valueOf(offsets.size()), ByteBuffer.allocate(hasMore ? 1 : 0)));
   }
 
+  /** Returns the offsets of the oldest messages to a type, as many as can have their failures committed in one batch. */
   private List<Long> nextToDiscard(Target target) {
     long room = host.maxBytes() / 2;
     long most = 1 + room / FAILURE_BYTES;
     List<PendingMessages.Entry> oldest =
-        target.queues.stream()
+        target.queues().stream()
             .flatMap(it -> it.stream().limit(most))
             .sorted(Comparator.comparingLong(PendingMessages.Entry::offset))
             .toList();
@@ -246,11 +251,13 @@ public final class MessageSender {
     return offsets;
   }
 
+  /** Closes the channels to a receiving type, and opens new ones for its current topic. */
   private void renewRoute(Target target) {
-    routes.get(target).channels.forEach(MessageChannel::close);
+    routeOf(target).channels.forEach(MessageChannel::close);
     routes.put(target, new Route(target));
   }
 
+  /** Starts to send the messages that have just been committed. */
   public void afterApply() {
     if (hasNewMessages) {
       hasNewMessages = false;
@@ -258,13 +265,13 @@ public final class MessageSender {
     }
   }
 
+  /** Sends the next batch on each channel that is ready. */
   private void advance() {
     routes.values().forEach(it -> it.channels.forEach(MessageChannel::advance));
   }
 
   /**
-   * Appends the acknowledgement of all requests that this delivery can answer. It must precede
-   * their results in the log, or a later discard would fail a request that has had its result.
+   * Appends the acknowledgement of all outgoing messages to which this incoming batch may contain replies. The acknowledgement must precede the replies in the log, or a later discard would fail a request that has had its result.
    *
    * @return false if that is not possible yet
    */
@@ -288,7 +295,7 @@ public final class MessageSender {
   public void timePassed() {
     lookup.timePassed();
     for (Target target : pending.targets()) {
-      Route route = routes.get(target);
+      Route route = routeOf(target);
       if (!log.isBusy()) {
         route.appendAcknowledgement();
       }
@@ -300,6 +307,7 @@ public final class MessageSender {
     advance();
   }
 
+  /** Returns whether the sender needs frequent ticks, because it has messages to deliver, acknowledgements to log or channels to reopen. */
   public boolean isDueSoon() {
     return !routes.isEmpty() && routes.values().stream().anyMatch(Route::isDueSoon);
   }
@@ -309,6 +317,7 @@ public final class MessageSender {
     return pending.size() + uncommitted;
   }
 
+  /** Fails with {@code MEMORY_FULL} unless there is memory to track the uncommitted messages and this many more. */
   public void requireRoom(int more) {
     pending.requireRoom((long) uncommitted + more);
   }
@@ -326,4 +335,10 @@ public final class MessageSender {
   public void close() {
     routes.values().forEach(it -> it.channels.forEach(MessageChannel::close));
   }
+
+private Route routeOf(Target target) {
+Route route = routes.get(target);
+if (route == null) { throw new IllegalStateException("the leader must have a route to the type " + target.type); }
+return route;
+}
 }

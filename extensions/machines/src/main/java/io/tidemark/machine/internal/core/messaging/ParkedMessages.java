@@ -116,8 +116,9 @@ public final class ParkedMessages {
     return key.startsWith(NAME);
   }
 
+  /** Decodes the message that is stored in a timer's record. */
   public static ReceivedMessage read(TimerRecord timer) {
-    FieldReader in = new FieldReader(timer.timer().command().bytes());
+    FieldReader in = new FieldReader(timer.requireCommand().bytes());
     return new ReceivedMessage(in.text(), in.number(), MessageEnvelope.read(in.rest()));
   }
 
@@ -137,14 +138,14 @@ public final class ParkedMessages {
   /** Applies a queue's range record, which follows the queue's messages even in a compacted log. */
   public void apply(Record record) {
     uncommitted.computeIfPresent(
-        record.key(), (key, last) -> last.offset() == record.offset() ? null : last);
-    size -= committed(record.key()).size();
+        record.requireKey(), (key, last) -> last.offset() == record.offset() ? null : last);
+    size -= committed(record.requireKey()).size();
     if (record.value() == null) {
-      queues.remove(record.key());
+      queues.remove(record.requireKey());
     } else {
       FieldReader in = new FieldReader(record.value());
       Range range = new Range(in.number(), in.number());
-      queues.put(record.key(), new StreamHead(range.first(), range.end()));
+      queues.put(record.requireKey(), new StreamHead(range.first(), range.end()));
       size += range.size();
       wake(new Pair(in.text(), in.text()).timerKey(range.first()), 0);
     }
@@ -157,11 +158,9 @@ public final class ParkedMessages {
    */
   private boolean wake(ByteBuffer key, long atMs) {
     TimerIndexEntry due = timers.find(key);
-    boolean sleeps = due != null && due.isEndless();
-    if (sleeps) {
-      timers.move(key, due, due.movedTo(atMs, 0));
-    }
-    return sleeps;
+    if (due == null || !due.isEndless()) { return false; }
+timers.move(key, due, due.movedTo(atMs, 0));
+return true;
   }
 
   private Range committed(ByteBuffer key) {
@@ -169,6 +168,7 @@ public final class ParkedMessages {
     return head.offset() < 0 ? new Range(0, 0) : new Range(head.number(), head.offset());
   }
 
+  /** Returns the sequence numbers of a queue's messages, taking uncommitted changes into account. */
   private Range newest(Pair pair) {
     ByteBuffer key = pair.key();
     Change last = uncommitted.get(key);
@@ -189,12 +189,13 @@ public final class ParkedMessages {
     return !key.equals(pair.prefix() + newest(pair).first());
   }
 
+  /** Stores a message at the end of the queue for its sender and receiver, by appending its timer and the queue's new range. */
   public void park(
       ReceivedMessage message, Consumer<TimerRecord> appendTimer, ReplicatedStateLog log) {
     Pair pair = Pair.of(message);
     Range range = newest(pair);
     // Never reuse a sequence number, or a repeated discard request could hit another message.
-    range = range.size() > 0 ? range : new Range(log.nextOffset(), log.nextOffset());
+    if (range.size() <= 0) { range = new Range(log.nextOffset(), log.nextOffset()); }
     Payload stored =
         new Payload(
             message.envelope().payload().type(),
@@ -223,6 +224,7 @@ public final class ParkedMessages {
     }
   }
 
+  /** Appends a queue's new range of sequence numbers, or a tombstone if the queue is empty. */
   private void append(Pair pair, Range range, ReplicatedStateLog log) {
     FieldWriter out = new FieldWriter().number(range.first()).number(range.end());
     ByteBuffer value =

@@ -70,11 +70,13 @@ public final class PendingMessages {
      * One queue per receiving partition, oldest message first. Linked lists leave no large array
      * behind once a backlog has drained.
      */
-    List<Queue<Entry>> queues = List.of(new LinkedList<>());
+    private List<Queue<Entry>> queues = List.of(new LinkedList<>());
 
     private Target(String type) {
       this.type = type;
     }
+
+List<Queue<Entry>> queues() { return queues; }
 
     /** Queues the message, and returns the number of the receiving partition. */
     private int add(Entry entry) {
@@ -108,10 +110,12 @@ public final class PendingMessages {
     return MachineRecords.key(KIND, "", type);
   }
 
+  /** Returns whether the record holds a message, rather than an acknowledgement with the same key. */
   public static boolean isMessage(Record record) {
     return record.headers().get(0).key().equals(KeepFromHeader.KEEP_ALL);
   }
 
+  /** Returns the queues of the receiving type that the record key names, creating them if necessary. */
   Target targetOf(ByteBuffer key) {
     Target target = targets.get(key);
     if (target == null) {
@@ -125,13 +129,14 @@ public final class PendingMessages {
     return targets.values();
   }
 
+  /** Applies a committed record, which either adds a message or removes acknowledged or discarded messages. */
   public void apply(Record record) {
-    Target target = targetOf(record.key());
+    Target target = targetOf(record.requireKey());
     if (isMessage(record)) {
       add(target, record);
       return;
     }
-    List<Long> firsts = new FieldReader(record.value()).list(FieldReader::number);
+    List<Long> firsts = new FieldReader(record.requireValue()).list(FieldReader::number);
     target.spreadOver(firsts.size());
     for (int i = 0; i < firsts.size(); i++) {
       removeBelow(target.queues.get(i), firsts.get(i));
@@ -140,8 +145,8 @@ public final class PendingMessages {
 
   /** Indexes a committed message, and returns the number of the receiving partition. */
   int add(Target target, Record message) {
-    MessageEnvelope envelope = MessageEnvelope.read(message.value());
-    int bytes = message.value().remaining();
+    MessageEnvelope envelope = MessageEnvelope.read(message.requireValue());
+    int bytes = message.requireValue().remaining();
     size++;
     memory.add(ENTRY_BYTES);
     return target.add(
@@ -185,6 +190,7 @@ public final class PendingMessages {
         null);
   }
 
+  /** Fails with {@code MEMORY_FULL} unless there is memory to track this many more messages. */
   void requireRoom(long more) {
     if (!memory.hasRoom(ENTRY_BYTES * more)) {
       throw new MachineFailure(

@@ -26,7 +26,7 @@ public record ReceivedMessage(String type, long asker, MessageEnvelope envelope)
   }
 
   /**
-   * Returns the message that answers this request.
+   * Returns the message that carries the reply to this request back to its sender.
    *
    * @param receiverType the type of the state machine that has received the request
    */

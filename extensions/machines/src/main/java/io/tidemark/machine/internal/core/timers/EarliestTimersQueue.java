@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.timers;
 
+import org.jspecify.annotations.Nullable;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -16,19 +17,22 @@ final class EarliestTimersQueue {
   private final NavigableSet<TimerIndexEntry> earliest = new TreeSet<>();
 
   /**
-   * Invariant: {@link #earliest} holds exactly the timers that sort before this entry, or all
+   * The boundary of the sorted timers. Invariant: {@link #earliest} holds exactly the timers that sort before this entry, or all
    * timers if this is null.
    */
-  private TimerIndexEntry horizon = new TimerIndexEntry(Long.MIN_VALUE, -1);
+  private @Nullable TimerIndexEntry horizon = new TimerIndexEntry(Long.MIN_VALUE, -1);
 
   /**
-   * @param all visits each timer of this queue
+   * Creates a queue that is filled when it is first read.
+   *
+   * @param all passes each timer that belongs to this queue to a visitor
    */
   EarliestTimersQueue(Consumer<Consumer<TimerIndexEntry>> all, IntSupplier capacity) {
     this.all = all;
     this.capacity = capacity;
   }
 
+  /** Adds a timer if it is among the earliest. A later timer is found when the queue is refilled. */
   void add(TimerIndexEntry due) {
     if (horizon == null || due.compareTo(horizon) < 0) {
       earliest.add(due);
@@ -43,7 +47,7 @@ final class EarliestTimersQueue {
   }
 
   /** Returns the earliest timer, or null if there are no timers. */
-  TimerIndexEntry first() {
+  @Nullable TimerIndexEntry first() {
     if (earliest.isEmpty() && horizon != null) {
       horizon = null;
       all.accept(this::add);

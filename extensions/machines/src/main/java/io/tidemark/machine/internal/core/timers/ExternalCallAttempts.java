@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
@@ -39,18 +43,19 @@ public final class ExternalCallAttempts {
    * How long an outcome counts as uncommitted at most. A removed replica never reports the commit,
    * so its outcomes would otherwise be kept forever.
    */
-  private static final long COMMIT_NANOS = 10_000_000_000L;
+  private static final long COMMIT_NANOS = SECONDS.toNanos(10);
 
   /** The clock and the threads. The defaults are for a simulation, which has one thread. */
   public interface Port {
-    /** Monotonic nanoseconds. */
+    /** Returns the time of a monotonic clock. */
     long now();
 
-    /** Each class gets its own executor, so that a blocking class holds up no other. */
+    /** Creates the executor for one class of external call. Each class has its own, so that a function that blocks does not delay the other classes. */
     default Consumer<Runnable> newExecutor() {
       return Runnable::run;
     }
 
+    /** Runs the action under the lock that guards the queues, and returns its result. */
     default <T> T locked(Supplier<T> step) {
       return step.get();
     }
@@ -81,29 +86,25 @@ public final class ExternalCallAttempts {
       this.executor = executor;
     }
 
-    /**
-     * First attempts and retries take turns, so that neither can starve the other. Returns null if
-     * none may start.
-     */
-    Attempt takeNext(ExternalCallPolicy policy) {
+    /** Marks the next waiting attempt as running and returns it, or returns null if none may start. First attempts and retries alternate, so that neither can starve the other. */
+    @Nullable Attempt takeNext(ExternalCallPolicy policy) {
       Attempt first = oldestUnblocked(firstAttempts);
       Attempt retry = oldestUnblocked(retries);
       boolean mayRetry = retry != null && runningRetries < policy.retryConcurrency(first != null);
-      if (running.size() >= policy.concurrency() || (!mayRetry && first == null)) {
-        return null;
-      }
-      lastWasRetry = mayRetry && (first == null || !lastWasRetry);
-      Attempt next = lastWasRetry ? retry : first;
+      boolean choosesRetry = mayRetry && (first == null || !lastWasRetry);
+Attempt next = choosesRetry ? retry : first;
+if (next == null || running.size() >= policy.concurrency()) { return null; }
+lastWasRetry = choosesRetry;
       next.queue().remove(next);
       running.add(next);
-      runningRetries += lastWasRetry ? 1 : 0;
+      if (choosesRetry) { runningRetries++; }
       return next;
     }
 
-    /** Skips blocked calls, whose retries would otherwise use up the limit of their class. */
-    private Attempt oldestUnblocked(Set<Attempt> queue) {
+    /** Returns the queue's oldest attempt, or null if there is none. It skips calls whose previous attempt still blocks a thread, because their retries would use up the concurrency limit. */
+    private @Nullable Attempt oldestUnblocked(Set<Attempt> queue) {
       for (Attempt attempt : queue) {
-        if (!blocked.contains(attempt.call.progress().id())) {
+        if (!blocked.contains(attempt.call.requireProgress().id())) {
           return attempt;
         }
       }
@@ -117,8 +118,9 @@ public final class ExternalCallAttempts {
     final TimerRecord call;
 
     private final Pool pool;
-    private Outcome outcome;
-    private Consumer<Outcome> receiver;
+    private @Nullable Outcome outcome;
+    /** Receives the outcome. It is null until the attempt is queued. */
+    private @Nullable Consumer<Outcome> receiver;
     private long deadline;
     private long endedAt;
     private boolean hasStarted;
@@ -126,7 +128,7 @@ public final class ExternalCallAttempts {
     private boolean hasTimedOut;
 
     /** Cancels the function's asynchronous work. Null until the function has returned. */
-    private Runnable cancel;
+    private @Nullable Runnable cancel;
 
     private Attempt(Pool pool, ExternalCallPolicy policy, TimerRecord call) {
       this.pool = pool;
@@ -134,8 +136,8 @@ public final class ExternalCallAttempts {
       this.call = call;
     }
 
-    /** Returns null until the attempt has ended. */
-    Outcome outcome() {
+    /** Returns the attempt's result or failure, or null if the attempt has not ended. */
+    @Nullable Outcome outcome() {
       return port.locked(() -> outcome);
     }
 
@@ -147,8 +149,9 @@ public final class ExternalCallAttempts {
       }
     }
 
+    /** Returns the queue in which this attempt waits, which depends on whether it is a retry. */
     private Set<Attempt> queue() {
-      return call.progress().hasFailed() ? pool.retries : pool.firstAttempts;
+      return call.requireProgress().hasFailed() ? pool.retries : pool.firstAttempts;
     }
 
     /** Prevents the attempt from starting. Returns false if it is too late for that. */
@@ -174,14 +177,16 @@ public final class ExternalCallAttempts {
           });
     }
 
+    /** Starts the next waiting attempt of the same class of call, if the concurrency limit allows it and the node is not shutting down. */
     private void startNext() {
       Attempt next =
           port.locked(
               () -> {
-                Attempt attempt = isDraining ? null : pool.takeNext(policy);
+                if (isDraining) { return null; }
+Attempt attempt = pool.takeNext(policy);
                 if (attempt != null) {
                   attempt.hasStarted = true;
-                  attempt.deadline = port.now() + attempt.policy.timeoutMs() * 1_000_000;
+                  attempt.deadline = port.now() + MILLISECONDS.toNanos(attempt.policy.timeoutMs());
                 }
                 return attempt;
               });
@@ -194,6 +199,7 @@ public final class ExternalCallAttempts {
       guard.run(nameOf(call), this::runFunction);
     }
 
+    /** Invokes the application's function, and frees the attempt's slot if the outcome is known when the function returns. */
     private void runFunction() {
       Runnable cancellation = invoke();
       boolean hasEnded =
@@ -207,11 +213,12 @@ public final class ExternalCallAttempts {
       }
     }
 
+    /** Calls the application's function, and returns the action that cancels its asynchronous work. An exception becomes the attempt's outcome. */
     private Runnable invoke() {
       try {
         return logic.attempt(
             ExternalCallRecords.callOf(call),
-            call.progress(),
+            call.requireProgress(),
             (reply, thrown) ->
                 end(thrown == null ? new Outcome(reply, List.of()) : failure(thrown), false));
       } catch (Throwable e) {
@@ -220,6 +227,7 @@ public final class ExternalCallAttempts {
       }
     }
 
+    /** Fails this attempt with a {@link TimeoutException}, unless it already has an outcome. */
     private void timeOut() {
       String advice =
           port.locked(() -> cancel == null)
@@ -238,19 +246,21 @@ public final class ExternalCallAttempts {
       return failure(timeout);
     }
 
+    /** Converts an exception into an outcome, for which the retry policy decides whether it is final. */
     private Outcome failure(Throwable thrown) {
       MachineFailure described = MachineFailure.from(thrown);
-      StoredFailure.Kind kind = policy.classify(call.progress().failedAttempts() + 1, thrown);
+      StoredFailure.Kind kind = policy.classify(call.requireProgress().failedAttempts() + 1, thrown);
       StoredFailure stored =
-          call.progress().nextFailure(kind, thrown.getClass().getName(), described.getMessage());
+          call.requireProgress().nextFailure(kind, thrown.getClass().getName(), described.getMessage());
       return new Outcome(ResultCommand.replyOf(stored), described.thrown);
     }
 
+    /** Completes the attempt and reports its outcome. Any outcome after the first is ignored. */
     private void end(Outcome ending, boolean isTimeout) {
       port.locked(() -> stepsAfter(ending, isTimeout)).forEach(Runnable::run);
     }
 
-    /** Accepts the first outcome, and returns what must follow outside the lock. */
+    /** Stores the attempt's outcome unless it already has one, and returns the actions to run once the lock is released. */
     private List<Runnable> stepsAfter(Outcome ending, boolean isTimeout) {
       if (outcome != null) {
         return List.of();
@@ -261,10 +271,11 @@ public final class ExternalCallAttempts {
       if (!isReleased) {
         uncommitted.add(this);
       }
-      Runnable report = () -> receiver.accept(ending);
+      Consumer<Outcome> consumer = requireNonNull(receiver, "an attempt is queued before it ends");
+Runnable report = () -> consumer.accept(ending);
       if (cancel == null) {
         if (isTimeout) {
-          pool.blocked.add(call.progress().id());
+          pool.blocked.add(call.requireProgress().id());
         }
         return List.of(report);
       }
@@ -278,12 +289,12 @@ public final class ExternalCallAttempts {
      */
     private void vacate() {
       if (hasTimedOut) {
-        cancel.run();
+        requireNonNull(cancel, "the function has returned").run();
       }
       port.locked(
           () -> {
-            pool.runningRetries -= call.progress().hasFailed() ? 1 : 0;
-            pool.blocked.remove(call.progress().id());
+            if (call.requireProgress().hasFailed()) { pool.runningRetries--; }
+            pool.blocked.remove(call.requireProgress().id());
             return pool.running.remove(this);
           });
       startNext();
@@ -309,11 +320,13 @@ public final class ExternalCallAttempts {
   }
 
   /**
+   * Creates an attempt of the call, without queueing it.
+   *
    * @throws MachineFailure if this node cannot run the call, which does not count as an attempt
    */
   Attempt prepare(TimerRecord call) {
     guard.requireAllowed(nameOf(call));
-    Payload request = ExternalCallRecords.callOf(call).request();
+    Payload request = ExternalCallRecords.callOf(call).requireRequest();
     try {
       var callClass = MachineFailure.guarded(() -> logic.callClassOf(request));
       Pool pool =
@@ -337,7 +350,7 @@ public final class ExternalCallAttempts {
 
   /** Returns whether this release has the handler for a call's result or failure. */
   boolean hasHandler(TimerRecord result) {
-    return MachineFailure.canRead(logic, result.timer().command());
+    return MachineFailure.canRead(logic, result.requireCommand());
   }
 
   /**
@@ -364,6 +377,7 @@ public final class ExternalCallAttempts {
     port.locked(this::expire).forEach(Attempt::timeOut);
   }
 
+  /** Returns the running attempts that have exceeded their timeout. It also forgets outcomes whose commit was not reported in time. */
   private List<Attempt> expire() {
     if (pools.isEmpty()) {
       return List.of();

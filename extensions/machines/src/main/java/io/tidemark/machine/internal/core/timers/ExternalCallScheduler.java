@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.call.ExternalCallEnding;
@@ -56,10 +59,12 @@ final class ExternalCallScheduler {
     default void cannotAttempt(MachineFailure failure) {}
   }
 
-  /** Keeps the calls' records, and takes their outcomes. */
+  /** The operations of the timer scheduler, which writes the calls' records and handles their outcomes. */
   interface Owner {
+    /** Returns whether the timer or call is still being processed, and has been neither cancelled nor replaced. */
     boolean isCurrent(Read read);
 
+    /** Returns the current time on the clock that this kind of timer uses. */
     long nowMs(TimerIndexEntry.Kind kind);
 
     /**
@@ -73,8 +78,10 @@ final class ExternalCallScheduler {
     /** Shows a failed call as parked, and queues it for the retry time in its record. */
     void awaitRetry(TimerIndexEntry due, TimerRecord call, List<SerializedThrowable> thrown);
 
+    /** Reschedules a timer or call that could not run, with a backoff, and lists its failure for operators. */
     void park(Read read, MachineFailure failure);
 
+    /** Fires the timers and starts the external calls that are due. */
     void fireDue();
   }
 
@@ -94,8 +101,8 @@ final class ExternalCallScheduler {
   private static final class InFlightCall {
     private final TimerIndexEntry due;
 
-    /** Null until the call's record has been read. */
-    private ExternalCallAttempts.Attempt attempt;
+    /** The call's attempt, or null until the call's record has been read. */
+    private ExternalCallAttempts.@Nullable Attempt attempt;
 
     /** The offset of the record that stores the attempt's failure, or −1. */
     private long failureOffset = -1;
@@ -105,6 +112,11 @@ final class ExternalCallScheduler {
     InFlightCall(TimerIndexEntry due) {
       this.due = due;
     }
+
+ExternalCallAttempts.Attempt requireAttempt() {
+if (attempt == null) { throw new IllegalStateException("a call that has been started must have an attempt"); }
+return attempt;
+}
   }
 
   private final ReplicatedStateContext host;
@@ -139,6 +151,7 @@ final class ExternalCallScheduler {
     this.reads = new TimerRecordReader(host, it -> owner.fireDue());
   }
 
+  /** Starts to read the records of the calls that are due, and starts the calls whose records have been read. */
   void startDue(long nowMs) {
     readDue(nowMs);
     for (Read read = reads.first(); read != null; read = reads.first()) {
@@ -159,24 +172,23 @@ final class ExternalCallScheduler {
     for (int idle = 0; idle < queues() && reads.hasRoom(); ) {
       lastQueue = (lastQueue + 1) % queues();
       TimerIndexEntry due = next(lastQueue, nowMs);
-      idle = due == null ? idle + 1 : 0;
-      if (due != null) {
+      if (due == null) { idle++; } else {
+idle = 0;
         take(due);
         reads.start(due, timers.recent.remove(due.offset()));
       }
     }
   }
 
+  /** Removes a call from its queue, and counts it against that queue's limit of calls in flight. */
   private void take(TimerIndexEntry due) {
     timers.take(due);
     flights.put(due.offset(), new InFlightCall(due));
     count(due, 1);
   }
 
-  /**
-   * Returns the queue's first call if it is due by {@code byMs} and fits into the window, or null.
-   */
-  private TimerIndexEntry next(int queue, long byMs) {
+  /** Returns the queue's first call if it is due by {@code byMs} and the queue's limit of calls in flight allows it, or null. */
+  private @Nullable TimerIndexEntry next(int queue, long byMs) {
     Window window = windowOf(queue);
     boolean hasRoom =
         window.calls < window.limit
@@ -185,6 +197,7 @@ final class ExternalCallScheduler {
     return first != null && first.atMs() <= byMs ? first : null;
   }
 
+  /** Returns the counters that limit a queue's calls in flight, creating them if necessary. */
   private Window windowOf(int queue) {
     while (windows.size() <= queue) {
       windows.add(new Window());
@@ -192,6 +205,7 @@ final class ExternalCallScheduler {
     return windows.get(queue);
   }
 
+  /** Adds a call to its queue's count and size of calls in flight, or subtracts it if {@code change} is −1. */
   private void count(TimerIndexEntry due, int change) {
     long bytes = change * ((long) FLIGHT_BYTES + due.bytes());
     windowOf(due.callQueue()).calls += change;
@@ -199,6 +213,7 @@ final class ExternalCallScheduler {
     timers.adjustHeapBytes(bytes);
   }
 
+  /** Starts a call whose record has been read. A call that has failed before waits for its retry time, and a call from an earlier leader epoch waits until the former leaders have been polled. */
   private void attempt(Read read) {
     InFlightCall flight = flights.get(read.due.offset());
     if (flight == null || !isCurrent(flight, read)) {
@@ -211,17 +226,19 @@ final class ExternalCallScheduler {
       owner.park(read, e);
       return;
     }
-    windowOf(read.due.callQueue()).limit = flight.attempt.policy.concurrency() + COMMITTING;
-    ExternalCallProgress progress = read.timer.progress();
-    if (progress.hasFailed() && !isRetryDue(read)) {
+    windowOf(read.due.callQueue()).limit = flight.requireAttempt().policy.concurrency() + COMMITTING;
+    TimerRecord call = read.timerOrFail();
+ExternalCallProgress progress = call.requireProgress();
+if (progress.hasFailed() && !isRetryDue(read)) {
       // This release may have the failure handler that an earlier release lacked.
-      if (!deliverIfFinal(flight, progress.lastFailure())) {
-        owner.awaitRetry(read.due, read.timer, List.of());
+      if (!deliverIfFinal(flight, progress.requireLastFailure())) {
+        owner.awaitRetry(read.due, call, List.of());
       }
     } else if (read.due.offset() >= firstOwnOffset) {
       launch(flight, read);
     } else {
-      formerLeaders.add(
+      // A former leader may already have made this call, so check before repeating it.
+formerLeaders.add(
           new FormerLeaderAttempts.CallRef(read.due.offset(), progress.id()),
           outcome -> {
             if (outcome == null) {
@@ -233,6 +250,7 @@ final class ExternalCallScheduler {
     }
   }
 
+  /** Returns whether the call is still in flight, and has been neither cancelled, replaced nor rescheduled. */
   private boolean isCurrent(InFlightCall flight, Read read) {
     return flight.equals(flights.get(read.due.offset()))
         && flight.due.equals(read.due)
@@ -245,27 +263,29 @@ final class ExternalCallScheduler {
    */
   private boolean isRetryDue(Read read) {
     return read.due.isRetryRequested()
-        || (read.due.failures() > 0 && read.timer.progress().retryAtMs() <= nowMs());
+        || (read.due.failures() > 0 && read.timerOrFail().requireProgress().retryAtMs() <= nowMs());
   }
 
   private long nowMs() {
     return owner.nowMs(TimerIndexEntry.Kind.RETRY);
   }
 
+  /** Submits the call's attempt, and has its outcome handled on the partition's thread. */
   private void launch(InFlightCall flight, Read read) {
     Consumer<Outcome> then =
         outcome -> {
           ended(flight, read, outcome);
           owner.fireDue();
         };
-    host.launch(inbox -> flight.attempt.start(outcome -> inbox.accept(() -> then.accept(outcome))));
+    host.launch(inbox -> flight.requireAttempt().start(outcome -> inbox.accept(() -> then.accept(outcome))));
   }
 
+  /** Handles an attempt's result or failure, unless the call has been cancelled or replaced. A successful call whose result is not needed just gets its tombstone. */
   private void ended(InFlightCall flight, Read read, Outcome outcome) {
     if (!isCurrent(flight, read)) {
       return;
     }
-    TimerRecord call = read.timer;
+    TimerRecord call = read.timerOrFail();
     StoredFailure failure = ResultCommand.failureIn(outcome.reply());
     if (failure != null) {
       flight.thrown = outcome.thrown();
@@ -277,26 +297,27 @@ final class ExternalCallScheduler {
     }
   }
 
-  /** A result must fit into a record, because it is parked if its handler fails. */
+  /** Passes a call's result to the state machine's handler, or fails the call if the result does not fit into a record. It must fit, because it is stored if the handler fails. */
   private void succeeded(InFlightCall flight, TimerRecord result) {
     long bytes =
-        (long) MachineRecords.RECORD_BYTES + result.key().remaining() + result.value().remaining();
+        result.sizeInBytes();
     if (bytes <= host.maxBytes()) {
       owner.deliver(flight.due, result);
     } else {
-      failed(flight, flight.attempt.call.progress().resultTooLarge(bytes, host.maxBytes()));
+      failed(flight, flight.requireAttempt().call.requireProgress().resultTooLarge(bytes, host.maxBytes()));
     }
   }
 
+  /** Passes a final failure to the state machine's handler if there is one, and otherwise appends the call again with its failure. */
   private void failed(InFlightCall flight, StoredFailure failure) {
     if (!deliverIfFinal(flight, failure)) {
       flight.failureOffset =
           owner.appendAlone(
               ExternalCallRecords.afterFailure(
-                  flight.attempt.call,
+                  flight.requireAttempt().call,
                   flight.due.offset(),
                   failure,
-                  flight.attempt.policy,
+                  flight.requireAttempt().policy,
                   nowMs()));
     }
   }
@@ -310,7 +331,7 @@ final class ExternalCallScheduler {
       return false;
     }
     TimerRecord result =
-        ExternalCallRecords.resultOf(flight.attempt.call, ResultCommand.replyOf(failure), nowMs());
+        ExternalCallRecords.resultOf(flight.requireAttempt().call, ResultCommand.replyOf(failure), nowMs());
     boolean hasHandler = runner.attempts().hasHandler(result);
     if (hasHandler) {
       owner.deliver(flight.due, result);
@@ -318,12 +339,13 @@ final class ExternalCallScheduler {
     return hasHandler;
   }
 
-  /** Called when a committed record has replaced or removed a timer or a call. */
+  /** Stops tracking a call that a committed record has replaced or removed. If that record stores the call's failed attempt, the retry is scheduled. */
   void replaced(TimerIndexEntry old, Record record) {
     InFlightCall flight = flights.get(old.offset());
     remove(old);
     if (flight != null && flight.failureOffset == record.offset()) {
-      owner.awaitRetry(timers.find(record.key()), TimerRecord.read(record.value()), flight.thrown);
+      TimerIndexEntry replacement = requireNonNull(timers.find(record.requireKey()), "the record has just been indexed");
+owner.awaitRetry(replacement, TimerRecord.read(record.requireValue()), flight.thrown);
     }
   }
 
@@ -339,13 +361,14 @@ final class ExternalCallScheduler {
     }
   }
 
+  /** Retries the failed reads of calls' records. */
   void timePassed() {
     reads.timePassed();
   }
 
   /** Returns when the next backoff ends, in monotonic cluster time. */
   long nextRetryMs() {
-    long earliest = MonotonicClusterTime.NEVER;
+    long earliest = NEVER;
     for (int queue = 0; queue < queues(); queue++) {
       TimerIndexEntry first = timers.firstCall(queue);
       if (first != null && first.failures() > 0 && !first.isEndless()) {
@@ -355,6 +378,7 @@ final class ExternalCallScheduler {
     return earliest;
   }
 
+  /** Returns whether a call can start by the given time, or is waiting for its record or for a former leader's response. */
   boolean isDueBy(long ms) {
     for (int queue = 0; queue < queues(); queue++) {
       if (next(queue, ms) != null) {
@@ -364,6 +388,7 @@ final class ExternalCallScheduler {
     return !reads.isEmpty() || !formerLeaders.isEmpty();
   }
 
+  /** Withdraws the waiting attempts when the leader epoch ends. Attempts that have started are kept, so that the next leader can request their outcomes. */
   void close() {
     for (InFlightCall flight : List.copyOf(flights.values())) {
       if (flight.attempt != null && !flight.attempt.withdraw()) {

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.timers;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,7 @@ import java.util.regex.Pattern;
  *     there are too many different messages
  */
 public record FailureSignature(
-    String kind, String command, List<String> exceptions, String pattern) {
+    String kind, String command, List<String> exceptions, @Nullable String pattern) {
   /** Stands for all failures of a partition that has too many different causes. */
   static final FailureSignature OTHER =
       new FailureSignature("work item", "several classes", List.of(), null);
@@ -45,9 +46,11 @@ public record FailureSignature(
       Pattern.compile("(?i).*(http|status|code|answered|returned|responded)\\S* [1-5]\\d\\d\\W*");
 
   /**
-   * @param work null if the record is unreadable
+   * Computes the signature of a failure from its error message, masking the IDs and strings that occur in the failed work.
+   *
+   * @param work the record of the failed timer, message or call, or null if the record is unreadable
    */
-  static FailureSignature of(TimerRecord work, String reason) {
+  static FailureSignature of(@Nullable TimerRecord work, String reason) {
     String message = summaryOf(reason);
     List<String> exceptions =
         tokensOf(message).stream().filter(EXCEPTION.asMatchPredicate()).toList();
@@ -93,6 +96,7 @@ public record FailureSignature(
     return TOKEN.matcher(message).results().map(it -> it.group()).toList();
   }
 
+  /** Replaces the words that are likely to vary, such as numbers and quoted strings, with an asterisk. Exception names and HTTP status codes are kept. */
   private static String maskTokens(String message) {
     StringJoiner masked = new StringJoiner(" ");
     String previous = "";
@@ -107,6 +111,7 @@ public record FailureSignature(
     return masked.toString();
   }
 
+  /** Returns the signature of the catch-all group for failures that differ from this one only in their error message. */
   FailureSignature withoutMessage() {
     return new FailureSignature(kind, command, exceptions, null);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.timers;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -24,22 +25,20 @@ import java.util.UUID;
  * or ends the call.
  */
 public final class FormerLeaderAttempts {
-  /**
-   * The first field of a question. The questions of {@code LeadershipHandoff} begin with 0 or 1.
-   */
+  /** The first field of a request. The requests of {@code LeadershipHandoff} begin with 0 or 1. */
   private static final int QUESTION = 2;
 
-  /** An upper bound for the fields that an answer has for each call, apart from the reply. */
+  /** An upper bound for the fields that a response has for each call, apart from the reply. */
   private static final int ENTRY_BYTES = 24;
 
   /**
-   * The offset tells the attempts of a call apart, and the ID guards against a log that has
+   * Identifies an attempt of a call. The offset tells the attempts of a call apart, and the ID guards against a log that has
    * diverged.
    */
   record CallRef(long offset, UUID id) {}
 
   /**
-   * What a replica knows about the calls in a question. It has not attempted the calls that are
+   * What a replica knows about the calls in a request. It has not attempted the calls that are
    * missing here.
    *
    * @param hasAttempts false if there is no point in asking about other calls
@@ -85,12 +84,13 @@ public final class FormerLeaderAttempts {
     }
   }
 
-  /** Returns null if this replica has no attempt of the call. */
-  Attempt find(CallRef call) {
+  /** Returns the attempt of the call that this replica started as a leader, or null if there is none. */
+  @Nullable Attempt find(CallRef call) {
     Attempt attempt = byOffset.get(call.offset());
-    return attempt != null && attempt.call.progress().id().equals(call.id()) ? attempt : null;
+    return attempt != null && attempt.call.requireProgress().id().equals(call.id()) ? attempt : null;
   }
 
+  /** Encodes a new leader's request for the outcomes of these calls. */
   static ByteBuffer question(List<CallRef> calls) {
     return new FieldWriter()
         .number(QUESTION)
@@ -103,10 +103,12 @@ public final class FormerLeaderAttempts {
         .toBuffer();
   }
 
+  /** Returns whether a request from another replica is about the outcomes of external calls. */
   public static boolean isQuestion(ByteBuffer question) {
     return new FieldReader(question).number() == QUESTION;
   }
 
+  /** Returns the encoded response to a new leader, which says which of the requested calls are still running here, and holds the outcomes of those that have ended. */
   public ByteBuffer answer(ByteBuffer question, int maxBytes) {
     FieldReader in = new FieldReader(question);
     in.number();
@@ -129,14 +131,14 @@ public final class FormerLeaderAttempts {
     return answer.encode();
   }
 
-  private static Payload replyOf(Attempt attempt, int maxBytes) {
+  /** Returns an attempt's serialized result or failure, or null while it is running. A result above {@code maxBytes} is replaced by a failure. */
+  private static @Nullable Payload replyOf(Attempt attempt, int maxBytes) {
     Outcome outcome = attempt.outcome();
     if (outcome == null) {
       return null;
     }
     int bytes = outcome.reply().usualBytes();
-    return bytes <= maxBytes
-        ? outcome.reply()
-        : ResultCommand.replyOf(attempt.call.progress().resultTooLarge(bytes, maxBytes));
+    if (bytes <= maxBytes) { return outcome.reply(); }
+return ResultCommand.replyOf(attempt.call.requireProgress().resultTooLarge(bytes, maxBytes));
   }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.record.Record;
@@ -99,14 +102,17 @@ public final class MachineTimers {
   }
 
   private EarliestTimersQueue queueOf(TimerIndexEntry due) {
-    return due.isCall() ? queueOf(due.callQueue()) : queues.get(due.kind());
+    return due.isCall() ? queueOf(due.callQueue()) : timerQueueOf(due.kind());
   }
 
-  private EarliestTimersQueue queueOf(int callQueue) {
+  private EarliestTimersQueue timerQueueOf(TimerIndexEntry.Kind kind) { return requireNonNull(queues.get(kind), "every kind of timer has a queue"); }
+
+private EarliestTimersQueue queueOf(int callQueue) {
     return callQueues.computeIfAbsent(
         callQueue, own -> newQueue(it -> it.isCall() && it.callQueue() == own));
   }
 
+  /** Visits the entries that match the filter, except those that the leader is processing. */
   private void forEach(Predicate<TimerIndexEntry> has, Consumer<TimerIndexEntry> visitor) {
     index.forEach(
         entry -> {
@@ -131,8 +137,8 @@ public final class MachineTimers {
   }
 
   /** Applies a committed record, and returns the entry that it replaces or removes, or null. */
-  public TimerIndexEntry apply(Record record) {
-    TimerIndexEntry old = find(record.key());
+  public @Nullable TimerIndexEntry apply(Record record) {
+    TimerIndexEntry old = find(record.requireKey());
     if (old != null) {
       dequeue(old);
       recent.remove(old.offset());
@@ -141,20 +147,20 @@ public final class MachineTimers {
         formerAttempts.remove(old.offset());
       }
     }
-    if (ExternalCallRecords.isRecordKey(record.key())) {
+    if (ExternalCallRecords.isRecordKey(record.requireKey())) {
       callsAndResults += Boolean.compare(record.value() != null, old != null);
     }
     if (record.value() == null) {
-      index.remove(record.key());
+      index.remove(record.requireKey());
     } else {
       TimerRecord timer = TimerRecord.read(record.value());
       int bytes = record.value().remaining();
-      TimerIndexEntry due =
-          ExternalCallRecords.isCall(timer)
-              ? TimerIndexEntry.ofCall(
-                  timer, record.offset(), bytes, calls.add(timer, record.offset()))
-              : TimerIndexEntry.of(timer, record.offset(), bytes);
-      index.put(record.key(), new StreamHead(due.bits(), due.offset()));
+      TimerIndexEntry due;
+if (ExternalCallRecords.isCall(timer)) {
+int callClass = calls.add(timer, record.offset());
+due = TimerIndexEntry.ofCall(timer, record.offset(), bytes, callClass);
+} else { due = TimerIndexEntry.of(timer, record.offset(), bytes); }
+      index.put(record.requireKey(), new StreamHead(due.bits(), due.offset()));
       enqueue(due);
       clusterTime.applied(timer.startedMs());
     }
@@ -188,33 +194,37 @@ public final class MachineTimers {
   }
 
   /** Returns the committed timer or call with this record key, or null. */
-  public TimerIndexEntry find(ByteBuffer key) {
-    return TimerIndexEntry.of(index.get(key));
+  public @Nullable TimerIndexEntry find(ByteBuffer key) {
+    StreamHead head = index.get(key);
+return head.offset() < 0 ? null : TimerIndexEntry.of(head);
   }
 
   /** Returns when the next timer of this kind is due, on the clock that the kind uses. */
   long nextMs(TimerIndexEntry.Kind kind) {
-    TimerIndexEntry first = queues.get(kind).first();
-    return first == null ? MonotonicClusterTime.NEVER : first.atMs();
+    TimerIndexEntry first = timerQueueOf(kind).first();
+    return first == null ? NEVER : first.atMs();
   }
 
-  /** Takes the next timer from its queue, until it is moved or a committed record ends it. */
+  /** Removes the earliest timer of this kind from its queue, and returns it for processing. It is not handed out again unless it is rescheduled. */
   TimerIndexEntry take(TimerIndexEntry.Kind kind) {
-    TimerIndexEntry first = queues.get(kind).first();
-    take(first);
+    TimerIndexEntry first = timerQueueOf(kind).first();
+    if (first == null) { throw new IllegalStateException("a timer must be due before it is claimed"); }
+take(first);
     return first;
   }
 
+  /** Removes a timer or call from its queue, and marks it as being processed until it is rescheduled or a committed record ends it. */
   void take(TimerIndexEntry due) {
     queueOf(due).remove(due);
     taken.add(due.offset());
   }
 
   /** Returns the earliest external call in the queue, or null if the queue is empty. */
-  TimerIndexEntry firstCall(int callQueue) {
+  @Nullable TimerIndexEntry firstCall(int callQueue) {
     return queueOf(callQueue).first();
   }
 
+  /** Returns whether the leader is processing this timer or call. */
   boolean isTaken(TimerIndexEntry due) {
     return taken.contains(due.offset());
   }
@@ -225,7 +235,7 @@ public final class MachineTimers {
    * @param key the timer's record key, or null if the record is unreadable, in which case the whole
    *     index is scanned
    */
-  public void move(ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
+  public void move(@Nullable ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
     dequeue(from);
     if (key == null) {
       index.updateNumbers((bits, offset) -> offset == to.offset() ? to.bits() : bits);
@@ -235,6 +245,7 @@ public final class MachineTimers {
     enqueue(to);
   }
 
+  /** Fails with {@code MEMORY_FULL} unless there is memory to index this many more timers. */
   void requireRoom(int more) {
     if (!memory.hasRoom((long) TIMER_BYTES * more)) {
       throw new MachineFailure(
@@ -248,10 +259,12 @@ public final class MachineTimers {
     return index.size();
   }
 
+  /** Returns the number of pending external calls, plus the stored outcomes whose handler has yet to succeed. */
   public int callsAndResults() {
     return callsAndResults;
   }
 
+  /** Returns the number of entries that have failed and wait for a retry. Only a leader knows of failures. */
   public int parked() {
     return parked;
   }

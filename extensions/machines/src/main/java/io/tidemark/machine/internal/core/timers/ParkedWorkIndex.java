@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.timers;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ public final class ParkedWorkIndex {
     private final FailureSignature signature;
     private final String id;
     private int count;
-    private String example;
+    private String example = "";
 
     /** The offset of the item that supplied the example, or −1 if a new example is needed. */
     private long exampleOffset = -1;
@@ -51,6 +52,8 @@ public final class ParkedWorkIndex {
   }
 
   /**
+   * A failed item, with the offsets of its first and its current record.
+   *
    * @param senderHash the hash code of the ID of a message's sender; 0 for other work
    */
   private record Item(long firstOffset, long offset, Cause cause, int senderHash) {}
@@ -66,9 +69,11 @@ public final class ParkedWorkIndex {
   }
 
   /**
-   * @param work null if the record is unreadable
+   * Files the item at this offset under the cause of its latest failure, unless the item is new and the index is full.
+   *
+   * @param work the item's record, or null if the record is unreadable
    */
-  void failed(long offset, TimerRecord work, String reason) {
+  void failed(long offset, @Nullable TimerRecord work, String reason) {
     if (!byOffset.containsKey(offset) && !hasRoom()) {
       return;
     }
@@ -85,11 +90,12 @@ public final class ParkedWorkIndex {
     updateMemory();
   }
 
+  /** Returns whether a cause needs a new example error message, because the item that supplied the last one has been removed. */
   boolean lacksExample() {
     return !causes.isEmpty() && causes.values().stream().anyMatch(it -> it.exampleOffset < 0);
   }
 
-  /** Makes the item the example of its cause, unless the current example is still parked. */
+  /** Uses the item's error message as the example that operators see for its cause, unless the item that supplied the current example is still parked. */
   void offerExample(long offset, String reason) {
     Item item = byOffset.get(offset);
     if (item != null && item.cause.exampleOffset < 0) {
@@ -98,18 +104,16 @@ public final class ParkedWorkIndex {
     }
   }
 
-  /**
-   * Beyond the assured items, the index grows only while as much memory is free as it already uses,
-   * so that it does not crowd out timers.
-   */
+  /** Returns whether another item may be indexed. Beyond the first 1,000 items, the index grows only while as much memory is free as it already uses, so that it does not crowd out timers. */
   private boolean hasRoom() {
     return byOffset.size() < ASSURED_ITEMS
         || (byOffset.size() < MAX_ITEMS && timers.hasRoom((long) ITEM_BYTES * byOffset.size()));
   }
 
+  /** Returns the cause with this signature, creating it if necessary. If there are too many causes, returns a catch-all cause instead. */
   private Cause causeFor(FailureSignature exact) {
-    if (causes.containsKey(exact)) {
-      return causes.get(exact);
+    Cause existing = causes.get(exact);
+if (existing != null) { return existing;
     }
     FailureSignature mixed = exact.withoutMessage();
     long similar =
@@ -142,6 +146,7 @@ public final class ParkedWorkIndex {
     updateMemory();
   }
 
+  /** Charges the items beyond the first 1,000 to the timers' memory account. */
   private void updateMemory() {
     long bytes = (long) ITEM_BYTES * Math.max(0, byOffset.size() - ASSURED_ITEMS);
     timers.adjustHeapBytes(bytes - heldBytes);

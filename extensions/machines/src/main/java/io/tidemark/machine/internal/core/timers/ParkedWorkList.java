@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import io.tidemark.machine.internal.core.call.StoredFailure;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.ExternalCallRecords;
 import io.tidemark.machine.internal.core.model.MachineFailure;
@@ -22,7 +25,8 @@ import java.util.Map;
 public final class ParkedWorkList {
 
   private static final int MAX_LISTED = 1_000;
-  private static final long WARN_NANOS = 10_000_000_000L;
+private static final String UNKNOWN = "?";
+  private static final long WARN_NANOS = SECONDS.toNanos(10);
 
   private record Entry(ParkedWorkEntry work, String trace) {}
 
@@ -39,33 +43,25 @@ public final class ParkedWorkList {
   }
 
   /**
-   * @param timer null if its record is unreadable
+   * Lists the failure of a timer, message or external call. It logs a rate-limited warning if this was the first attempt or the last.
+   *
+   * @param timer the item's record, or null if the record is unreadable
    */
-  void failed(TimerIndexEntry due, TimerRecord timer, MachineFailure failure) {
+  void failed(TimerIndexEntry due, @Nullable TimerRecord timer, MachineFailure failure) {
     String reason = "%.4000s".formatted(failure.getMessage());
     // Many timers usually fail for one reason, and share its text.
-    lastReason = reason.equals(lastReason) ? lastReason : reason;
+    if (!reason.equals(lastReason)) { lastReason = reason; }
+StoredFailure callFailure = null;
+if (timer != null && ExternalCallRecords.isCall(timer)) { callFailure = timer.requireProgress().lastFailure(); }
     // After a call's last attempt, the reason has advice appended. Index the original message, or
     // the call would move to a different cause.
-    boolean hasGivenUp =
-        timer != null && due.isEndless() && ExternalCallRecords.isFailedCall(timer);
-    index.failed(
-        due.offset(), timer, hasGivenUp ? timer.progress().lastFailure().message() : reason);
+    String indexedReason = callFailure != null && due.isEndless() ? callFailure.message() : reason;
+index.failed(due.offset(), timer, indexedReason);
     Entry before = byOffset.get(due.offset());
-    long attempts =
-        timer != null && ExternalCallRecords.isFailedCall(timer)
-            ? timer.progress().failedAttempts()
-            : 1 + (before == null ? due.failures() : before.work().attempts());
-    ParkedWorkEntry shown =
-        timer == null
-            ? new ParkedWorkEntry("?", "?", "?", attempts, lastReason)
-            : new ParkedWorkEntry(
-                timer.id(),
-                ParkedWorkEntry.shownKey(timer, due.offset()),
-                timer.timer().command().type(),
-                attempts,
-                lastReason);
-    if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferred)) {
+    long attempts;
+if (callFailure != null) { attempts = callFailure.attempts(); } else if (before != null) { attempts = before.work().attempts() + 1; } else { attempts = due.failures() + 1L; }
+ParkedWorkEntry shown = newEntry(timer, due.offset(), attempts, lastReason);
+if (before != null || byOffset.size() < MAX_LISTED || shown.id().equals(preferred)) {
       byOffset.put(
           due.offset(), new Entry(shown, shared(SerializedThrowable.traceOf(failure.thrown))));
     }
@@ -84,6 +80,7 @@ public final class ParkedWorkList {
     }
   }
 
+  /** Returns an equal stack trace that is already listed, or else the given one, so that equal traces share their memory. */
   private String shared(String trace) {
     return byOffset.values().stream()
         .map(Entry::trace)
@@ -100,6 +97,7 @@ public final class ParkedWorkList {
     preferred = id;
   }
 
+  /** Returns an item's due time and failed attempts, with its last error if the item is listed. */
   public Progress progressOf(TimerIndexEntry due, long dueMs) {
     Entry entry = byOffset.get(due.offset());
     if (entry != null) {
@@ -109,6 +107,7 @@ public final class ParkedWorkList {
     return new Progress(-1, dueMs, due.failures(), reason, "");
   }
 
+  /** Returns how many items have failed for each reason, with an example error message. */
   public List<ParkedWorkCause> causes() {
     if (index.lacksExample()) {
       // Otherwise the status would keep naming an order that the operator has just repaired.
@@ -127,7 +126,7 @@ public final class ParkedWorkList {
   }
 
   /** Returns the item that has been listed longest, or null if the list is empty. */
-  public ParkedWorkEntry oldest() {
+  public @Nullable ParkedWorkEntry oldest() {
     return byOffset.isEmpty() ? null : byOffset.values().iterator().next().work();
   }
 
@@ -138,4 +137,10 @@ public final class ParkedWorkList {
   Payload encode() {
     return ParkedWorkEntry.encode(entries(), host.maxBytes());
   }
+
+/** Describes a failed item for operators, with placeholders if its record is unreadable. */
+private static ParkedWorkEntry newEntry(@Nullable TimerRecord timer, long offset, long attempts, String reason) {
+if (timer == null) { return new ParkedWorkEntry(UNKNOWN, UNKNOWN, UNKNOWN, attempts, reason); }
+return new ParkedWorkEntry(timer.id(), ParkedWorkEntry.shownKey(timer, offset), timer.requireCommand().type(), attempts, reason);
+}
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -20,7 +21,7 @@ import java.util.TreeSet;
  * calls began, so that metrics can report the age of the oldest.
  */
 public final class PendingExternalCalls {
-  private static final long COHORT_MS = 1_000;
+  private static final long COHORT_MS = SECONDS.toMillis(1);
   private static final int COHORT_BYTES = 90;
   private static final int ORIGIN_BYTES = 140;
 
@@ -77,13 +78,14 @@ public final class PendingExternalCalls {
       }
       cohorts.lastEntry().getValue().calls++;
     }
-    String type = call.timer().command().type();
+    String type = call.requireCommand().type();
     if (classes.size() < TimerIndexEntry.MAX_CALL_CLASS) {
       classes.putIfAbsent(type, classes.size() + 1);
     }
     return classes.getOrDefault(type, TimerIndexEntry.MAX_CALL_CLASS);
   }
 
+  /** Unregisters the call whose current record is at this offset. */
   void remove(long offset) {
     size--;
     Origin origin = origins.remove(offset);

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 import java.util.HashMap;
@@ -11,7 +13,7 @@ import java.util.Map;
  * fires, which costs reading its whole record batch.
  */
 final class ShortTimerCache {
-  private static final long MAX_DELAY_MS = 10_000;
+  private static final long MAX_DELAY_MS = SECONDS.toMillis(10);
   private static final int MAX_BYTES = 2 << 20;
 
   /** The heap overhead of a cached timer, including its map entry. */
@@ -28,12 +30,15 @@ final class ShortTimerCache {
   private long bytes;
 
   /**
-   * @param memory only checked for free room. The cache's owner charges {@link #bytes} to it
+   * Creates an empty cache.
+   *
+   * @param memory the account that is checked for free memory. The cache's owner charges {@link #bytes} to it
    */
   ShortTimerCache(MemoryAccount memory) {
     this.memory = memory;
   }
 
+  /** Caches the record of a newly started timer, if its delay is short and enough memory is free. */
   void offer(long offset, TimerRecord start) {
     long after = bytes + bytesOf(start);
     long delayMs = start.timer().delayMs();
@@ -47,9 +52,9 @@ final class ShortTimerCache {
   }
 
   /** Removes and returns the cached timer, or returns null if it must be read from the log. */
-  TimerRecord remove(long offset) {
+  @Nullable TimerRecord remove(long offset) {
     TimerRecord start = byOffset.remove(offset);
-    bytes -= start == null ? 0 : bytesOf(start);
+    if (start != null) { bytes -= bytesOf(start); }
     return start;
   }
 
@@ -65,6 +70,6 @@ final class ShortTimerCache {
   private static long bytesOf(TimerRecord record) {
     return OWN_BYTES
         + 2L * (record.id().length() + record.timer().key().length())
-        + record.timer().command().usualBytes();
+        + record.requireCommand().usualBytes();
   }
 }

@@ -18,14 +18,9 @@ import io.tidemark.machine.internal.core.model.TimerRecord;
  */
 public record StoredWork(String senderType, String senderId, Payload command) {
   public static StoredWork of(TimerRecord record) {
-    Payload stored = record.timer().command();
-    if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
-      return new StoredWork(
-          "",
-          "",
-          ExternalCallRecords.isCall(record)
-              ? ExternalCallRecords.callOf(record).request()
-              : stored);
+    Payload stored = record.requireCommand();
+    if (ExternalCallRecords.isCall(record)) { return new StoredWork("", "", ExternalCallRecords.callOf(record).requireRequest()); }
+if (!record.timer().key().startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) { return new StoredWork("", "", stored);
     }
     // ParkedMessages writes the sender's type, a hash of its topic ID, and the envelope.
     FieldReader in = new FieldReader(stored.bytes());
@@ -35,7 +30,7 @@ public record StoredWork(String senderType, String senderId, Payload command) {
     return new StoredWork(senderType, envelope.from(), envelope.payload());
   }
 
-  /** Returns "message", "call" or "timer". */
+  /** Returns the kind of work that is stored under this timer key: "message", "call" or "timer". */
   public static String kindOf(String timerKey) {
     if (timerKey.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
       return "message";

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.machine.internal.core.model.TimerRecord;
 
@@ -18,8 +20,8 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   static final int MAX_CALL_CLASS = 255;
 
   private static final int MAX_FAILURES = 7;
-  private static final long FIRST_RETRY_MS = 1_000;
-  private static final long MAX_RETRY_MS = 60_000;
+  private static final long FIRST_RETRY_MS = SECONDS.toMillis(1);
+  private static final long MAX_RETRY_MS = MINUTES.toMillis(1);
   private static final int SIZE_SHIFT = 4;
   private static final int CLASS_SHIFT = 9;
   private static final int TIME_SHIFT = 17;
@@ -35,6 +37,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     RETRY
   }
 
+  /** Creates the entry for a timer whose record has this offset and size. */
   static TimerIndexEntry of(TimerRecord record, long offset, int bytes) {
     if (record.progress() != null) {
       // The result or failure of a call has no delay to wait for.
@@ -49,15 +52,15 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return new TimerIndexEntry(bitsOf(atMs, bytes) | (hasTime ? 1 : 0), offset);
   }
 
-  /** A call is due as soon as it is committed. */
+  /** Creates the entry for an external call, which is due as soon as it is committed. */
   static TimerIndexEntry ofCall(TimerRecord record, long offset, int bytes, int callClass) {
     return new TimerIndexEntry(
         bitsOf(record.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
   }
 
-  /** Converts a value from the timer index, or returns null if the index had no entry. */
+  /** Converts the two numbers that the timer index stores into an entry. */
   static TimerIndexEntry of(StreamHead entry) {
-    return entry.offset() < 0 ? null : new TimerIndexEntry(entry.number(), entry.offset());
+    return  new TimerIndexEntry(entry.number(), entry.offset());
   }
 
   private static long bitsOf(long atMs, int bytes) {
@@ -87,6 +90,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return bits >> TIME_SHIFT;
   }
 
+  /** Returns whether the entry has no due time, like a message that waits behind a failed one, or a call that has no attempts left. */
   public boolean isEndless() {
     return atMs() == MAX_MS;
   }
@@ -99,10 +103,7 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
     return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
   }
 
-  /**
-   * Each class of calls has two queues, numbered from 0: one for first attempts, and one for
-   * retries.
-   */
+  /** Returns the index of the queue in which this external call waits. Each class of call has two queues: one for first attempts, and one for retries. */
   int callQueue() {
     return 2 * (callClass() - 1) + Integer.signum(failures());
   }

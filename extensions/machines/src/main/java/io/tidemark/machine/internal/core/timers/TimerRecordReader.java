@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import io.tidemark.machine.internal.core.model.MachineRecords;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
@@ -21,16 +25,17 @@ final class TimerRecordReader {
   private static final int MAX_BYTES = 512 << 10;
 
   /** How long a failing read is retried, during which later timers wait. */
-  private static final long RETRY_NANOS = 2_000_000_000L;
+  private static final long RETRY_NANOS = SECONDS.toNanos(2);
 
+  /** The read of one timer's record. */
   static final class Read {
     final TimerIndexEntry due;
 
     /** The timer's record, or null unless the read has succeeded. */
-    TimerRecord timer;
+    private @Nullable TimerRecord timer;
 
     /** The outcome of the latest read request, or null while that request is in flight. */
-    ErrorCode error;
+    private @Nullable ErrorCode error;
 
     private final long failsAt;
     private boolean hasEnded;
@@ -40,10 +45,13 @@ final class TimerRecordReader {
       this.failsAt = failsAt;
     }
 
+/** Returns the timer's record, or null unless the read has succeeded. */
+@Nullable TimerRecord timer() { return timer; }
+
+    /** Returns the timer's record once the read has ended, or throws a {@link MachineFailure} if the read has failed. */
     TimerRecord timerOrFail() {
       if (timer == null) {
-        throw new MachineFailure(
-            error, "its record at offset %s cannot be read: %s".formatted(due.offset(), error));
+        throw new MachineFailure(requireNonNull(error, "only reads that have ended are handed out"), "its record at offset %s cannot be read: %s".formatted(due.offset(), error));
       }
       return timer;
     }
@@ -68,10 +76,12 @@ final class TimerRecordReader {
   }
 
   /**
+   * Starts to read a timer's record. If the timer has failed before, a failing read is not retried, so that it does not delay later timers again.
+   *
    * @param known the record if it is already in memory, which completes the read at once and
    *     without a callback; or null to read it from the log
    */
-  void start(TimerIndexEntry due, TimerRecord known) {
+  void start(TimerIndexEntry due, @Nullable TimerRecord known) {
     Read read = new Read(due, host.now() + (due.failures() == 0 ? RETRY_NANOS : 0));
     reads.add(read);
     bytes += due.bytes();
@@ -86,23 +96,24 @@ final class TimerRecordReader {
 
   private void ask(Read read) {
     read.error = null;
-    StreamWalk one = new StreamWalk(read.due.offset(), 0, 0, 1, Integer.MAX_VALUE);
+    StreamWalk one = MachineRecords.singleRecordWalk(read.due.offset());
     host.askLog(new ReadStreamRequest(host.partition(), one), it -> answered(read, it));
   }
 
+  /** Stores the result of a read and reports that the read has ended, unless its error is retriable and there is still time to retry. */
   private void answered(Read read, ReadStreamResponse response) {
     read.error = response.error();
     if (read.error == ErrorCode.NONE) {
-      read.timer = TimerRecord.read(response.page().records().get(0).value());
+      read.timer = TimerRecord.read(response.page().records().get(0).requireValue());
     }
-    read.hasEnded = !read.error.isRetriable() || host.now() >= read.failsAt;
+    read.hasEnded = !response.error().isRetriable() || host.now() >= read.failsAt;
     if (read.hasEnded) {
       ended.accept(read);
     }
   }
 
   /** Returns the oldest read if it has ended, and otherwise null. */
-  Read first() {
+  @Nullable Read first() {
     return reads.isEmpty() || !reads.peek().hasEnded ? null : reads.peek();
   }
 
@@ -110,6 +121,7 @@ final class TimerRecordReader {
     bytes -= reads.remove().due.bytes();
   }
 
+  /** Repeats the reads that have had a retriable error. */
   void timePassed() {
     reads.stream().filter(it -> it.error != null && !it.hasEnded).forEach(this::ask);
   }

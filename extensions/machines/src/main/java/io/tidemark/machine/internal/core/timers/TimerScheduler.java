@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.timers;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -41,14 +44,15 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   /** Limits retries, so that a large number of parked timers cannot keep the node busy. */
   private static final int RETRIES_PER_TICK = 100;
 
-  private static final long SOON_MS = 2_000;
+  private static final long SOON_MS = SECONDS.toMillis(2);
   private static final List<TimerIndexEntry.Kind> KINDS = List.of(TimerIndexEntry.Kind.values());
 
   /** Runs the commands of timers. */
   public interface Runner extends ExternalCallScheduler.Runner {
+    /** Returns whether timers may fire now. They wait while the disk is full, a restore from a backup is unfinished, or too much of the log is uncommitted. */
     boolean mayFire();
 
-    /** Returns whether the timer can fire now. Otherwise its machine starts to load. */
+    /** Returns whether the timer can fire now. Otherwise its state machine starts to load. */
     boolean prepare(TimerRecord timer);
 
     /**
@@ -69,10 +73,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       return false;
     }
 
-    /**
-     * Called when an operator discards a received message. Records that this appends commit
-     * atomically with the discard.
-     */
+    /** Advances the queue of a received message that an operator has discarded, and notifies a state machine that awaits its result. Records that this appends commit atomically with the discard. */
     default void messageDiscarded(TimerRecord message) {}
   }
 
@@ -115,11 +116,13 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     this.lookup = new RecordLookup(host);
   }
 
+  /** Returns whether a timer with this record key exists, taking uncommitted changes into account. */
   private boolean exists(ByteBuffer key) {
     Change last = uncommitted.get(key);
     return last == null ? timers.find(key) != null : last.starts();
   }
 
+  /** Returns whether the record starts an external call without replacing a pending one. */
   public boolean addsCall(TimerRecord change) {
     return ExternalCallRecords.isCall(change) && !exists(change.key());
   }
@@ -186,9 +189,11 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
   }
 
   /**
-   * @param ended the timer that the record has replaced; or null
+   * Handles the commit of a timer's record, and forgets the failures and the attempt of the work that it replaces.
+   *
+   * @param ended the entry that the record has replaced or removed, or null if there was none
    */
-  public void committed(Record record, TimerIndexEntry ended) {
+  public void committed(Record record, @Nullable TimerIndexEntry ended) {
     uncommitted.remove(record.key(), new Change(record.offset(), record.value() != null));
     if (ended != null) {
       parked.remove(ended);
@@ -196,12 +201,14 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
   }
 
+  /** Starts newly committed external calls, and continues with the timers that were waiting for a commit. */
   public void afterApply() {
     if (!reads.isEmpty() || timers.callsAndResults() > 0) {
       fireDue();
     }
   }
 
+  /** Renews the budget for retries, repeats failed log reads, and fires the timers that are due. */
   public void timePassed() {
     retriesLeft = RETRIES_PER_TICK;
     reads.timePassed();
@@ -222,8 +229,10 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
     boolean goesOn = !awaitsLoad;
     readDue();
-    while (goesOn && reads.first() != null && throttle.allowsMore()) {
-      goesOn = attempt(reads.first());
+    while (goesOn) {
+Read first = reads.first();
+if (first == null || !throttle.allowsMore()) { break; }
+goesOn = attempt(first);
       readDue();
     }
     calls.startDue(clusterTime.read());
@@ -251,17 +260,18 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     }
   }
 
+  /** Starts to load the state machine of a timer whose record has been read, and fires the timers that are ready. */
   private void wasRead(Read read) {
-    if (!isClosed && read.timer != null) {
-      runner.prepare(read.timer);
+    TimerRecord timer = read.timer();
+if (!isClosed && timer != null) { runner.prepare(timer);
     }
     fireDue();
   }
 
   @Override
   public boolean isCurrent(Read read) {
-    return timers.isTaken(read.due)
-        && (read.timer == null || !uncommitted.containsKey(read.timer.key()));
+    TimerRecord timer = read.timer();
+return timers.isTaken(read.due) && (timer == null || !uncommitted.containsKey(timer.key()));
   }
 
   /** Queues an external call's result to fire like a timer, using the call's index entry (E9). */
@@ -273,8 +283,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
 
   @Override
   public void awaitRetry(TimerIndexEntry due, TimerRecord call, List<SerializedThrowable> thrown) {
-    StoredFailure failure = call.progress().lastFailure();
-    TimerIndexEntry retry = due.movedTo(call.progress().retryAtMs(), 1);
+    StoredFailure failure = call.requireProgress().requireLastFailure();
+    TimerIndexEntry retry = due.movedTo(call.requireProgress().retryAtMs(), 1);
     calls.remove(due);
     timers.recent.remove(due.offset());
     timers.move(call.key(), due, retry);
@@ -293,7 +303,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
    * wait for its state machine to load.
    */
   private boolean attempt(Read read) {
-    TimerRecord timer = read.timer;
+    TimerRecord timer = read.timer();
     if (isCurrent(read)) {
       if (timer != null && !runner.prepare(timer)) {
         awaitsLoad = runner.afterLoad(timer, this::loaded);
@@ -305,22 +315,20 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     return true;
   }
 
-  /**
-   * Fires the timer at once, because its state machine could be passivated again before the next
-   * time slice.
-   */
+  /** Fires the first timer as soon as its state machine is loaded, because the state machine could be passivated again before the next time slice. */
   private void loaded() {
     awaitsLoad = false;
     if (!isClosed && runner.mayFire()) {
-      attempt(reads.first());
+      attempt(requireNonNull(reads.first(), "the timer stays first in line during the load"));
       fireDue();
     }
   }
 
+  /** Runs a timer's command or the handler of a call's outcome, and parks the timer if that fails. */
   private void fireOrPark(Read read) {
     try {
       if (read.due.isCall()) {
-        fireResult(read);
+        fireResult(read.timerOrFail());
       } else {
         fire(read);
       }
@@ -334,37 +342,34 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
    * call in the log, so that the call is not repeated. It is then retried at once like a timer, and
    * parked if it fails again.
    */
-  private void fireResult(Read read) {
-    try {
-      runner.fire(read.timer);
-    } catch (MachineFailure e) {
-      TimerRecord result = read.timer;
+  private void fireResult(TimerRecord result) {
+try { runner.fire(result); } catch (MachineFailure e) {
       append(
           new TimerRecord(
               result.id(), result.timer(), clusterTime.read(), result.progress(), null));
     }
   }
 
+  /** Runs a timer's command. The timer is requeued instead if it is no longer due, or holds a message that must wait for an earlier one. */
   private void fire(Read read) {
     TimerIndexEntry due = read.due;
-    TimerIndexEntry stored = TimerIndexEntry.of(read.timerOrFail(), due.offset(), due.bytes());
+    TimerRecord timer = read.timerOrFail();
+TimerIndexEntry stored = TimerIndexEntry.of(timer, due.offset(), due.bytes());
     // Do not fire early if the clock has been set back since the timer became due.
     boolean isEarly =
         due.failures() == 0 && !stored.isEndless() && stored.atMs() > nowMs(stored.kind());
-    if (isEarly || runner.isBehind(read.timer.id(), read.timer.timer().key())) {
-      timers.move(read.timer.key(), due, stored);
-      return;
-    }
-    runner.fire(read.timer);
+    if (isEarly || runner.isBehind(timer.id(), timer.timer().key())) { timers.move(timer.key(), due, stored); return; }
+runner.fire(timer);
   }
 
   @Override
   public void park(Read read, MachineFailure failure) {
     TimerIndexEntry due = read.due;
-    ByteBuffer key = read.timer == null ? null : read.timer.key();
+    TimerRecord timer = read.timer();
+ByteBuffer key = timer == null ? null : timer.key();
     calls.remove(due);
     timers.move(key, due, due.failedAt(clusterTime.read()));
-    parked.failed(due, read.timer, failure);
+    parked.failed(due, timer, failure);
   }
 
   /**
@@ -372,7 +377,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
    * cause, the work must have failed with that cause. Returns a reply that says whether the work
    * was found, or null if the request must wait for a log read or a commit.
    */
-  public ByteBuffer change(MachineCall call) {
+  public @Nullable ByteBuffer change(MachineCall call) {
     boolean discards = call.operation() == MachineOperation.DISCARD_TIMER;
     require(discards || call.operation() == MachineOperation.RETRY_TIMER, call);
     String name = ParkedWorkEntry.timerKey(call.key());
@@ -383,14 +388,8 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       return null;
     }
     TimerIndexEntry due = uncommitted.containsKey(key) ? null : timers.find(key);
-    boolean isFound =
-        due != null
-            && call.key()
-                .equals(ParkedWorkEntry.shownKey(name, timers.calls.firstOffsetOf(due.offset())))
-            && (due.failures() > 0 || (!discards && isDueTimer(due)))
-            && parked.index.hasCause(due.offset(), call.message().type())
-            && !runner.isBehind(call.id(), call.key());
-    if (isFound && discards) {
+    if (due == null || !matchesOperatorRequest(due, name, call)) { return encodeFoundReply(false); }
+if (discards) {
       if (ExternalCallRecords.isKey(name) || name.startsWith(ParkedWorkEntry.MESSAGE_KEY_PREFIX)) {
         List<ByteBuffer> values = lookup.take(List.of(due.offset()));
         if (values == null) {
@@ -403,10 +402,25 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
       host.warn(
           "discards the parked %s of state machine '%s' on request"
               .formatted(ParkedWorkEntry.nameOf(call.key()), call.id()));
-    } else if (isFound && !timers.isTaken(due)) {
+    } else if (!timers.isTaken(due)) {
       timers.move(key, due, due.movedTo(0, due.failures()));
     }
-    return MachineReply.of(new Payload(String.valueOf(isFound), LengthPrefixedList.NONE));
+    return encodeFoundReply(true);
+}
+
+/** Returns whether the entry is the work that the operator means, and may be retried or discarded now. */
+private boolean matchesOperatorRequest(TimerIndexEntry due, String timerKey, MachineCall request) {
+String displayKey = ParkedWorkEntry.shownKey(timerKey, timers.calls.firstOffsetOf(due.offset()));
+boolean isRetry = request.operation() == MachineOperation.RETRY_TIMER;
+return request.key().equals(displayKey)
+&& (due.failures() > 0 || (isRetry && isDueTimer(due)))
+&& parked.index.hasCause(due.offset(), request.message().type())
+&& !runner.isBehind(request.id(), request.key());
+}
+
+/** Encodes the reply that tells an operator whether the work to retry or discard was found. */
+private static ByteBuffer encodeFoundReply(boolean isFound) {
+return MachineReply.of(new Payload(String.valueOf(isFound), LengthPrefixedList.NONE));
   }
 
   /** Discards parked work. A state machine that awaits its result gets a failure instead (E18). */
@@ -421,18 +435,14 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     TimerRecord failure =
         ExternalCallRecords.resultOf(
             work, ResultCommand.replyOf(work.progress().discarded()), clusterTime.read());
-    boolean isAwaited =
-        ExternalCallRecords.isCall(work)
-            ? ExternalCallRecords.callOf(work).wantsResult()
-                || runner.attempts().hasHandler(failure)
-            : !ResultCommand.of(work.timer().command()).isFailure();
+    boolean isAwaited;
+if (ExternalCallRecords.isCall(work)) { isAwaited = ExternalCallRecords.callOf(work).wantsResult() || runner.attempts().hasHandler(failure); } else {
+// A discarded failure is not replaced by another one, or it could never be removed.
+isAwaited = !ResultCommand.of(work.requireCommand()).isFailure(); }
     append(isAwaited ? failure : work.endedAs(ExternalCallEnding.DISCARDED));
   }
 
-  /**
-   * Scheduled jobs use a retry request to test whether their timer was discarded, so it must also
-   * find a due timer that has not yet failed on this leader.
-   */
+  /** Returns whether the entry is a timer whose time has come. Scheduled jobs use a retry request to test whether their timer was discarded, so that request must also find a due timer that has not yet failed on this leader. */
   private boolean isDueTimer(TimerIndexEntry due) {
     return !due.isCall() && due.atMs() <= nowMs(due.kind());
   }
@@ -458,10 +468,12 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     return Math.min(timers.nextMs(TimerIndexEntry.Kind.DELAY), calls.nextRetryMs());
   }
 
+  /** Returns whether a timer or external call is waiting to run, or is due within two seconds. */
   public boolean isDueSoon() {
     return !reads.isEmpty() || calls.isDueBy(clusterTime.read() + SOON_MS) || msToNext() <= SOON_MS;
   }
 
+  /** Returns the time until the next timer is due, or 0 if one is already due. */
   public long msToNext() {
     long least = Long.MAX_VALUE;
     for (TimerIndexEntry.Kind kind : KINDS) {
@@ -470,7 +482,7 @@ public final class TimerScheduler implements ExternalCallScheduler.Owner {
     return Math.max(0, least);
   }
 
-  /** Timers that wait for a read or a load no longer fire. */
+  /** Stops firing timers and starting calls when the leader epoch ends, including those that wait for a log read or a load. */
   public void close() {
     isClosed = true;
     calls.close();

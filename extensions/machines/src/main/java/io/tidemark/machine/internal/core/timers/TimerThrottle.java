@@ -34,6 +34,7 @@ final class TimerThrottle {
     this.turn = log.newTurn(nextTurn);
   }
 
+  /** Returns whether another timer may fire: the time slice must not be used up, and the timers' uncommitted bytes must be below their limit. */
   boolean allowsMore() {
     while (!uncommitted.isEmpty() && uncommitted.peek().endOffset() <= host.applied()) {
       bytes -= uncommitted.remove().bytes();
