@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -90,13 +91,13 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   }
 
   @Override
-  public MachineState<S> newest(String id) {
+  public @Nullable MachineState<S> newest(String id) {
     MachineState<S> tip = writer.find(id);
     if (tip != null && store.isSpoiled(tip)) {
       // A handler has mutated this state. It can be reloaded once its records are committed.
       return null;
     }
-    tip = tip == null ? parts.findCommitted(id) : tip;
+    if (tip == null) { tip = parts.findCommitted(id); }
     if (tip == null) {
       store.load(id, null);
     }
@@ -107,9 +108,9 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   public ByteBuffer run(
       MachineState<S> tip,
       Payload command,
-      TimerRecord fired,
-      ReceivedMessage received,
-      ByteBuffer key) {
+      @Nullable TimerRecord fired,
+      @Nullable ReceivedMessage received,
+      @Nullable ByteBuffer key) {
     Outcome<S> outcome = store.handle(tip, command, it -> decide(it, command));
     List<TimerRecord> changes = outcome.timers();
     if (fired != null) {
@@ -125,6 +126,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       requireRoom();
       sender.requireRoom(messages.size());
     } else if (messages.size() > 1) {
+// A handler that sends several messages can make the backlog grow without bound.
       parts.outgoing.requireOverdraft(sender.size(), "pending");
     }
     if (isOfClient && !changes.isEmpty() && changes.stream().anyMatch(scheduler::addsCall)) {
@@ -141,7 +143,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
     MachineState<S> after = append(tip, outcome);
     sender.append(tip.id(), messages);
-    parts.fullest.ran(tip.id(), after.state());
+    parts.fullest.ran(tip.id(), after.requireState());
     long room = host.maxBytes() - RESERVE_BYTES - bytes;
     if (key != null) {
       room = parts.keys.append(key, command, outcome.reply(), room, log);
@@ -153,18 +155,21 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     } else if (!outcome.events().isEmpty()) {
       writer.snapshotIfDue(after, room);
     }
-    parts.commands++;
+    parts.countCommand();
     return outcome.reply();
   }
 
+  /**
+   * Fails the command if its records and its reply are too large to commit atomically.
+   *
+   * @param actions the number of the command's timers, messages and external calls
+   */
   private void requireStepFits(long bytes, int actions) {
     int maxBytes = host.maxBytes() - RESERVE_BYTES;
     if (bytes > maxBytes) {
-      String advice =
-          actions < FAN_OUT_ACTIONS
-              ? ""
-              : ". One step cannot hold its %s external calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
-                  .formatted(actions);
+      String advice = "";
+if (actions >= FAN_OUT_ACTIONS) { advice = ". One step cannot hold its %s external calls, messages and timers. Use a fan-out with a window: start some of them, and one more with each result (see the guide 'Sagas and external calls')"
+                  .formatted(actions); }
       throw new MachineFailure(
           ErrorCode.MESSAGE_TOO_LARGE,
           "its effects and its reply: %s bytes; allowed: %s%s".formatted(bytes, maxBytes, advice));
@@ -172,16 +177,17 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   }
 
   /** Returns the handler's messages, followed by the reply if the sender awaits one (E5). */
-  private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, ReceivedMessage received) {
+  private List<MachineLogic.Message> messagesOf(Outcome<S> outcome, @Nullable ReceivedMessage received) {
     if (received == null || received.envelope().role() != MessageEnvelope.Role.REQUEST) {
       return outcome.messages();
     }
-    Payload reply = MachineReply.decode(outcome.reply()).value();
+    Payload reply = MachineReply.decode(outcome.reply()).requireValue();
     List<MachineLogic.Message> all = new ArrayList<>(outcome.messages());
     all.add(received.answer(logic.name(), reply));
     return all;
   }
 
+  /** Fails the command if there is no memory to index a state machine that it creates or, for a client's command, for the list entries that it adds. */
   private void requireIndexRoom(MachineState<S> tip, Outcome<S> outcome, boolean isOfClient) {
     boolean isNew = tip.offset() < 0 && !outcome.events().isEmpty() && !outcome.isEmpty();
     if (isNew) {
@@ -192,6 +198,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
   }
 
+  /** Fails the command with {@code OVERLOADED} if the partition has too many unfinished messages and external calls. */
   private void requireRoom() {
     long pending = sender.size() + parts.parkedMessages.size() + parts.timers.callsAndResults();
     if (pending >= MAX_PENDING) {
@@ -203,6 +210,8 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   }
 
   /**
+   * Everything that a command's handlers have produced, before any of it is appended.
+   *
    * @param states the state after each event
    */
   private record Outcome<S>(
@@ -213,6 +222,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
       List<TimerRecord> timers,
       List<MachineLogic.Message> messages,
       ByteBuffer reply) {
+    /** Returns whether a tombstone for the state machine must follow the command's events. */
     boolean isEmpty() {
       return deletion == Deletion.NOW;
     }
@@ -229,13 +239,13 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
             firstRevision + log.nextRevision(),
             log.timestamp(),
             Math.min(log.version(), logic.settings().version()));
-    MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
+    MachineLogic.Decision<S> decision = logic.decide(tip.requireState(), command, context);
     List<MachineState<S>> states = new ArrayList<>(decision.events().size());
     MachineState<S> after = tip;
     for (Payload event : decision.events()) {
       after =
           after.afterEvent(
-              log.nextOffset() + states.size(), event, logic.apply(after.state(), event));
+              log.nextOffset() + states.size(), event, logic.apply(after.requireState(), event));
       states.add(after);
     }
     List<TimerRecord> changes = new ArrayList<>();
@@ -259,7 +269,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
           ExternalCallRecords.of(decision.calls(), context, origin, parts.clusterTime.read()));
     }
     Deletion deletion = states.isEmpty() ? Deletion.NONE : eraser.plan(after, changes);
-    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
+    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.requireState()));
     List<ListRecord> entries = List.of();
     if (!states.isEmpty()) {
       entries = parts.lists.changes(tip, after);
@@ -270,19 +280,17 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
   }
 
   /** Returns an upper bound for the records' size, assuming 3 bytes of UTF-8 per character. */
-  private long bytesOf(String id, Outcome<S> outcome, ByteBuffer key) {
+  private long bytesOf(String id, Outcome<S> outcome, @Nullable ByteBuffer key) {
     long perRecord = MachineRecords.RECORD_BYTES + 3L * id.length();
     long bytes = outcome.reply().remaining();
-    bytes += key == null ? 0 : perRecord + key.remaining() + outcome.reply().remaining();
+    if (key != null) {
+// The idempotency key's record holds a second copy of the reply.
+bytes += perRecord + key.remaining() + outcome.reply().remaining(); }
     for (Payload event : outcome.events()) {
       bytes += perRecord + 3L * event.type().length() + event.bytes().remaining();
     }
     for (TimerRecord timer : outcome.timers()) {
-      ByteBuffer value = timer.value();
-      bytes +=
-          MachineRecords.RECORD_BYTES
-              + timer.key().remaining()
-              + (value == null ? 0 : value.remaining());
+      bytes += timer.sizeInBytes();
     }
     for (int i = 0; i < outcome.entries().size(); i++) {
       bytes += perRecord + 3L * outcome.entries().get(i).list().length();
@@ -290,6 +298,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     return bytes;
   }
 
+  /** Appends a command's events, timer changes and list changes, and returns the resulting state. */
   private MachineState<S> append(MachineState<S> before, Outcome<S> outcome) {
     MachineState<S> tip = before;
     for (int i = 0; i < outcome.events().size(); i++) {
@@ -310,8 +319,8 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     sender.append(from, List.of(message));
   }
 
-  /** Returns null if the request must wait for the log. */
-  ByteBuffer discardMessagesTo(String type) {
+  /** Handles an operator's request to discard the pending messages to a state machine type that does not exist. Returns the reply, or null if the request must wait for a log read or a commit. */
+  @Nullable ByteBuffer discardMessagesTo(String type) {
     return sender.discard(
         type,
         (id, failure) ->
@@ -319,6 +328,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
                 TimerRecord.ofFailure(id, failure, log.nextOffset(), parts.clusterTime.read())));
   }
 
+  /** Continues the messages, timers and external calls that were waiting for the records that have just been committed. */
   void afterApply() {
     sender.afterApply();
     scheduler.afterApply();
@@ -330,6 +340,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     receiver.resume();
   }
 
+  /** Runs the leader's periodic work: it retries message deliveries, expires idempotency keys and fires due timers. All but the retries pause while too much of the log is uncommitted. */
   void timePassed() {
     sender.timePassed();
     if (log.isBusy()) {
@@ -344,6 +355,7 @@ public final class CommandExecutor<S> implements TimerAndMessageRunner.Leader<S>
     }
   }
 
+  /** Stops the leader's snapshots, timers and message deliveries when the leader epoch ends. */
   void close() {
     writer.close();
     scheduler.close();

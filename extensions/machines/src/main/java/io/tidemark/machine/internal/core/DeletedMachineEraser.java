@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.DAYS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -37,6 +39,7 @@ import java.util.function.Consumer;
  */
 record DeletedMachineEraser<S>(
     MachineHostComponents<S> parts, MachineWriter<S> writer, ReplicatedStateLog log) {
+  /** The timer's command while the deleted state machine's events are still in the log. */
   private static final String EVENTS = "deletion";
 
   /**
@@ -45,8 +48,8 @@ record DeletedMachineEraser<S>(
    */
   private static final String ID = "deletion of its ID";
 
-  private static final long RETRY_EVENTS_MS = 5_000;
-  private static final long RETRY_ID_MS = 86_400_000;
+  private static final long RETRY_EVENTS_MS = SECONDS.toMillis(5);
+  private static final long RETRY_ID_MS = DAYS.toMillis(1);
 
   /** Whether a command's events call for a tombstone, and whether the tombstone must wait. */
   enum Deletion {
@@ -81,15 +84,17 @@ record DeletedMachineEraser<S>(
   }
 
   private boolean isEmpty(MachineState<S> tip) {
-    return parts.store.empty.isEmpty(tip.state());
+    return parts.store.empty.isEmpty(tip.requireState());
   }
 
+  /** Returns whether the state is empty and no other version of the state machine type could disagree, so that its records may be erased. */
   private boolean mayDelete(MachineState<S> tip) {
     return writer.mayReplaceEvents(tip)
         && parts.store.empty.mayDelete(
-            tip.state(), Math.min(log.version(), parts.logic.settings().version()));
+            tip.requireState(), Math.min(log.version(), parts.logic.settings().version()));
   }
 
+  /** Appends the tombstone that lets compaction erase all of a state machine's events and snapshots. */
   void appendTombstone(String id) {
     parts.store.empty.noteDeletion(log);
     writer.appendDeletion(parts.store.empty.of(id));
@@ -113,7 +118,7 @@ record DeletedMachineEraser<S>(
    * different state from the events. In that case, a snapshot replaces the deleted events.
    */
   void finish(MachineState<S> tip, TimerRecord fired, Consumer<TimerRecord> timers) {
-    boolean hasEvents = fired.timer().command().type().equals(EVENTS);
+    boolean hasEvents = fired.requireCommand().type().equals(EVENTS);
     if (hasEvents && !writer.mayReplaceEvents(tip)) {
       throw new MachineFailure(
           ErrorCode.MACHINE_UNAVAILABLE,

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -23,16 +25,17 @@ import java.util.function.Consumer;
  * @param host gives access to the replica's log and error handling
  * @param answer sends the serialized reply to the operator, which completes the request
  */
-record InspectionReader(ReplicatedStateContext host, Consumer<ByteBuffer> answer) {
+record InspectionReader(ReplicatedStateContext host, Consumer<@Nullable ByteBuffer> answer) {
   private static final int FETCH_BYTES = 64 << 10;
 
+  /** Runs a part of the inspection in such a way that an exception fails only the operator's request. */
   void step(Runnable code) {
     host.runQuery(answer, it -> code.run());
   }
 
-  /** Reads one record. The callback receives null together with any error. */
-  void read(long offset, BiConsumer<Record, ErrorCode> then) {
-    StreamWalk one = new StreamWalk(offset, 0, 0, 1, Integer.MAX_VALUE);
+  /** Reads the record at an offset. If the read fails, the callback receives null and the error code. */
+  void read(long offset, BiConsumer<@Nullable Record, ErrorCode> then) {
+    StreamWalk one = MachineRecords.singleRecordWalk(offset);
     host.askLog(
         new ReadStreamRequest(host.partition(), one),
         it ->
@@ -43,15 +46,14 @@ record InspectionReader(ReplicatedStateContext host, Consumer<ByteBuffer> answer
                         it.error())));
   }
 
-  /**
-   * Reads some batches, beginning with the one that contains the offset, or none after an error.
-   */
+  /** Reads record batches, beginning with the one that contains the offset. If the read fails, the callback receives an empty list. */
   void fetch(long offset, Consumer<List<RecordBatch>> then) {
     host.askLog(
         FetchRequest.reader(host.partition(), -1, offset, 0, FETCH_BYTES),
         it -> step(() -> then.accept(intactBatches(it))));
   }
 
+  /** Returns the fetched batches before the first one with a wrong checksum, or none if the response cannot be parsed. */
   private static List<RecordBatch> intactBatches(FetchResponse response) {
     try {
       return RecordBatches.list(response.records().duplicate()).stream()

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
@@ -61,13 +62,15 @@ public final class MachineHost<S> implements ReplicatedState {
   private final MachineStore<S> store;
   private final MachineOutboxCompactionLimits outboxLimits;
 
-  /** Null unless this replica is the leader. */
-  private CommandExecutor<S> executor;
+  /** The executor of the current leader epoch, or null unless this replica is the leader. */
+  private @Nullable CommandExecutor<S> executor;
 
   private long earlierSnapshots;
 
   /**
-   * @param salt secret, so that nobody can choose IDs that collide in the index
+   * Creates a host that runs external calls without a thread pool, for tests and simulations.
+   *
+   * @param salt a secret input to the indexes' hash function, so that nobody can choose IDs that collide
    */
   public MachineHost(MachineLogic<S> logic, ReplicatedStateContext host, UUID salt) {
     this(logic, host, salt, new ExternalCallAttempts(logic, TimerCrashGuard.NONE, host::now));
@@ -87,14 +90,15 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   @SuppressWarnings("unchecked")
-  public void apply(Record record, Object attachment) {
+  public void apply(Record record, @Nullable Object attachment) {
     if (MachineWriter.SUPERSEDED.equals(attachment)) {
       return;
     }
-    char kind = MachineRecords.kindOf(record.key());
+    char kind = MachineRecords.kindOf(record.requireKey());
     if (attachment != null) {
+// This leader computed the state when it appended the record, so no handler runs again.
       store.set((MachineState<S>) attachment);
-      executor.writer.committed((MachineState<S>) attachment);
+      requireExecutor().writer.committed((MachineState<S>) attachment);
     } else if (kind == EmptyStateHistory.KIND) {
       store.empty.apply(record);
     } else if (kind == 0) {
@@ -138,18 +142,19 @@ public final class MachineHost<S> implements ReplicatedState {
     store.setLeading(true);
     store.empty.lead(log, host.maxBytes() - CommandExecutor.RESERVE_BYTES);
     parts.clusterTime.setLeading(true);
-    executor = new CommandExecutor<>(parts, log);
-    parts.handoff.lead(
-        id -> Optional.ofNullable(executor.newest(id)).ifPresent(executor.writer::repair));
-    parts.lists.lead(log, executor::newest);
+    CommandExecutor<S> newExecutor = new CommandExecutor<>(parts, log);
+executor = newExecutor;
+parts.handoff.lead(id -> Optional.ofNullable(newExecutor.newest(id)).ifPresent(newExecutor.writer::repair));
+parts.lists.lead(log, newExecutor::newest);
     outboxLimits.lead(log);
   }
 
   @Override
   public void stepDown() {
     parts.fullest.stepDown();
-    earlierSnapshots += executor.writer.snapshots();
-    executor.close();
+    CommandExecutor<S> leader = requireExecutor();
+earlierSnapshots += leader.writer.snapshots();
+leader.close();
     executor = null;
     parts.parkedMessages.stepDown();
     store.setLeading(false);
@@ -160,22 +165,28 @@ public final class MachineHost<S> implements ReplicatedState {
     outboxLimits.stepDown();
   }
 
-  private MachineCall decode(ByteBuffer bytes) {
+  /** Returns the command executor, for inputs that the replication layer passes only to a leader. */
+private CommandExecutor<S> requireExecutor() {
+if (executor == null) { throw new IllegalStateException("only the partition's leader has a command executor"); }
+return executor;
+}
+
+private MachineCall decode(ByteBuffer bytes) {
     try {
       return MachineCall.decode(bytes);
     } catch (IllegalArgumentException e) {
-      throw new MachineFailure(ErrorCode.INVALID_REQUEST, e.getMessage());
+      throw new MachineFailure(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()));
     }
   }
 
   @Override
-  public ByteBuffer command(ByteBuffer bytes) {
+  public @Nullable ByteBuffer command(ByteBuffer bytes) {
     try {
       MachineCall call = decode(bytes);
       if (call.operation() == MachineOperation.OUTBOX) {
         return outboxLimits.run(call);
       } else if (call.operation() == MachineOperation.DISCARD_MESSAGES) {
-        return executor.discardMessagesTo(call.key());
+        return requireExecutor().discardMessagesTo(call.key());
       } else if (call.operation() == MachineOperation.OPERATOR_COMMAND) {
         Payload json = call.message();
         call =
@@ -184,7 +195,7 @@ public final class MachineHost<S> implements ReplicatedState {
                 call.key(),
                 MachineFailure.guarded(() -> logic.readOperatorCommand(json)));
       } else if (call.operation() != MachineOperation.HANDLE) {
-        return executor.scheduler.change(call);
+        return requireExecutor().scheduler.change(call);
       }
       ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
       if (key != null && parts.keys.mayBeUsed(key)) {
@@ -197,14 +208,18 @@ public final class MachineHost<S> implements ReplicatedState {
       if (full != null) {
         throw new MachineFailure(ErrorCode.DISK_FULL, full);
       }
-      MachineState<S> tip = parts.handoff.holds(call) ? null : executor.newest(call.id());
-      return tip == null ? null : executor.run(tip, call.message(), null, null, key);
+      if (parts.handoff.holds(call)) { return null; }
+CommandExecutor<S> leader = requireExecutor();
+MachineState<S> tip = leader.newest(call.id());
+if (tip == null) {
+// The replication layer submits the command again once the state machine is loaded.
+return null; }
+return leader.run(tip, call.message(), null, null, key);
     } catch (MachineFailure e) {
       if (parts.handoff.seek(e)) {
         return null;
       }
-      parts.commands++;
-      parts.failedCommands++;
+      parts.countFailedCommand();
       return e.reply();
     }
   }
@@ -220,7 +235,7 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall call = decode(command);
       ByteBuffer key = IdempotencyKeyRecord.nameOf(call);
       if (key == null || !parts.keys.mayBeUsed(key)) {
-        executor.newest(call.id());
+        requireExecutor().newest(call.id());
       }
     } catch (MachineFailure e) {
       // Prefetching is only an optimization. The failure is reported when the command runs.
@@ -228,11 +243,11 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   @Override
-  public void query(ByteBuffer bytes, Consumer<ByteBuffer> answer) {
+  public void query(ByteBuffer bytes, Consumer<@Nullable ByteBuffer> answer) {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
-      boolean inspects = call.operation() == MachineOperation.INSPECT && executor != null;
+      boolean isInspection = call.operation() == MachineOperation.INSPECT && executor != null;
       if (call.operation() == MachineOperation.LIST) {
         answer.accept(parts.lists.page(call));
         return;
@@ -243,7 +258,7 @@ public final class MachineHost<S> implements ReplicatedState {
         answer.accept(
             MachineReply.of(MachineFailure.guarded(() -> MachineTypeDescription.encode(logic))));
         return;
-      } else if (call.operation() != MachineOperation.HANDLE && !inspects) {
+      } else if (call.operation() != MachineOperation.HANDLE && !isInspection) {
         answer.accept(executor == null ? null : executor.scheduler.list(call));
         return;
       }
@@ -253,36 +268,37 @@ public final class MachineHost<S> implements ReplicatedState {
           answer.accept(null);
         }
         return;
-      } else if (inspects) {
-        executor.inspections.start(tip, call, answer);
+      } else if (isInspection) { requireExecutor().inspections.start(tip, call, answer);
         return;
       }
       reply = answer(tip, call.message());
     } catch (MachineFailure e) {
       // A follower does not report the failure, because it may only run an older release than the
       // leader, or lack the state machine's state.
-      reply = executor == null || parts.handoff.seek(e) ? null : e.reply();
+      boolean mustRetry = executor == null || parts.handoff.seek(e);
+reply = mustRetry ? null : e.reply();
     }
     answer.accept(reply);
   }
 
+  /** Runs the application's query handler, and returns the encoded reply. Fails if the reply is too large to send. */
   private ByteBuffer answer(MachineState<S> tip, Payload query) {
     ByteBuffer reply =
-        MachineReply.of(store.handle(tip, query, it -> logic.query(it.state(), query)));
+        MachineReply.of(store.handle(tip, query, it -> logic.query(it.requireState(), query)));
     MachineFailure.requireFits(reply.remaining(), host.maxBytes(), "its answer");
     return reply;
   }
 
   @Override
   public void delivered(ByteBuffer delivery, Consumer<SessionResponse> answer) {
-    executor.receiver.delivered(delivery, answer);
+    requireExecutor().receiver.delivered(delivery, answer);
   }
 
   @Override
-  public void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+  public void askedByPeer(ByteBuffer question, Consumer<@Nullable ByteBuffer> answer) {
     if (FormerLeaderAttempts.isQuestion(question)) {
-      // Do not answer while this replica still acts as the leader. It could start further attempts
-      // after answering, and the new leader would repeat them.
+      // Do not respond while this replica still acts as the leader. It could start further attempts
+      // after responding, and the new leader would repeat them.
       answer.accept(
           executor == null ? parts.timers.formerAttempts.answer(question, host.maxBytes()) : null);
     } else {
@@ -327,14 +343,12 @@ public final class MachineHost<S> implements ReplicatedState {
     return outboxLimits.compactionLimit(applied);
   }
 
-  /**
-   * Returns a list's committed IDs for simulations, or null if the list is not completely built.
-   */
-  public List<String> listed(String list) {
+  /** Returns the committed state machine IDs in a list (a secondary index), or null if the list is not completely built. Simulations use this method. */
+  public @Nullable List<String> listed(String list) {
     return parts.lists.all(list);
   }
 
-  /** The listed parked work, for simulations. It is empty unless this replica leads. */
+  /** Returns the failed timers, messages and external calls that the leader lists for operators, or an empty list on a follower. Simulations use this method. */
   public List<ParkedWorkEntry> parkedWork() {
     return executor == null ? List.of() : executor.scheduler.parked.entries();
   }
@@ -370,8 +384,7 @@ public final class MachineHost<S> implements ReplicatedState {
         parts.timers.parked(),
         executor == null ? null : executor.scheduler.parked.oldest(),
         executor == null ? List.of() : executor.scheduler.parked.causes(),
-        parts.commands,
-        parts.failedCommands,
+        parts.commandCount(), parts.failedCommandCount(),
         earlierSnapshots + (executor == null ? 0 : executor.writer.snapshots()),
         store.divergences(),
         host.isCaughtUp() ? parts.problems.unavailable() : 0,
@@ -416,10 +429,7 @@ public final class MachineHost<S> implements ReplicatedState {
     return CHECKPOINT_ENTRY_BYTES * entries + 2 * (parts.keys.bytes() + parts.lists.bytes());
   }
 
-  /**
-   * Invalidates the checkpoint when the version or the schema changes. Such a release must replay
-   * the log to find the state machines that it cannot read (M15).
-   */
+  /** Returns a value that changes with the type's version or schema, which invalidates the replica's checkpoint. Such a release must replay the log to find the state machines that it cannot read (M15). */
   @Override
   public String checkpointSchema() {
     return version() + "/" + logic.settings().keyHashBits() + "/" + logic.schemaFingerprint();

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.idempotency.IdempotencyKeys;
@@ -28,7 +29,7 @@ import java.util.UUID;
  * object.
  */
 public final class MachineHostComponents<S> {
-  /** The key of the timer that erases a machine whose deletion had to wait. */
+  /** The key of the timer that erases a state machine whose deletion had to wait. */
   static final String ERASE_TIMER = "tidemark.erase";
 
   public final MachineLogic<S> logic;
@@ -48,8 +49,8 @@ public final class MachineHostComponents<S> {
   final ParkedMessages parkedMessages;
   public final MessageChannel.Sender sender;
 
-  long commands;
-  long failedCommands;
+  private long commandCount;
+private long failedCommandCount;
 
   MachineHostComponents(
       MachineLogic<S> logic,
@@ -77,13 +78,11 @@ public final class MachineHostComponents<S> {
   }
 
   /**
-   * Returns the committed state that handlers see, or null if the machine must be loaded first.
+   * Returns the committed state that handlers see, or null if the state machine must be loaded first.
    *
-   * <p>A machine that was deleted during a rollback keeps its records until a timer removes them.
-   * Those records yield the former empty state, but the machine must already count as new, because
-   * a request can arrive before that timer fires.
+   * <p>A state machine that was deleted while the application was rolled back keeps its records until a timer removes them. Those records yield the older release's empty (initial) state, but the state machine must already count as new, because a request can arrive before that timer fires.
    */
-  MachineState<S> findCommitted(String id) {
+  @Nullable MachineState<S> findCommitted(String id) {
     MachineState<S> tip = store.find(id);
     boolean isDeleted =
         tip != null
@@ -95,4 +94,13 @@ public final class MachineHostComponents<S> {
             && store.empty.wasEmptyForWriter(tip);
     return isDeleted ? store.empty.of(id) : tip;
   }
+
+void countCommand() { commandCount++; }
+
+void countFailedCommand() { commandCount++; failedCommandCount++; }
+
+/** Returns how many commands this replica has run as the leader, including those that failed. */
+long commandCount() { return commandCount; }
+
+long failedCommandCount() { return failedCommandCount; }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.MachineCall;
@@ -59,9 +60,11 @@ final class MachineInspector<S> {
   }
 
   /**
-   * @param answer gets null if the client must ask again
+   * Starts to collect a state machine's state, pending work and history.
+   *
+   * @param answer receives the encoded {@link MachineView}, or null if too many requests are running and the client must retry
    */
-  void start(MachineState<S> tip, MachineCall call, Consumer<ByteBuffer> answer) {
+  void start(MachineState<S> tip, MachineCall call, Consumer<@Nullable ByteBuffer> answer) {
     FieldReader in = new FieldReader(call.message().bytes());
     MachineView.Cursor from =
         MachineFailure.parsed(
@@ -71,12 +74,14 @@ final class MachineInspector<S> {
     admit(answer, log -> new Inspection(tip, from, log).readWork());
   }
 
-  void findParked(MachineCall call, Consumer<ByteBuffer> answer) {
+  /** Starts to read one page of the partition's failed timers, messages and external calls. */
+  void findParked(MachineCall call, Consumer<@Nullable ByteBuffer> answer) {
     ParkedWorkPage.Request request = MachineFailure.parsed(() -> ParkedWorkPage.Request.of(call));
     admit(answer, log -> new ParkedWorkPageReader(log, search, request).readNext());
   }
 
-  private void admit(Consumer<ByteBuffer> answer, Consumer<InspectionReader> firstStep) {
+  /** Starts a request, or responds with null, which makes the client retry, if too many requests are running. */
+  private void admit(Consumer<@Nullable ByteBuffer> answer, Consumer<InspectionReader> firstStep) {
     if (running >= MAX_RUNNING) {
       answer.accept(null);
       return;
@@ -92,9 +97,11 @@ final class MachineInspector<S> {
     log.step(() -> firstStep.accept(log));
   }
 
+  /** One running request to inspect a state machine. */
   private final class Inspection {
     private final MachineState<S> tip;
-    private final String fault;
+    /** Why this replica cannot compute the state, or null if it can. */
+    private final @Nullable String fault;
     private final MachineView.Cursor from;
     private final InspectionReader log;
     private final Queue<PendingWorkSearch.Candidate> unread;
@@ -110,6 +117,7 @@ final class MachineInspector<S> {
       this.unread = search.find(tip.id(), MAX_WORK + 1);
     }
 
+    /** Reads the record of the next pending timer, message or external call. When all are read or the response is full, it continues with the state machine's history. */
     private void readWork() {
       if (unread.isEmpty() || work.size() == MAX_WORK || bytes > host.maxBytes() / 4) {
         new TimelineReader(log, tip.id(), from, this::addState).read(workOffsets);
@@ -141,7 +149,7 @@ final class MachineInspector<S> {
       }
       try {
         MachineFailure.requireFits(tip.storedBytes(), MAX_STATE_BYTES, "its records are too large");
-        return new State(MachineFailure.guarded(() -> logic.snapshot(tip.state())), "");
+        return new State(MachineFailure.guarded(() -> logic.snapshot(tip.requireState())), "");
       } catch (MachineFailure e) {
         return new State(Payload.NONE, e.getMessage());
       }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -45,12 +46,17 @@ final class MachineOutboxCompactionLimits {
   private static final int MAX_OUTBOXES = 1_000;
 
   /**
+   * The offset up to which one outbox has published, and the last event that it failed to publish.
+   *
    * @param failsAt the offset of the last event that has failed; −1 for none
    * @param event a hash of that event's description. The description itself contains a state
    *     machine's ID, which must not stay on disk after the state machine is deleted
    */
   private record OutboxLimit(long offset, long failsAt, String event, boolean isSkipped) {
-    static final OutboxLimit NEW = new OutboxLimit(0, -1, "", false);
+    private static final long NO_FAILURE = -1;
+private static final String NO_EVENT = "";
+
+static final OutboxLimit NEW = new OutboxLimit(/* offset= */ 0, NO_FAILURE, NO_EVENT, /* isSkipped= */ false);
 
     ByteBuffer value() {
       return new FieldWriter()
@@ -65,25 +71,28 @@ final class MachineOutboxCompactionLimits {
   private final MemoryAccount memory;
   private final Map<ByteBuffer, OutboxLimit> committed = new HashMap<>();
 
-  /** The limits including uncommitted changes. Like the log, this is null on a follower. */
-  private Map<ByteBuffer, OutboxLimit> newest;
+  /** The limits including the leader's uncommitted changes. It is empty on a follower. */
+  private final Map<ByteBuffer, OutboxLimit> latest = new HashMap<>();
 
-  private ReplicatedStateLog log;
+  /** The log to append to, or null unless this replica is the leader. */
+  private @Nullable ReplicatedStateLog log;
   private LeaderEpochs epochs = LeaderEpochs.EMPTY;
 
   MachineOutboxCompactionLimits(ReplicatedStateContext host) {
     this.memory = host.memory(MemoryCategory.INDEXES);
   }
 
+  /** Remembers the offset at which a leader epoch begins, in order to detect an outbox that has read records which the log has since lost. */
   void epochAt(int epoch, long offset) {
-    epochs = epoch > epochs.latest() ? epochs.assign(epoch, offset) : epochs;
+    if (epoch > epochs.latest()) { epochs = epochs.assign(epoch, offset); }
   }
 
   void apply(Record record) {
-    set(record.key(), record.value());
+    set(record.requireKey(), record.value());
   }
 
-  private void set(ByteBuffer key, ByteBuffer value) {
+  /** Stores an outbox's committed limit, or removes it if the value is null. */
+  private void set(ByteBuffer key, @Nullable ByteBuffer value) {
     if (value == null) {
       committed.remove(key);
     } else {
@@ -95,6 +104,7 @@ final class MachineOutboxCompactionLimits {
     memory.report(CapacityLimit.OUTBOXES, (double) committed.size() / MAX_OUTBOXES);
   }
 
+  /** Returns the offset from which compaction must keep all records: the lowest offset of any outbox, but at most the applied offset. */
   long compactionLimit(long applied) {
     return committed.isEmpty()
         ? applied
@@ -103,21 +113,27 @@ final class MachineOutboxCompactionLimits {
 
   void lead(ReplicatedStateLog leadersLog) {
     log = leadersLog;
-    newest = new HashMap<>(committed);
+    latest.clear();
+latest.putAll(committed);
   }
 
   void stepDown() {
     log = null;
-    newest = null;
-  }
+    latest.clear(); }
 
+private ReplicatedStateLog requireLog() {
+if (log == null) { throw new IllegalStateException("only the leader handles the requests of outboxes"); }
+return log;
+}
+
+  /** Executes an {@link OutboxRequest} on the leader, and returns the encoded reply. */
   ByteBuffer run(MachineCall call) {
     OutboxRequest request = MachineFailure.parsed(() -> OutboxRequest.of(call));
     ByteBuffer key = MachineRecords.key(KIND, "", call.id());
-    OutboxLimit old = newest.getOrDefault(key, OutboxLimit.NEW);
+    OutboxLimit old = latest.getOrDefault(key, OutboxLimit.NEW);
     FieldWriter reply = new FieldWriter();
     if (request instanceof SetLimit limit) {
-      long raised = Math.max(old.offset(), Math.min(limit.offset(), log.nextOffset()));
+      long raised = Math.max(old.offset(), Math.min(limit.offset(), requireLog().nextOffset()));
       write(key, new OutboxLimit(raised, old.failsAt(), old.event(), old.isSkipped()));
       reply.number(raised);
     } else if (request instanceof RemoveLimit) {
@@ -135,10 +151,11 @@ final class MachineOutboxCompactionLimits {
     return MachineReply.of(new Payload("", reply.toBuffer()));
   }
 
+  /** Returns the offset at which a restarted outbox must continue publishing. */
   private long resumeOffset(FindResumeOffset request, OutboxLimit limit) {
     // If the log has lost records, resume where the histories diverge. If the consumer group has
     // lost its offsets, skip the events below the limit, which are already published.
-    long offset = Math.min(request.committedOffset(), log.nextOffset());
+    long offset = Math.min(request.committedOffset(), requireLog().nextOffset());
     var end = epochs.endOffsetFor(request.leaderEpoch(), offset);
     return Math.max(limit.offset(), end.isDefined() ? Math.min(offset, end.endOffset()) : offset);
   }
@@ -147,9 +164,9 @@ final class MachineOutboxCompactionLimits {
    * Stores the event at which an outbox is stuck, and returns whether an operator has skipped it.
    */
   private boolean recordFailure(ReportFailure request, ByteBuffer key, OutboxLimit old) {
-    long offset = Math.min(request.eventOffset(), log.nextOffset());
+    long offset = Math.min(request.eventOffset(), requireLog().nextOffset());
     boolean isSkipped = old.isSkipped() && old.failsAt() == offset;
-    if (newest.containsKey(key)) {
+    if (latest.containsKey(key)) {
       write(key, new OutboxLimit(old.offset(), offset, hashOf(request.event()), isSkipped));
     }
     return isSkipped;
@@ -169,17 +186,17 @@ final class MachineOutboxCompactionLimits {
   }
 
   /** Appends an outbox's new compaction limit, or a tombstone if the limit is null. */
-  private void write(ByteBuffer key, OutboxLimit limit) {
-    if (Objects.equals(limit, newest.get(key))) {
+  private void write(ByteBuffer key, @Nullable OutboxLimit limit) {
+    if (Objects.equals(limit, latest.get(key))) {
       return;
     }
-    if (newest.size() >= MAX_OUTBOXES && !newest.containsKey(key)) {
+    if (latest.size() >= MAX_OUTBOXES && !latest.containsKey(key)) {
       throw new MachineFailure(
           ErrorCode.INVALID_REQUEST,
           "a machine type can have at most %s outboxes; remove one".formatted(MAX_OUTBOXES));
     }
-    newest.compute(key, (it, old) -> limit);
-    log.append(key.duplicate(), limit == null ? null : limit.value(), List.of(), null);
+    latest.compute(key, (it, old) -> limit);
+    requireLog().append(key.duplicate(), limit == null ? null : limit.value(), List.of(), null);
   }
 
   void writeCheckpoint(CheckpointWriter out) {

@@ -18,6 +18,7 @@ import java.util.TreeMap;
  * @param commands a JSON template for each operator command, by the command's name
  */
 public record MachineTypeDescription(List<String> lists, Map<String, String> commands) {
+  /** Creates the request to which a partition's leader responds with this description. */
   public static MachineCall request() {
     return new MachineCall(MachineOperation.DESCRIBE, "*", "", Payload.NONE);
   }

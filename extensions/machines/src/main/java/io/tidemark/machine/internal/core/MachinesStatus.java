@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.messaging.MessagesStatus;
 import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machine.internal.core.timers.ExternalCallsStatus;
@@ -32,7 +33,7 @@ public record MachinesStatus(
     int inMemory,
     int timers,
     int parked,
-    ParkedWorkEntry oldestParked,
+    @Nullable ParkedWorkEntry oldestParked,
     List<ParkedWorkCause> parkedCauses,
     long commands,
     long failedCommands,
@@ -48,6 +49,7 @@ public record MachinesStatus(
     return messages.pending() + calls.pending();
   }
 
+  /** Returns the age of the oldest unacknowledged message or unfinished external call, or 0 if there is none. */
   public long oldestPendingMs() {
     return Math.max(messages.oldestPendingMs(), calls.oldestPendingMs());
   }

@@ -27,7 +27,7 @@ public record ParkedWorkPage(List<Item> items, long next, long until) {
   /**
    * Selects a page.
    *
-   * @param cause the ID of a cause; empty for any cause
+   * @param cause selects the work that has failed for the reason with this ID; empty for any reason
    * @param sender selects the messages from state machines with this ID; empty for any work
    * @param until excludes work from this offset on, so that paging ends even while new work keeps
    *     failing

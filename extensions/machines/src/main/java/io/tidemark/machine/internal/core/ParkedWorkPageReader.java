@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.model.MachineReply;
 import io.tidemark.machine.internal.core.model.MachineView;
@@ -20,6 +21,7 @@ final class ParkedWorkPageReader {
   private final PendingWorkSearch search;
   private final ParkedWorkPage.Request request;
   private final long until;
+  /** The items that remain to be read, each identified by the offset of its first record. */
   private final Queue<Long> unread;
   private final List<ParkedWorkPage.Item> items = new ArrayList<>();
   private long lastRead;
@@ -45,6 +47,7 @@ final class ParkedWorkPageReader {
                     ParkedWorkPage.MAX_ITEMS + 1));
   }
 
+  /** Reads the next item's record, or sends the page if it is full or no items remain. */
   void readNext() {
     boolean hasMore = !unread.isEmpty() && unread.element() < until;
     if (!hasMore || reads == ParkedWorkPage.MAX_ITEMS || bytes > log.host().maxBytes() / 2) {
@@ -68,10 +71,15 @@ final class ParkedWorkPageReader {
         });
   }
 
-  private void add(long offset, Record record) {
-    String id = record == null ? "" : TimerRecord.read(record.value()).id();
+  /**
+   * Adds an item to the page, unless it has ended in the meantime or does not match the request.
+   *
+   * @param record the item's log record, or null if the record is unreadable
+   */
+  private void add(long offset, @Nullable Record record) {
+    String id = record == null ? "" : TimerRecord.read(record.requireValue()).id();
     TimerIndexEntry entry =
-        record == null ? new TimerIndexEntry(0, offset) : search.timers().find(record.key());
+        record == null ? new TimerIndexEntry(0, offset) : search.timers().find(record.requireKey());
     // The work may have ended while its record was read.
     if (entry == null || search.timers().calls.firstOffsetOf(entry.offset()) != lastRead) {
       return;

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.machine.internal.core.call.StoredFailure;
@@ -37,7 +38,7 @@ record PendingWorkSearch(
     PendingMessages outgoing,
     MessageSender sender,
     ReplicatedStateLog log) {
-  /** Returns up to {@code max} candidates, with parked work first and otherwise in log order. */
+  /** Returns up to {@code max} items that may belong to the state machine, with failed work first and otherwise in log order. */
   Queue<Candidate> find(String id, int max) {
     NavigableSet<Candidate> first =
         new TreeSet<>(
@@ -52,7 +53,7 @@ record PendingWorkSearch(
                     new Candidate(
                         offset,
                         type,
-                        new Progress(-1, -1, 0, waiting.getOrDefault(type, ""), ""),
+                        Progress.waiting(waiting.getOrDefault(type, "")),
                         false,
                         false)));
     due.parked.prefer(id);
@@ -67,6 +68,7 @@ record PendingWorkSearch(
     return new ArrayDeque<>(first);
   }
 
+  /** Returns what the leader knows about an entry of the timer index, with the due time converted to wall-clock time. */
   Candidate candidateOf(TimerIndexEntry entry) {
     long waitMs = entry.atMs() - due.nowMs(entry.kind());
     long dueMs = waitMs > 0 && !entry.isEndless() ? log.timestamp() + waitMs : -1;
@@ -87,19 +89,19 @@ record PendingWorkSearch(
    *     progress} contains the reason for its latest failure
    */
   record Candidate(
-      long offset, String target, Progress progress, boolean isEndless, boolean isListed) {
+      long offset, @Nullable String target, Progress progress, boolean isEndless, boolean isListed) {
     /**
      * Describes the item, unless it belongs to another state machine whose ID has the same hash.
      *
      * @param record the item's log record, or null if the record is unreadable
      */
-    Optional<Work> describe(String id, Record record) {
+    Optional<Work> describe(String id, @Nullable Record record) {
       if (record == null) {
         return Optional.of(
-            new Work("unreadable record at offset " + offset, "", "", "", "", "", progress));
+            new Work("unreadable record at offset " + offset, /* key= */ "", /* otherType= */ "", /* otherId= */ "", /* type= */ "", /* value= */ "", progress));
       }
       if (target != null) {
-        MessageEnvelope sent = MessageEnvelope.read(record.value());
+        MessageEnvelope sent = MessageEnvelope.read(record.requireValue());
         Payload payload = sent.payload();
         return Optional.of(
                 new Work(
@@ -112,10 +114,11 @@ record PendingWorkSearch(
                     since(record, progress.reason())))
             .filter(work -> sent.from().equals(id));
       }
-      TimerRecord timer = TimerRecord.read(record.value());
+      TimerRecord timer = TimerRecord.read(record.requireValue());
       return timer.id().equals(id) ? Optional.of(describe(timer, record)) : Optional.empty();
     }
 
+    /** Describes a timer, or an external call or failed message that is stored as a timer. */
     private Work describe(TimerRecord timer, Record record) {
       String key = timer.timer().key();
       StoredWork work = StoredWork.of(timer);
@@ -123,9 +126,9 @@ record PendingWorkSearch(
       Progress shown = since(record, progress.reason());
       if (ParkedMessages.isKey(key)) {
         name = "message from";
-        shown = isEndless ? since(record, "it waits behind a parked message") : shown;
+        if (isEndless) { shown = since(record, "it waits behind a parked message"); }
       } else if (ExternalCallRecords.isFailedCall(timer) && !isListed) {
-        StoredFailure failure = timer.progress().lastFailure();
+        StoredFailure failure = timer.requireProgress().requireLastFailure();
         shown =
             new Progress(
                 record.timestamp(), progress.dueMs(), failure.attempts(), failure.message(), "");
@@ -140,6 +143,7 @@ record PendingWorkSearch(
           shown);
     }
 
+    /** Returns the item's progress with the given reason, and with the record's timestamp as its start time. */
     private Progress since(Record record, String reason) {
       return new Progress(
           record.timestamp(), progress.dueMs(), progress.attempts(), reason, progress.trace());

@@ -42,14 +42,12 @@ final class TimelineEntryDecoder {
 
   /** Returns the entry for an event, or nothing if the record is part of a snapshot. */
   Optional<Entry> eventIn(Record record) {
-    String number = String.valueOf(StreamLinkHeader.in(record.headers()).number());
+    String number = String.valueOf(StreamLinkHeader.requireIn(record.headers()).number());
     return Optional.ofNullable(MachineRecords.eventOf(record.value(), record.headers()))
         .map(it -> entry(record, "event", number, it));
   }
 
-  /**
-   * Describes a record of a timer, a call or a message. Pass the records in the order of the log.
-   */
+  /** Returns the entry for a record of one of this state machine's timers, external calls or messages, or nothing for any other record. Records must be passed in log order. */
   Optional<Entry> workIn(Record record) {
     ByteBuffer key = record.key();
     if (key == null) {
@@ -58,7 +56,7 @@ final class TimelineEntryDecoder {
       return Optional.of(record.value() == null ? endOf(record) : startOf(record));
     } else if (MachineRecords.kindOf(key) == PendingMessages.KIND
         && PendingMessages.isMessage(record)) {
-      return Optional.of(MessageEnvelope.read(record.value()))
+      return Optional.of(MessageEnvelope.read(record.requireValue()))
           .filter(it -> it.from().equals(id))
           .map(
               it ->
@@ -68,8 +66,9 @@ final class TimelineEntryDecoder {
     return Optional.empty();
   }
 
+  /** Describes a record that starts or updates a timer, an external call or a failed message, and remembers it for the tombstone that ends the work. */
   private Entry startOf(Record record) {
-    TimerRecord timer = TimerRecord.read(record.value());
+    TimerRecord timer = TimerRecord.read(record.requireValue());
     String key = timer.timer().key();
     StoredWork work = StoredWork.of(timer);
     Entry entry =
@@ -84,11 +83,14 @@ final class TimelineEntryDecoder {
       return entry(
           record, entry.kind(), entry.action(), ResultCommand.of(work.command()).request());
     }
-    return ExternalCallRecords.isFailedCall(timer)
-        ? entry.withValue(FailureSignature.summaryOf(timer.progress().lastFailure().message()))
-        : entry;
+    if (ExternalCallRecords.isFailedCall(timer)) {
+StoredFailure failure = timer.requireProgress().requireLastFailure();
+return entry.withValue(FailureSignature.summaryOf(failure.message()));
+}
+return entry;
   }
 
+  /** Returns whether the record holds the failure that replaces an external call which an operator has discarded. */
   private static boolean isDiscardedCall(TimerRecord timer, StoredWork work) {
     boolean isOutcome = timer.progress() != null && ResultCommand.isOne(work.command());
     StoredFailure failure = isOutcome ? ResultCommand.of(work.command()).failure() : null;
@@ -107,24 +109,27 @@ final class TimelineEntryDecoder {
     return kind == ExternalCallEnding.Kind.RESULT || kind == ExternalCallEnding.Kind.FAILURE;
   }
 
+  /** Returns how the work has ended. A tombstone without that information belongs to work that has run normally. */
   private static ExternalCallEnding endingOf(Record tombstone) {
     return Objects.requireNonNullElse(
         ExternalCallEnding.in(tombstone.headers()), ExternalCallEnding.RESULT);
   }
 
+  /** Returns the words that tell an operator what the record means, such as "started" or "attempt 2 failed". */
   private static String actionOf(TimerRecord timer, StoredWork work) {
     if (!work.senderId().isEmpty()) {
       return "parked, from";
     } else if (isDiscardedCall(timer, work)) {
       return "discarded by an operator";
     } else if (ExternalCallRecords.isFailedCall(timer)) {
-      return "attempt " + timer.progress().failedAttempts() + " failed";
+      return "attempt " + timer.requireProgress().failedAttempts() + " failed";
     }
     return ResultCommand.isOne(work.command()) ? "outcome stored" : "started";
   }
 
+  /** Describes the tombstone that ends a timer, an external call or a failed message, with the details from its start if that has been read. */
   private Entry endOf(Record record) {
-    String key = MachineRecords.nameOf(record.key());
+    String key = MachineRecords.nameOf(record.requireKey());
     String kind = StoredWork.kindOf(key);
     ExternalCallEnding ending = endingOf(record);
     String action =
@@ -149,6 +154,7 @@ final class TimelineEntryDecoder {
         value);
   }
 
+  /** Puts the name of a timer or external call, if it has one, before the action, as in "'deadline' fired". */
   private static String labelled(String key, String action) {
     return (StoredWork.labelOf(key) + " " + action).strip();
   }

@@ -58,6 +58,7 @@ final class TimelineReader {
   private final NavigableSet<Long> links = new TreeSet<>();
   private final NavigableSet<Long> anchors = new TreeSet<>();
   private final NavigableMap<Long, Entry> entries = new TreeMap<>();
+  /** The offsets of the tombstones of timers and external calls that directly follow their handler's events. */
   private final Set<Long> triggers = new HashSet<>();
   private final long end;
   private long start;
@@ -75,6 +76,11 @@ final class TimelineReader {
     this.end = Math.max(0, from.before());
   }
 
+  /**
+   * Starts to read the page, which is passed to the callback when it is complete.
+   *
+   * @param pendingOffsets the offsets of the state machine's unfinished timers, messages and external calls
+   */
   void read(List<Long> pendingOffsets) {
     pendingOffsets.stream().filter(it -> it < end).forEach(anchors::add);
     followLink();
@@ -97,20 +103,19 @@ final class TimelineReader {
             return;
           }
           // A cursor comes from the caller, and may point to the record of another state machine.
-          nextLink =
-              record != null && MachineRecords.key(id).equals(record.key())
-                  ? addLinked(record)
-                  : -1;
+          if (record != null && MachineRecords.key(id).equals(record.key())) { nextLink = addLinked(record); } else { nextLink = -1; }
           followLink();
         });
   }
 
+  /** Registers an event or snapshot record, and returns the offset of the state machine's previous record, or −1 if there is none. */
   private long addLinked(Record record) {
     links.add(record.offset());
     decoder.eventIn(record).ifPresent(it -> add(record.offset(), it));
-    return StreamLinkHeader.in(record.headers()).previous();
+    return StreamLinkHeader.requireIn(record.headers()).previous();
   }
 
+  /** Determines the page's first offset once the links have been followed, and starts to scan the log from there. */
   private void startScan() {
     anchors.addAll(links);
     long first = nextLink >= 0 ? firstOf(links) : firstOf(anchors) - LEAD_IN_OFFSETS;
@@ -128,6 +133,7 @@ final class TimelineReader {
     return SCAN_BYTES / anchors.size();
   }
 
+  /** Fetches the log at the offset, or skips to the next anchor if no bytes of the scan budget are left. */
   private void scan(long offset, long bytesLeft) {
     if (offset >= end) {
       finish();
@@ -139,6 +145,7 @@ final class TimelineReader {
     }
   }
 
+  /** Adds the state machine's timers, messages and external calls in the batches to the page, and continues the scan. Each anchor that was passed adds its share to the scan budget. */
   private void scanned(long offset, long bytesLeft, List<RecordBatch> batches) {
     long next = offset;
     long read = 0;
@@ -152,11 +159,12 @@ final class TimelineReader {
       read += batch.sizeInBytes();
     }
     long gained = bytesPerAnchor() * anchors.subSet(offset, false, next, true).size();
-    scan(
-        next,
-        next == offset ? 0 : gained + Math.max(0, bytesLeft - Math.max(MIN_FETCH_BYTES, read)));
+    long remainingBudget = gained + Math.max(0, bytesLeft - Math.max(MIN_FETCH_BYTES, read));
+// If nothing was readable, skip to the next anchor instead of fetching the same offset forever.
+scan(next, next == offset ? 0 : remainingBudget);
   }
 
+  /** Adds the entry of a timer, message or external call, and remembers whether it has triggered the events directly before it. */
   private void addWork(Record record, Entry entry) {
     if (TimelineEntryDecoder.endsWithHandler(record) && links.contains(record.offset() - 1)) {
       triggers.add(record.offset());
@@ -188,7 +196,7 @@ final class TimelineReader {
         && entries.get(offset).timeMs() == timeMs;
   }
 
-  /** When the page is full, its oldest entries are left to the next page. */
+  /** Adds an entry to the page. If the page becomes too large, its oldest entries are left to the next page. */
   private void add(long offset, Entry entry) {
     if (offset < start) {
       return;
@@ -204,6 +212,7 @@ final class TimelineReader {
     }
   }
 
+  /** Passes the page to the callback, with a cursor for the next page if older entries may exist. */
   private void finish() {
     long link = Objects.requireNonNullElse(links.lower(start), nextLink);
     // Without linked events, the start of the history is unknown, so offer older pages until one of

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -30,11 +31,8 @@ import java.nio.ByteBuffer;
 final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageReceiver.Runner {
   /** The operations of {@code CommandExecutor} that this class needs. */
   interface Leader<S> {
-    /**
-     * Returns the state including uncommitted events, or null if the caller must wait. A passivated
-     * state machine starts to load.
-     */
-    MachineState<S> newest(String id);
+    /** Returns the state including uncommitted events, or null if the caller must retry later. If the state machine is passivated, this method starts to load it. */
+    @Nullable MachineState<S> newest(String id);
 
     /**
      * Runs a command, appends its effects and returns the serialized reply.
@@ -46,9 +44,9 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     ByteBuffer run(
         MachineState<S> tip,
         Payload command,
-        TimerRecord fired,
+        @Nullable TimerRecord fired, @Nullable
         ReceivedMessage received,
-        ByteBuffer key);
+        @Nullable ByteBuffer key);
 
     void appendTimer(TimerRecord change);
 
@@ -99,6 +97,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     return prepare(id, ParkedMessages.NAME);
   }
 
+  /** Returns whether the state machine is in memory, and otherwise starts to load it. Work that an operator has paused counts as ready, because it fails without needing the state. */
   private boolean prepare(String id, String key) {
     return parts.guard.isPaused(nameOf(id, key)) || leader.newest(id) != null;
   }
@@ -113,7 +112,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     return parts.store.load(id, then);
   }
 
-  /** The timer's removal commits atomically with its events, so the timer takes effect once. */
+  /** Runs a due timer's command. The timer's tombstone commits atomically with the command's events, so the timer takes effect once. */
   @Override
   public void fire(TimerRecord timer) {
     String key = timer.timer().key();
@@ -123,9 +122,9 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
       parked.removeFirst(timer.id(), key, log);
     } else if (key.equals(MachineHostComponents.ERASE_TIMER)) {
       parts.guard.requireAllowed(nameOf(timer.id(), key));
-      eraser.finish(leader.newest(timer.id()), timer, leader::appendTimer);
+      eraser.finish(requireLoaded(timer.id()), timer, leader::appendTimer);
     } else {
-      run(timer.id(), key, timer.timer().command(), timer.cancellation(), null);
+      run(timer.id(), key, timer.requireCommand(), timer.cancellation(), null);
     }
   }
 
@@ -160,6 +159,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     }
   }
 
+  /** Returns the failure reply that tells a state machine that an operator has discarded its message, or that message's result. */
   private static Payload discarded(String what) {
     return ResultCommand.replyOf(
         StoredFailure.ofDiscardedMessage("an operator discarded the " + what));
@@ -176,6 +176,7 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     }
   }
 
+  /** Runs a received message as a command, and returns whether it has succeeded. */
   private boolean tryToRun(ReceivedMessage message) {
     MessageEnvelope envelope = message.envelope();
     try {
@@ -187,22 +188,30 @@ final class TimerAndMessageRunner<S> implements TimerScheduler.Runner, MessageRe
     }
   }
 
+  /** Runs a command under the crash guard. If the command fails because this release cannot read it or the state, the leader also looks for a replica that can. */
   private void run(
-      String id, String key, Payload command, TimerRecord fired, ReceivedMessage message) {
+      String id, String key, Payload command, @Nullable TimerRecord fired, @Nullable ReceivedMessage message) {
     String name = nameOf(id, key);
     parts.guard.requireAllowed(name);
     try {
-      parts.guard.run(name, () -> leader.run(leader.newest(id), command, fired, message, null));
+      parts.guard.run(name, () -> leader.run(requireLoaded(id), command, fired, message, null));
     } catch (MachineFailure e) {
-      parts.commands++;
-      parts.failedCommands++;
+      parts.countFailedCommand();
       parts.handoff.seek(e);
       throw e;
     }
   }
 
+  /** Returns the name under which an operator can pause the work. All messages to one state machine share a name. */
   private String nameOf(String id, String key) {
     String shown = ParkedMessages.isKey(key) ? ParkedMessages.NAME : key;
     return TimerCrashGuard.nameOf(parts.logic.name(), id, shown);
   }
+
+/** Returns the latest state of a state machine that the caller has just found to be in memory. */
+private MachineState<S> requireLoaded(String machineId) {
+MachineState<S> machine = leader.newest(machineId);
+if (machine == null) { throw new IllegalStateException("a state machine must be loaded before its timer or message runs"); }
+return machine;
+}
 }

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.idempotency;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.log.compaction.KeyHash;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -27,7 +28,7 @@ final class IdempotencyKeyIndex {
   private static final int BUCKET_BYTES = 48;
 
   /**
-   * Each entry holds 32 bits of the hash in its high half, and the distance from the previous
+   * The keys whose hashes share their lowest bits. Each entry holds 32 bits of the hash in its high half, and the distance from the previous
    * entry's offset in its low half. Entries with the hash 0 are fillers for distances beyond 32
    * bits.
    */
@@ -50,18 +51,17 @@ final class IdempotencyKeyIndex {
   private KeyHash hash;
   private final long mask;
 
-  /**
-   * Null while the index is empty, since most types use no idempotency keys. An empty bucket is
-   * null too.
-   */
-  private Bucket[] buckets;
+  /** The hash buckets, of which the empty ones are null. The array itself is null while the index is empty, since most state machine types use no idempotency keys. */
+  private Bucket @Nullable [] buckets;
 
   private long bytes;
   private long removedBelow;
 
   /**
-   * @param salt secret, so that nobody can choose keys that collide
-   * @param hashBits at most {@link #HASH_BITS}
+   * Creates an empty index.
+   *
+   * @param salt a secret input to the hash function, so that nobody can choose keys that collide
+   * @param hashBits how many bits of each hash are kept, at most {@link #HASH_BITS}
    */
   IdempotencyKeyIndex(UUID salt, int hashBits) {
     this.salt = salt;
@@ -78,6 +78,7 @@ final class IdempotencyKeyIndex {
     return (int) hashed & ((1 << BUCKET_BITS) - 1);
   }
 
+  /** Returns the part of a hash that is stored in an entry. It is never 0, which marks a filler entry. */
   private static long fingerprintOf(long hashed) {
     return Math.max(1, hashed >>> BUCKET_BITS);
   }
@@ -92,9 +93,9 @@ final class IdempotencyKeyIndex {
     append(bucket, fingerprintOf(hashed), offset - bucket.last);
   }
 
-  /** Creates the bucket if necessary, with the given start offset. */
+  /** Returns a bucket, first creating it with the given start offset if it does not exist. */
   private Bucket bucketAt(int number, long start) {
-    buckets = buckets == null ? new Bucket[1 << BUCKET_BITS] : buckets;
+    if (buckets == null) { buckets = new Bucket[1 << BUCKET_BITS]; }
     if (buckets[number] == null) {
       buckets[number] = new Bucket(start);
       bytes += BUCKET_BYTES;
@@ -102,6 +103,7 @@ final class IdempotencyKeyIndex {
     return buckets[number];
   }
 
+  /** Appends an entry whose log offset is {@code gap} above that of the bucket's last entry. */
   private void append(Bucket bucket, long fingerprint, long gap) {
     if (bucket.size == bucket.entries.length) {
       resize(bucket, 0, bucket.size + bucket.size / 8 + 1);
@@ -110,12 +112,13 @@ final class IdempotencyKeyIndex {
     bucket.last += gap;
   }
 
+  /** Copies a bucket's entries, from the given index on, into an array with a new capacity. */
   private void resize(Bucket bucket, int from, int capacity) {
     bytes += (long) Long.BYTES * (capacity - bucket.entries.length);
     bucket.entries = Arrays.copyOfRange(bucket.entries, from, from + capacity);
   }
 
-  /** The offsets of all records that may have this key, the newest first. */
+  /** Returns the offsets of all records that may have this key, newest first. */
   List<Long> candidates(ByteBuffer key) {
     long hashed = hashOf(key);
     Bucket bucket = buckets == null ? null : buckets[bucketOf(hashed)];
@@ -125,7 +128,7 @@ final class IdempotencyKeyIndex {
       long[] entries = bucket.entries;
       long offset = bucket.last;
       for (int i = bucket.size - 1; i >= 0; i--) {
-        if (entries[i] >>> Integer.SIZE == fingerprint) {
+        if ((entries[i] >>> Integer.SIZE) == fingerprint) {
           found.add(offset);
         }
         offset -= entries[i] & MAX_GAP;
@@ -134,6 +137,7 @@ final class IdempotencyKeyIndex {
     return found;
   }
 
+  /** Removes all keys whose records are below the log offset, and frees the buckets that become empty. */
   void removeBelow(long offset) {
     removedBelow = Math.max(removedBelow, offset);
     for (int i = 0; buckets != null && i < buckets.length; i++) {
@@ -142,7 +146,7 @@ final class IdempotencyKeyIndex {
         bytes -= BUCKET_BYTES;
       }
     }
-    buckets = bytes == 0 ? null : buckets;
+    if (bytes == 0) { buckets = null; }
   }
 
   /** Removes the bucket's entries below the offset, and returns how many entries are left. */
@@ -158,6 +162,7 @@ final class IdempotencyKeyIndex {
     return bucket.size;
   }
 
+  /** Returns the log offset below which all keys have been removed. */
   long removedBelow() {
     return removedBelow;
   }

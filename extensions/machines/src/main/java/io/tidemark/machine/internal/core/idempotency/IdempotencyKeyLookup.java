@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.idempotency;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -34,13 +37,15 @@ final class IdempotencyKeyLookup {
   /** The estimated heap overhead of a cached result, excluding its key and its record. */
   private static final int RESULT_BYTES = 1_500;
 
-  private static final long IDLE_NANOS = 10_000_000_000L;
+  private static final long IDLE_NANOS = SECONDS.toNanos(10);
 
   /**
+   * The result of looking up one idempotency key.
+   *
    * @param use the record of the latest command with the key, or null if there is none or the read
    *     has failed
    */
-  record Result(IdempotencyKeyRecord use, ErrorCode error, int bytes) {
+  record Result(@Nullable IdempotencyKeyRecord use, ErrorCode error, int bytes) {
     static final Result UNUSED = new Result(null, ErrorCode.NONE, 0);
   }
 
@@ -79,7 +84,7 @@ final class IdempotencyKeyLookup {
   }
 
   /** Looks up an idempotency key, and returns null while its records have yet to be read. */
-  Result find(ByteBuffer name) {
+  @Nullable Result find(ByteBuffer name) {
     Search search = new Search(name, index.candidates(name));
     Result result = search.candidates().isEmpty() ? Result.UNUSED : results.get(search);
     if (result == null && open.size() < MAX_OPEN && open.add(search)) {
@@ -93,7 +98,7 @@ final class IdempotencyKeyLookup {
     while (reading < MAX_READS && !queued.isEmpty()) {
       Read read = queued.remove();
       reading++;
-      StreamWalk one = new StreamWalk(read.offset(), 0, 0, 1, Integer.MAX_VALUE);
+      StreamWalk one = MachineRecords.singleRecordWalk(read.offset());
       host.askLog(
           new ReadStreamRequest(host.partition(), one),
           response -> {
@@ -104,6 +109,7 @@ final class IdempotencyKeyLookup {
     }
   }
 
+  /** Completes the search if the record has the wanted key or cannot be read, and otherwise queues the next candidate. After a retriable error, the read is repeated at the next tick. */
   private void answered(Read read, ReadStreamResponse response) {
     Search search = read.search();
     if (read.offset() < index.removedBelow()) {
@@ -115,7 +121,7 @@ final class IdempotencyKeyLookup {
     } else if (response.error() != ErrorCode.NONE) {
       end(search, null, response.error(), 0);
     } else {
-      ByteBuffer value = response.page().records().get(0).value();
+      ByteBuffer value = response.page().records().get(0).requireValue();
       IdempotencyKeyRecord use = IdempotencyKeyRecord.read(value);
       if (use.name().equals(search.name())) {
         end(search, use, ErrorCode.NONE, value.remaining());
@@ -127,7 +133,8 @@ final class IdempotencyKeyLookup {
     }
   }
 
-  private void end(Search search, IdempotencyKeyRecord use, ErrorCode error, int valueBytes) {
+  /** Caches the result of a search, evicting the oldest results if the cache is too large. */
+  private void end(Search search, @Nullable IdempotencyKeyRecord use, ErrorCode error, int valueBytes) {
     Result result = new Result(use, error, RESULT_BYTES + search.name().remaining() + valueBytes);
     memory.add(result.bytes());
     Iterator<Result> oldest = results.values().iterator();
@@ -140,6 +147,7 @@ final class IdempotencyKeyLookup {
     forgetAt = host.now() + IDLE_NANOS;
   }
 
+  /** Evicts failed results, or all results if the cache is idle, and repeats the reads that had a retriable error. */
   void timePassed() {
     // Do not cache errors: the broker repairs a damaged log, so a later read may succeed.
     for (Iterator<Result> all = results.values().iterator(); all.hasNext(); ) {

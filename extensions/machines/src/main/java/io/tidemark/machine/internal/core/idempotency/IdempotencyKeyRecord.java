@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.idempotency;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -26,7 +27,7 @@ import java.util.List;
  *     events
  */
 public record IdempotencyKeyRecord(
-    ByteBuffer name, long usedMs, ByteBuffer reply, long digest, Payload command) {
+    ByteBuffer name, long usedMs, ByteBuffer reply, long digest, @Nullable Payload command) {
   public static final char KIND = 'i';
 
   /**
@@ -43,14 +44,17 @@ public record IdempotencyKeyRecord(
    * Joins the state machine's ID and the idempotency key with a zero byte, which no ID contains.
    * Returns null for a request without an idempotency key.
    */
-  public static ByteBuffer nameOf(MachineCall call) {
+  public static @Nullable ByteBuffer nameOf(MachineCall call) {
     return call.key().isEmpty() ? null : MachineRecords.key(call.id() + "\0" + call.key());
   }
 
+  /** Returns a smaller record that holds a hash of the command instead of the command itself. */
   IdempotencyKeyRecord withDigestOnly() {
+if (command == null) { throw new IllegalStateException("the record already holds only a digest"); }
     return new IdempotencyKeyRecord(name, usedMs, reply, digestOf(command), null);
   }
 
+  /** Returns whether the stored command is byte for byte the same as the given command. */
   boolean hasBytesOf(Payload other) {
     return command == null ? digest == digestOf(other) : command.equals(other);
   }

@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.idempotency;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -36,7 +39,7 @@ import java.util.UUID;
  */
 public final class IdempotencyKeys {
   private static final int PERIODS_PER_RETENTION = 64;
-  private static final long MIN_PERIOD_MS = 1_000;
+  private static final long MIN_PERIOD_MS = SECONDS.toMillis(1);
 
   /** Consecutive keys, which one record removes when all of them have expired. */
   private static final class Period {
@@ -80,6 +83,7 @@ public final class IdempotencyKeys {
     this.lookup = new IdempotencyKeyLookup(host, index);
   }
 
+  /** Applies a committed record, which either adds a key or, if it is a tombstone, removes the expired keys. */
   public void apply(Record record) {
     if (record.value() == null) {
       long below = KeepFromHeader.of(record);
@@ -92,6 +96,7 @@ public final class IdempotencyKeys {
     memory.set(index.bytes());
   }
 
+  /** Indexes a committed key, and adds it to the newest group of keys that expire together. */
   private void add(IdempotencyKeyRecord use, long offset) {
     clusterTime.applied(use.usedMs());
     index.add(use.name(), offset);
@@ -122,12 +127,11 @@ public final class IdempotencyKeys {
   }
 
   /**
-   * Returns the original reply for a key that {@link #mayBeUsed}, or null while the key's record is
-   * being read.
+   * Returns the reply of the earlier command with the same idempotency key, or null while its record is being read. Call this only if {@link #mayBeUsed} has returned true.
    *
    * @throws MachineFailure if the key belongs to another command, or its record is unreadable
    */
-  public ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
+  public @Nullable ByteBuffer replyTo(MachineCall call, ByteBuffer name) {
     IdempotencyKeyRecord use = lastUse(name);
     if (use == null) {
       return null;
@@ -146,9 +150,10 @@ public final class IdempotencyKeys {
                     : first.type()));
   }
 
-  private IdempotencyKeyRecord lastUse(ByteBuffer name) {
-    if (uncommitted.containsKey(name)) {
-      return IdempotencyKeyRecord.read(uncommitted.get(name));
+  /** Returns the record of the latest command with this key, or null if there is none or it is still being read. Fails if the record is unreadable. */
+  private @Nullable IdempotencyKeyRecord lastUse(ByteBuffer name) {
+    ByteBuffer uncommittedValue = uncommitted.get(name);
+if (uncommittedValue != null) { return IdempotencyKeyRecord.read(uncommittedValue);
     }
     IdempotencyKeyLookup.Result found = lookup.find(name);
     if (found != null && found.error() != ErrorCode.NONE) {
@@ -160,6 +165,7 @@ public final class IdempotencyKeys {
     return found == null ? null : found.use();
   }
 
+  /** Deserializes two commands whose bytes differ, and returns whether they have the same content. */
   private boolean isSame(Payload first, Payload again) {
     try {
       return MachineFailure.guarded(() -> logic.isSameCommand(first, again));
@@ -168,6 +174,7 @@ public final class IdempotencyKeys {
     }
   }
 
+  /** Fails with {@code MEMORY_FULL} unless the index has memory for the uncommitted keys and one more. */
   public void requireRoom() {
     if (!memory.hasRoom(Long.BYTES * (uncommitted.size() + 1L))) {
       throw new MachineFailure(ErrorCode.MEMORY_FULL, memory.refusal());
@@ -178,7 +185,7 @@ public final class IdempotencyKeys {
    * Appends the key's record, with only a digest of the command if the command does not fit.
    *
    * @param room how many more bytes can be committed atomically with the command's events
-   * @return the room that is left
+   * @return how many of those bytes are left
    */
   public long append(
       ByteBuffer name, Payload command, ByteBuffer reply, long room, ReplicatedStateLog log) {
@@ -194,7 +201,7 @@ public final class IdempotencyKeys {
   /** Returns when the oldest keys expire, in monotonic cluster time. */
   public long nextExpiry() {
     return periods.isEmpty()
-        ? MonotonicClusterTime.NEVER
+        ? NEVER
         : periods.getFirst().latestMs + retentionMs();
   }
 
@@ -206,13 +213,14 @@ public final class IdempotencyKeys {
     // Use the longer retention, because another release may have promised it to its clients.
     long ms =
         Math.max(logic.settings().idempotencyMs(), host.hosting().retention().idempotencyMs());
-    return Math.min(ms, MonotonicClusterTime.NEVER / 2);
+    return Math.min(ms, NEVER / 2);
   }
 
   public void timePassed() {
     lookup.timePassed();
   }
 
+  /** Appends a tombstone that removes the expired keys, unless an earlier such tombstone is still uncommitted. */
   public void removeExpired(ReplicatedStateLog log) {
     long below = 0;
     for (Period period : periods) {

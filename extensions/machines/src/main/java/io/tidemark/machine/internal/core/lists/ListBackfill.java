@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.lists;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -47,7 +49,7 @@ final class ListBackfill<S> {
    */
   private static final int MAX_UNCOMMITTED_BYTES = 1 << 20;
 
-  private static final long RETRY_NANOS = 1_000_000_000;
+  private static final long RETRY_NANOS = SECONDS.toNanos(1);
 
   /**
    * The leader's components that are needed to maintain lists.
@@ -60,7 +62,7 @@ final class ListBackfill<S> {
       ReplicatedStateContext host,
       ReplicatedStateLog log,
       MachineStore<S> store,
-      Function<String, MachineState<S>> newest,
+      Function<String, @Nullable MachineState<S>> newest,
       MachineProblems problems,
       MemoryAccount memory) {}
 
@@ -77,6 +79,7 @@ final class ListBackfill<S> {
 
     void note(String id, String problem);
 
+    /** Ends the backfill once all state machines have been checked, and appends the list's new status. */
     void filled();
   }
 
@@ -94,7 +97,7 @@ final class ListBackfill<S> {
   private final Map<String, MachineFailure> failures = new LinkedHashMap<>();
 
   /** The last existing list entry that has been checked, or null once all have been checked. */
-  private String lastEntry = "";
+  private @Nullable String lastEntry = "";
 
   private long nextOffset;
   private boolean hasReadLog;
@@ -113,6 +116,7 @@ final class ListBackfill<S> {
     this.hasReadLog = !list.isDeclared();
   }
 
+  /** Continues the backfill, and once a second retries the state machines that could not be checked. */
   void timePassed() {
     if (host.now() >= retryAt) {
       retryAt = host.now() + RETRY_NANOS;
@@ -122,6 +126,7 @@ final class ListBackfill<S> {
     advance();
   }
 
+  /** Runs the backfill until it is complete, has used up its time slice, or must wait for a read, a load or a commit. */
   private void advance() {
     while (!isClosed
         && !isFetching
@@ -136,6 +141,7 @@ final class ListBackfill<S> {
     return !queue.isEmpty() || lastEntry != null || !hasReadLog;
   }
 
+  /** Checks the next queued state machine. If the queue is empty, refills it from the list's existing entries and then from the log, or completes the backfill. */
   private void step() {
     if (!queue.isEmpty()) {
       visit(queue.remove());
@@ -155,9 +161,12 @@ final class ListBackfill<S> {
     }
   }
 
+  /** Adds or removes one state machine's entry, or starts to load the state machine. A failure is reported and retried later. */
   private void visit(String id) {
-    MachineState<S> tip =
-        list.isDeclared() ? leader.newest().apply(id) : leader.store().empty.of(id);
+    MachineState<S> tip;
+if (list.isDeclared()) { tip = leader.newest().apply(id); } else {
+// No list contains an empty state, so this removes the entry without loading anything.
+tip = leader.store().empty.of(id); }
     try {
       if (tip != null) {
         list.correct(tip);
@@ -177,10 +186,7 @@ final class ListBackfill<S> {
     }
   }
 
-  /**
-   * Visits the state machine at once, because it could be passivated again before the next time
-   * slice.
-   */
+  /** Checks a state machine as soon as it is loaded, because it could be passivated again before the next time slice. */
   private void loaded(String id) {
     loading--;
     if (!isClosed) {
@@ -189,9 +195,7 @@ final class ListBackfill<S> {
     }
   }
 
-  /**
-   * If nothing was readable, the next tick fetches again, since the broker repairs a damaged log.
-   */
+  /** Queues the state machines in the fetched batches, and continues the backfill. If nothing was readable, the next tick fetches again, since the broker repairs a damaged log. */
   private void fetched(FetchResponse response) {
     isFetching = false;
     long before = nextOffset;
@@ -214,10 +218,11 @@ final class ListBackfill<S> {
     }
   }
 
+  /** Queues a state machine for checking if this is its latest record. Events written since the backfill began are skipped, because their commands have updated the list. */
   private void found(Record record) {
-    if (MachineRecords.isOfMachine(record.key())
+    if (MachineRecords.isOfMachine(record.requireKey())
         && (record.offset() < start || MachineRecords.partOf(record.headers()) != null)) {
-      String id = MachineRecords.text(record.key());
+      String id = MachineRecords.text(record.requireKey());
       if (record.offset() >= leader.store().lastOffset(id)) {
         queue.add(id);
       }
@@ -225,7 +230,7 @@ final class ListBackfill<S> {
   }
 
   /** Returns a failure that keeps the backfill from finishing, or null. */
-  MachineFailure failure() {
+  @Nullable MachineFailure failure() {
     return failures.values().stream().findFirst().orElse(null);
   }
 

@@ -17,7 +17,7 @@ import java.util.Optional;
 public record ListPage(List<String> ids, boolean hasMore) {
   public static final int MAX_IDS = 1_000;
 
-  /** Asks for the first IDs above {@code after} that begin with the prefix. */
+  /** Requests the first IDs that sort after {@code after} and begin with the prefix. */
   public record Request(String list, String prefix, String after, int limit) {
     public MachineCall call() {
       ByteBuffer rest = new FieldWriter().text(prefix).text(after).number(limit).toBuffer();

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.lists;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.record.Record;
 import io.tidemark.machine.internal.core.model.MachineRecords;
@@ -16,12 +17,12 @@ import java.nio.ByteBuffer;
 public record ListRecord(String list, String id, boolean isPresent) {
   public static final char KIND = 'l';
 
-  /** Returns null for a record of another kind. */
-  public static ListRecord of(Record record) {
-    if (MachineRecords.kindOf(record.key()) != KIND) {
+  /** Decodes a log record, or returns null if the record does not belong to a list. */
+  public static @Nullable ListRecord of(Record record) {
+    if (MachineRecords.kindOf(record.requireKey()) != KIND) {
       return null;
     }
-    String key = MachineRecords.text(record.key());
+    String key = MachineRecords.text(record.requireKey());
     int zero = key.indexOf(0, 1);
     return new ListRecord(key.substring(2, zero), key.substring(zero + 1), record.value() != null);
   }

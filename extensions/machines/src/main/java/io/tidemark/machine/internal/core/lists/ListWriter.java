@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.lists;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -40,22 +41,24 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   private final int ownVersion;
 
   /** The list's condition, or null if this release does not declare the list. */
-  private final Predicate<? super S> condition;
+  private final @Nullable Predicate<? super S> condition;
 
   private final Map<String, Uncommitted> uncommitted = new HashMap<>();
 
   /** The version in the list's latest status record, which may be uncommitted. */
   private int version;
 
-  /** Null unless a backfill is running. */
-  private ListBackfill<S> backfill;
+  /** The running backfill, or null if there is none. */
+  private @Nullable ListBackfill<S> backfill;
 
   private Iterator<String> unchecked = Collections.emptyIterator();
   private boolean hasWrongEntries;
   private boolean hasStartedBackfill;
 
   /**
-   * @param version as {@link ListRecord#versionOf} returns it
+   * Creates the writer, and starts a backfill if the list does not match this release.
+   *
+   * @param version the version in the list's committed status record; see {@link ListRecord#versionOf}
    */
   ListWriter(String name, SortedIdSet ids, int version, ListBackfill.Leader<S> leader) {
     this.name = name;
@@ -76,13 +79,12 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
   }
 
   /**
-   * A new list is built only once all replicas have run this version (M17), because a leader with
+   * Returns whether the list must be built because it is new, was built by another version, or has wrong entries. A new list is built only once all replicas have run this version (M17), because a leader with
    * an older version would remove the list again.
    */
   private boolean needsBackfill() {
-    return version < 0
-        ? leader.log().version() >= ownVersion
-        : version != ownVersion || hasWrongEntries;
+    if (version < 0) { return leader.log().version() >= ownVersion; }
+return version != ownVersion || hasWrongEntries;
   }
 
   private void startBackfill() {
@@ -92,6 +94,11 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     backfill.timePassed();
   }
 
+  /**
+   * Appends the list's status record if the status has changed.
+   *
+   * @param next the version that has built the list, 0 during a backfill, or −1 to remove the list
+   */
   private void setStatus(int next) {
     if (next != version) {
       version = next;
@@ -101,6 +108,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
+  /** Verifies some of the list's entries, and starts or continues a backfill if one is needed. */
   void timePassed() {
     for (int i = 0; i < CHECKS_PER_TICK && unchecked.hasNext() && !turn.isPaused(); i++) {
       turn.run(this::checkNext);
@@ -112,17 +120,20 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
+  /** Returns whether the list contains the ID, taking uncommitted changes into account. */
   private boolean has(String id) {
     Uncommitted last = uncommitted.get(id);
     return last == null ? ids.contains(id) : last.isPresent();
   }
 
+  /** Returns whether the state machine belongs in the list. A new or deleted state machine never does. */
   private boolean belongs(MachineState<S> tip) {
-    return tip.offset() >= 0
-        && !leader.store().empty.isEmpty(tip.state())
-        && condition.test(tip.state());
+    if (tip.offset() < 0 || leader.store().empty.isEmpty(tip.requireState())) { return false; }
+if (condition == null) { throw new IllegalStateException("the undeclared list '" + name + "' can only be emptied"); }
+return condition.test(tip.requireState());
   }
 
+  /** Adds a record to {@code changes} if the state change makes the state machine join or leave the list. */
   void addChange(MachineState<S> before, MachineState<S> after, List<ListRecord> changes) {
     if (version < 0) {
       return;
@@ -148,6 +159,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
+  /** Checks that a completely built list agrees with its condition for this state. If not, reports the problem and marks the list for a backfill. */
   private void check(MachineState<S> tip) {
     if (version > 0 && !hasWrongEntries && !conditionYields(tip, has(tip.id()))) {
       hasWrongEntries = true;
@@ -157,6 +169,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     }
   }
 
+  /** Returns whether the list's condition gives the expected result for this state, without throwing. */
   private boolean conditionYields(MachineState<S> tip, boolean expected) {
     try {
       return leader.store().examine(tip, this::belongs) == expected;
@@ -171,6 +184,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     uncommitted.put(entry.id(), new Uncommitted(offset, entry.isPresent()));
   }
 
+  /** Stops tracking an ID's uncommitted change once the record at this offset is committed, unless a later change has replaced it. */
   void committed(String id, long offset) {
     uncommitted.computeIfPresent(id, (it, last) -> last.offset() == offset ? null : last);
   }
@@ -209,6 +223,7 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
     return backfill != null;
   }
 
+  /** Returns the error for a client that reads the list before it is completely built. */
   MachineFailure whyUnfilled() {
     if (version < 0 && !needsBackfill()) {
       // Let readers retry instead of failing: the leader learns that all replicas run this version
@@ -218,9 +233,8 @@ final class ListWriter<S> implements ListBackfill.Target<S> {
           "it is new, and is filled when all replicas run version " + ownVersion);
     }
     MachineFailure failure = backfill == null ? null : backfill.failure();
-    return failure != null
-        ? failure
-        : new MachineFailure(
+    if (failure != null) { return failure; }
+return new MachineFailure(
             ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "its leader still fills it; try again later");
   }
 

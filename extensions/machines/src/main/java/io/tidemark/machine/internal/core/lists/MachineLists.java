@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.lists;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -66,8 +67,10 @@ public final class MachineLists<S> {
     logic.lists().keySet().forEach(it -> stored.put(it, new Stored()));
   }
 
+  /** Applies a committed record, which adds or removes an ID or changes a list's status. */
   public void apply(Record record) {
     ListRecord change = ListRecord.of(record);
+if (change == null) { throw new IllegalStateException("the record at offset " + record.offset() + " must belong to a list"); }
     Stored list = stored.computeIfAbsent(change.list(), it -> new Stored());
     if (change.id().isEmpty()) {
       list.version = ListRecord.versionOf(record);
@@ -75,12 +78,12 @@ public final class MachineLists<S> {
       list.ids.set(change.id(), change.isPresent());
     }
     if (leads) {
-      writers.get(change.list()).committed(change.id(), record.offset());
+      writerOf(change.list()).committed(change.id(), record.offset());
     }
   }
 
   /** Creates the lists' writers. Call this before the first command of the leader epoch. */
-  public void lead(ReplicatedStateLog log, Function<String, MachineState<S>> newest) {
+  public void lead(ReplicatedStateLog log, Function<String, @Nullable MachineState<S>> newest) {
     leads = true;
     var leader = new ListBackfill.Leader<>(logic, host, log, store, newest, problems, memory);
     stored.forEach(
@@ -103,7 +106,7 @@ public final class MachineLists<S> {
     return changes;
   }
 
-  /** Rejects only net growth when memory is full, so an ID can always move between lists. */
+  /** Fails with {@code MEMORY_FULL} if memory is full and the changes add more entries than they remove. An ID can thus always move between lists. */
   public void requireRoom(List<ListRecord> changes) {
     if (!changes.isEmpty()
         && !memory.hasRoom(0)
@@ -114,7 +117,7 @@ public final class MachineLists<S> {
 
   public void append(List<ListRecord> changes) {
     for (int i = 0; i < changes.size(); i++) {
-      writers.get(changes.get(i).list()).append(changes.get(i));
+      writerOf(changes.get(i).list()).append(changes.get(i));
     }
   }
 
@@ -122,37 +125,35 @@ public final class MachineLists<S> {
     writers.values().forEach(ListWriter::timePassed);
   }
 
-  /**
-   * Answers a request for a page of a list. A follower returns null if the list is not completely
-   * built, because only the leader knows why.
-   */
-  public ByteBuffer page(MachineCall call) {
+  /** Returns the encoded reply to a request for a page of a list. If the list is not completely built, a follower returns null, which sends the client to the leader, because only the leader knows why. */
+  public @Nullable ByteBuffer page(MachineCall call) {
     ListPage.Request asked = MachineFailure.parsed(() -> ListPage.Request.of(call));
     if (isFilled(asked.list())) {
       int chars = Math.min(PAGE_CHARS, host.maxBytes() / 8);
-      SortedIdSet ids = stored.get(asked.list()).ids;
+      SortedIdSet ids = declaredList(asked.list()).ids;
       return MachineReply.of(
           ids.page(asked.prefix(), asked.after(), asked.limit(), chars).encode());
     } else if (!leads) {
       return null;
     } else if (logic.lists().containsKey(asked.list())) {
-      return writers.get(asked.list()).whyUnfilled().reply();
+      return writerOf(asked.list()).whyUnfilled().reply();
     }
     throw new MachineFailure(
         ErrorCode.MACHINE_UNAVAILABLE,
         "its leader's code has no such list; declare it with withList on all nodes");
   }
 
+  /** Returns whether this release declares the list, and its version has completely built the list. */
   private boolean isFilled(String list) {
     return logic.lists().containsKey(list)
-        && stored.get(list).version == logic.settings().version()
-        && !(leads && writers.get(list).isFilling());
+        && declaredList(list).version == logic.settings().version()
+        && !(leads && writerOf(list).isFilling());
   }
 
   /** Returns all IDs of a list, or null unless the running version has completely built it. */
-  public List<String> all(String list) {
+  public @Nullable List<String> all(String list) {
     return isFilled(list)
-        ? stored.get(list).ids.page("", "", Integer.MAX_VALUE, Integer.MAX_VALUE).ids()
+        ? declaredList(list).ids.page("", "", Integer.MAX_VALUE, Integer.MAX_VALUE).ids()
         : null;
   }
 
@@ -160,7 +161,7 @@ public final class MachineLists<S> {
     return memory.bytes();
   }
 
-  /** Saves what the log says, which does not depend on the lists that the code declares. */
+  /** Saves all committed lists, including those that this release does not declare. */
   public void writeCheckpoint(CheckpointWriter out) {
     out.fields.number(stored.size());
     stored.forEach(
@@ -177,4 +178,17 @@ public final class MachineLists<S> {
       list.ids.readCheckpoint(in);
     }
   }
+
+private ListWriter<S> writerOf(String listName) {
+ListWriter<S> writer = writers.get(listName);
+if (writer == null) { throw new IllegalStateException("the leader must have a writer for the list " + listName); }
+return writer;
+}
+
+/** Returns the committed content of a list that this release declares. */
+private Stored declaredList(String listName) {
+Stored list = stored.get(listName);
+if (list == null) { throw new IllegalStateException("the declared list " + listName + " must be registered"); }
+return list;
+}
 }

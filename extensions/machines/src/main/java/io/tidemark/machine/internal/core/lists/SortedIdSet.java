@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.lists;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -41,12 +43,13 @@ final class SortedIdSet {
     return blocks.isEmpty();
   }
 
-  /** Avoids creating a string per ID, because this runs for every state change. */
+  /** Returns whether the set contains the ID. It does not unpack the block into strings, because it runs for every state change. */
   boolean contains(String id) {
     Map.Entry<String, String> block = blocks.floorEntry(id);
     return block != null && anyIn(block.getValue(), id::contentEquals);
   }
 
+  /** Adds or removes an ID. A small block is merged with its successor, and an overfull block is split in half. */
   void set(String id, boolean isPresent) {
     String first = blocks.floorKey(id);
     List<String> ids = take(first);
@@ -87,15 +90,16 @@ final class SortedIdSet {
   }
 
   /** Removes the block that starts with this ID and returns its IDs, or an empty list for null. */
-  private List<String> take(String first) {
+  private List<String> take(@Nullable String first) {
     if (first == null) {
       return new ArrayList<>();
     }
-    String block = blocks.remove(first);
+    String block = requireNonNull(blocks.remove(first), "the caller has just found this block");
     memory.add(-bytesOf(first, block));
     return idsOf(block);
   }
 
+  /** Packs sorted IDs into a new block, unless there are none. */
   private void put(List<String> ids) {
     if (ids.isEmpty()) {
       return;
@@ -139,6 +143,7 @@ final class SortedIdSet {
     return ids;
   }
 
+  /** Tests a block's IDs in order, and returns true at the first match. The buffer passed to the test is reused. */
   private static boolean anyIn(String block, Predicate<CharSequence> test) {
     StringBuilder id = new StringBuilder();
     for (int at = 0; at < block.length(); ) {

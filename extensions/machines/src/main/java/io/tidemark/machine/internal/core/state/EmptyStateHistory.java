@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.state;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -54,14 +55,14 @@ public final class EmptyStateHistory<S> {
    * @param problem why the running release cannot accept it as a current or former empty state, or
    *     null if it can
    */
-  private record Stored(Payload payload, boolean isOwn, String problem) {}
+  private record Stored(Payload payload, boolean isOwn, @Nullable String problem) {}
 
   private final MachineLogic<S> logic;
   private final SharedEmptyState<S> shared;
   private final NavigableMap<Long, Stored> byOffset = new TreeMap<>();
 
   /** The empty state that deleted state machines had, or null before the first deletion. */
-  private Stored ofDeleted;
+  private @Nullable Stored ofDeleted;
 
   private long ofDeletedOffset = -1;
 
@@ -78,31 +79,30 @@ public final class EmptyStateHistory<S> {
     this.shared = new SharedEmptyState<>(logic);
   }
 
+  /** Applies a committed record, which either holds an empty state or says which empty state deleted state machines had. */
   public void apply(Record record) {
-    FieldReader in = new FieldReader(record.value());
-    if (record.key().equals(DELETED)) {
+    FieldReader in = new FieldReader(record.requireValue());
+    if (record.requireKey().equals(DELETED)) {
       setDeleted(in.number());
     } else {
       byOffset.put(record.offset(), examine(Payload.read(in).copy()));
     }
   }
 
+  /** Remembers that deleted state machines had the empty state at this log offset. */
   private void setDeleted(long offset) {
     ofDeletedOffset = offset;
     ofDeleted = byOffset.get(offset);
   }
 
+  /** Compares an empty state from the log with this release's own, and with the former empty states that this release declares. */
   private Stored examine(Payload payload) {
     try {
       return MachineFailure.guarded(
           () -> {
-            boolean isOwn = logic.matches(of("").state(), payload);
-            return new Stored(
-                payload,
-                isOwn,
-                isOwn || logic.wasEmpty(payload)
-                    ? null
-                    : "the empty state was %.200s; run the release that had it, or declare SchemaChange.changeEmptyState"
+            boolean isOwn = logic.matches(of("").requireState(), payload);
+            if (isOwn || logic.wasEmpty(payload)) { return new Stored(payload, isOwn, null); }
+return new Stored(payload, false, "the empty state was %.200s; run the release that had it, or declare SchemaChange.changeEmptyState"
                         .formatted(logic.restore(payload)));
           });
     } catch (MachineFailure e) {
@@ -110,6 +110,7 @@ public final class EmptyStateHistory<S> {
     }
   }
 
+  /** Appends this release's empty state at the start of a leader epoch, unless it is already the last one in the log or exceeds {@code maxBytes}. */
   public void lead(ReplicatedStateLog log, int maxBytes) {
     hasNotedDeletion = ofDeleted != null && ofDeleted.isOwn();
     // Of several matching records, choose the oldest, which the most releases can recognize as
@@ -143,36 +144,33 @@ public final class EmptyStateHistory<S> {
    */
   MachineState<S> before(String id, long offset) {
     Map.Entry<Long, Stored> inForce = byOffset.floorEntry(offset);
-    return inForce == null || inForce.getValue().isOwn()
-        ? of(id)
-        : MachineFailure.guarded(
+    if (inForce == null || inForce.getValue().isOwn()) { return of(id); }
+return MachineFailure.guarded(
             () ->
                 MachineState.of(
                     id, -1, 0, logic.restore(inForce.getValue().payload()), logic.converters()));
   }
 
-  /** Whether the machine's last record is from a release with a declared former empty state. */
+  /** Returns whether the state machine's last record was written by a release with another empty state, which this release declares as a former one. */
   public boolean isFromFormerRelease(MachineState<S> tip) {
     Map.Entry<Long, Stored> inForce = byOffset.floorEntry(tip.offset());
     return inForce != null && !inForce.getValue().isOwn() && inForce.getValue().problem() == null;
   }
 
-  /** Whether the machine has the empty state of the release that wrote its last record. */
+  /** Returns whether the state equals the empty state of the release that wrote the state machine's last record. */
   public boolean wasEmptyForWriter(MachineState<S> tip) {
     Payload former = byOffset.floorEntry(tip.offset()).getValue().payload();
-    return MachineFailure.succeeds(() -> logic.matches(tip.state(), former) ? tip : null);
+    return MachineFailure.succeeds(() -> logic.matches(tip.requireState(), former) ? tip : null);
   }
 
-  /**
-   * Like {@link #noteDeletion}, for a machine that a former release deleted at this offset. It
-   * records that release's empty state, so that the release still works after another rollback.
-   */
+  /** Records that deleted state machines have the empty state of the former release that deleted one at this offset, so that this former release still works after another rollback. See also {@link #noteDeletion}. */
   public void noteFormerDeletion(ReplicatedStateLog log, long offset) {
     if (!hasNotedDeletion && knowsDeleted()) {
       appendDeleted(log, byOffset.floorKey(offset));
     }
   }
 
+  /** Appends the record that says which empty state deleted state machines have. */
   private static void appendDeleted(ReplicatedStateLog log, long emptyStateOffset) {
     log.append(
         DELETED.duplicate(),
@@ -193,8 +191,8 @@ public final class EmptyStateHistory<S> {
    * Returns why no handler may run for a state machine without records, or null if handlers may
    * run.
    */
-  MachineFailure refusal() {
-    if (!knowsDeleted()) {
+  @Nullable MachineFailure refusal() {
+    if (ofDeleted != null && ofDeleted.problem() != null) {
       return new MachineFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
           "it may have been deleted with another empty state: " + ofDeleted.problem(),
@@ -214,7 +212,11 @@ public final class EmptyStateHistory<S> {
     return shared.isEqualTo(state) && logic.mayDelete(state, Integer.MAX_VALUE);
   }
 
-  /** Whether a tombstone may stand for this state. */
+  /**
+   * Returns whether the state is empty, and a tombstone may safely replace the state machine's records.
+   *
+   * @param version the highest version of the state machine type that all replicas have run
+   */
   public boolean mayDelete(S state, int version) {
     return shared.isEqualTo(state)
         && knowsDeleted()

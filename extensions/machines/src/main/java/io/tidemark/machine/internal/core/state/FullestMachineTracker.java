@@ -25,6 +25,7 @@ public final class FullestMachineTracker {
     this.account = account;
   }
 
+  /** Records how much of its limit a state uses after a command, and reports the partition's highest usage. */
   public void ran(String id, Object state) {
     if (state instanceof CapacityLimited limited) {
       ratios.compute(

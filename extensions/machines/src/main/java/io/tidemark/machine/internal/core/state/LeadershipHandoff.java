@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.retry.Backoff;
@@ -27,16 +31,16 @@ import java.util.function.Consumer;
  * bounce back.
  */
 public final class LeadershipHandoff {
-  private static final long ROUND_NANOS = 1_000_000_000;
+  private static final long ROUND_NANOS = SECONDS.toNanos(1);
   private static final int FAULTS_PER_ROUND = 8;
 
   /**
    * How long requests wait for a new leader. The wait is bounded because the capable replica may be
    * out of sync, and a waiting command blocks the later commands of its session.
    */
-  private static final long HAND_OVER_NANOS = 10_000_000_000L;
+  private static final long HAND_OVER_NANOS = SECONDS.toNanos(10);
 
-  private static final long NEVER = Long.MAX_VALUE;
+  
 
   private final MachineLogic<?> logic;
   private final ReplicatedStateContext host;
@@ -48,7 +52,7 @@ public final class LeadershipHandoff {
    * Writes a snapshot of the state machine with the given ID, to repair a diverged follower. Null
    * unless this replica is the leader.
    */
-  private Consumer<String> repair;
+  private @Nullable Consumer<String> repair;
 
   private final Backoff replays = new Backoff(ROUND_NANOS, 300 * ROUND_NANOS);
   private long replayAt;
@@ -74,6 +78,11 @@ public final class LeadershipHandoff {
         new PeerCapabilityPoller(host, it -> it.end(new FieldWriter().number(leads() ? 1 : 0)));
   }
 
+  /**
+   * Starts a leader epoch.
+   *
+   * @param snapshots writes a snapshot of the state machine with the given ID, to repair a diverged follower
+   */
   public void lead(Consumer<String> snapshots) {
     repair = snapshots;
     waitUntil = NEVER;
@@ -87,6 +96,7 @@ public final class LeadershipHandoff {
     return repair != null;
   }
 
+  /** Returns whether this replica should be eligible to lead. It is not while a peer can do something that it cannot, or while it is a follower that has yet to find that out. */
   public boolean isFitToLead() {
     return !polls.hasAblerPeer() && (leads() || foundNoBetterPeer || !mayLackCapability());
   }
@@ -95,13 +105,14 @@ public final class LeadershipHandoff {
     return problems.unavailable() > 0 || isRolledBack();
   }
 
+  /** Returns whether this replica runs a lower version of the state machine type than all replicas once ran. */
   private boolean isRolledBack() {
     return logic.settings().version() < host.version();
   }
 
   /**
    * Looks for a replica on which the failed request would succeed. Returns whether the request
-   * should wait for the replicas' answers or for a new leader, instead of failing now.
+   * should wait for the replicas' responses or for a new leader, instead of failing now.
    */
   public boolean seek(MachineFailure failure) {
     if (failure.requiredCapability == null) {
@@ -128,10 +139,10 @@ public final class LeadershipHandoff {
                 capability.concerns(call) && !isMet(capability) && isWorthWaiting(poll));
   }
 
+  /** Returns whether a request should keep waiting, because responses to the poll are outstanding or the handoff to a capable replica has not timed out. */
   private boolean isWorthWaiting(PeerCapabilityPoller.Poll poll) {
-    return poll.hasAnswer(PeerCapabilityPoller.WOULD_LEAD)
-        ? waitUntil != NEVER && host.now() < waitUntil
-        : poll.isOpen();
+    if (poll.hasAnswer(PeerCapabilityPoller.WOULD_LEAD)) { return waitUntil != NEVER && host.now() < waitUntil; }
+return poll.isOpen();
   }
 
   /**
@@ -139,12 +150,11 @@ public final class LeadershipHandoff {
    * message's result becomes readable once the replying type starts on this node.
    */
   private boolean isMet(RequiredCapability capability) {
-    return capability.equals(EmptyStateHistory.ANY_NEW)
-            || capability instanceof RequiredCapability.Call
-        ? has(capability)
-        : capability instanceof RequiredCapability.State it && !problems.hasFault(it.id());
+    if (capability.equals(EmptyStateHistory.ANY_NEW) || capability instanceof RequiredCapability.Call) { return has(capability); }
+return capability instanceof RequiredCapability.State state && !problems.hasFault(state.id());
   }
 
+  /** Repeats the polls once a second, and starts new ones if this replica runs an older version or has unavailable state machines. */
   public void timePassed() {
     if (host.now() < roundAt || !host.isCaughtUp()) {
       return;
@@ -153,7 +163,7 @@ public final class LeadershipHandoff {
     boolean hasEnded = polls.repeat(this::isMet);
     foundNoBetterPeer =
         (foundNoBetterPeer || hasEnded) && mayLackCapability() && !polls.hasAblerPeer();
-    waitUntil = polls.hasAblerPeer() ? waitUntil : NEVER;
+    if (!polls.hasAblerPeer()) { waitUntil = NEVER; }
     if (isRolledBack()) {
       polls.about(new RequiredCapability.Version(host.version()));
     }
@@ -182,15 +192,16 @@ public final class LeadershipHandoff {
     }
   }
 
+  /** Polls the other replicas about a state machine if it is in memory but this replica cannot compute its state. */
   private void askAbout(String id) {
     MachineState<?> tip = store.find(id);
     if (tip != null && tip.state() == null) {
-      polls.about(store.unavailable(id).requiredCapability);
+      polls.about(store.missingCapability(id));
     }
   }
 
-  /** Answers the poll of another replica. */
-  public void asked(ByteBuffer question, Consumer<ByteBuffer> answer) {
+  /** Responds to another replica's poll about a capability. The response is null if this release cannot decode the request. */
+  public void asked(ByteBuffer question, Consumer<@Nullable ByteBuffer> answer) {
     FieldReader in = new FieldReader(question);
     try {
       asked(in.number() != 0, RequiredCapability.read(in), answer);
@@ -199,7 +210,8 @@ public final class LeadershipHandoff {
     }
   }
 
-  private void asked(boolean byLeader, RequiredCapability capability, Consumer<ByteBuffer> answer) {
+  /** Tells another replica whether this replica has the capability, after loading the state machine if necessary. A leader also writes a snapshot if the other replica's state has diverged. */
+  private void asked(boolean byLeader, RequiredCapability capability, Consumer<@Nullable ByteBuffer> answer) {
     if (capability instanceof RequiredCapability.State state && store.find(state.id()) == null) {
       if (!store.load(state.id(), () -> asked(byLeader, capability, answer))) {
         answer.accept(null);
@@ -207,8 +219,7 @@ public final class LeadershipHandoff {
       return;
     }
     boolean has = has(capability);
-    if (has
-        && leads()
+    if (has && repair != null
         && capability instanceof RequiredCapability.State state
         && state.hasDiverged()) {
       repair.accept(state.id());
@@ -226,9 +237,9 @@ public final class LeadershipHandoff {
       // that may be the reason for the rollback.
       return logic.settings().version() >= required.version() && !polls.hasAblerPeer();
     } else if (capability instanceof RequiredCapability.State state) {
-      return state.equals(EmptyStateHistory.ANY_NEW)
-          ? store.empty.knowsDeleted()
-          : store.find(state.id()).state() != null;
+      if (state.equals(EmptyStateHistory.ANY_NEW)) { return store.empty.knowsDeleted(); }
+MachineState<?> machine = requireNonNull(store.find(state.id()), "the caller has loaded the state machine");
+return machine.state() != null;
     } else if (capability instanceof RequiredCapability.Call call) {
       return MachineFailure.canRead(logic, call.message());
     } else if (capability instanceof RequiredCapability.Attempt attempt) {

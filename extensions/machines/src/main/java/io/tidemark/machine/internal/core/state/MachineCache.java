@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -18,14 +20,14 @@ final class MachineCache<S> {
    * The last entry stays until it has been idle this long, so an oversized state is not reloaded
    * for every command.
    */
-  private static final long IDLE_NANOS = 60_000_000_000L;
+  private static final long IDLE_NANOS = MINUTES.toNanos(1);
 
   private final ReplicatedStateContext host;
   private final int maxCount;
   private final MemoryAccount memory;
 
   /** The cached state machines by ID, least recently used first. */
-  private final Map<String, MachineInstance<S>> machines = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, MachineInstance<S>> machines = new LinkedHashMap<>(/* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
 
   private long usedAt;
 
@@ -35,8 +37,8 @@ final class MachineCache<S> {
     this.memory = host.memory(MemoryCategory.MACHINES);
   }
 
-  /** Returns null if the state machine is not cached. */
-  MachineInstance<S> get(String id) {
+  /** Returns a state machine and marks it as recently used, or returns null if it is not cached. */
+  @Nullable MachineInstance<S> get(String id) {
     usedAt = host.now();
     return machines.get(id);
   }
@@ -47,12 +49,13 @@ final class MachineCache<S> {
     changed(machine);
   }
 
+  /** Updates the memory account after a state machine's state has changed. */
   void changed(MachineInstance<S> machine) {
     usedAt = host.now();
     memory.add(machine.weigh());
   }
 
-  MachineInstance<S> remove(String id) {
+  @Nullable MachineInstance<S> remove(String id) {
     MachineInstance<S> machine = machines.remove(id);
     if (machine != null) {
       memory.add(-machine.weight());
@@ -61,11 +64,10 @@ final class MachineCache<S> {
   }
 
   /** Returns the ID of the next state machine to passivate, or null if none has to be. */
-  String excess() {
+  @Nullable String excess() {
     int kept = host.now() - usedAt < IDLE_NANOS ? 1 : 0;
-    return size() > maxCount || size() > kept && memory.isAboveShare()
-        ? machines.keySet().iterator().next()
-        : null;
+    boolean isOverLimit = size() > maxCount || (size() > kept && memory.isAboveShare());
+return isOverLimit ? machines.keySet().iterator().next() : null;
   }
 
   /** Returns a copy of the cached IDs, least recently used first. */

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.state;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.record.Record;
@@ -25,7 +26,7 @@ import java.util.List;
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */
-  record Snapshot<S>(S own, String type, List<ByteBuffer> chunks) {
+  record Snapshot<S>(MachineState<S> own, String type, List<ByteBuffer> chunks) {
     Payload payload() {
       if (chunks.size() == 1) {
         return new Payload(type, chunks.get(0));
@@ -63,11 +64,11 @@ final class MachineInstance<S> {
   private MachineState<S> tip;
 
   /** Why the state cannot be computed, or null while it is available. */
-  private String fault;
+  private @Nullable String fault;
 
   private boolean hasDiverged;
   private boolean hasThrown;
-  private Pending<S> pending;
+  private @Nullable Pending<S> pending;
   private long weight;
   private long weighedAt;
 
@@ -81,7 +82,7 @@ final class MachineInstance<S> {
     return tip;
   }
 
-  /** The bytes of heap at the last {@link #weigh}. */
+  /** Returns the heap size that {@link #weigh} last estimated. */
   long weight() {
     return weight;
   }
@@ -95,15 +96,15 @@ final class MachineInstance<S> {
       // The estimator samples collections and can miss a large element, so the stored size is a
       // lower bound, less the events that even a small state accumulates between snapshots.
       long least = stored - logic.settings().snapshotBytes();
-      weight =
-          OWN_BYTES
-              + tip.id().length()
-              + Math.max(least, HeapSizeEstimator.of(tip.state(), stored));
+      S state = tip.state();
+long stateBytes = state == null ? 0 : HeapSizeEstimator.of(state, stored);
+weight = OWN_BYTES + tip.id().length() + Math.max(least, stateBytes);
     }
     return weight - before;
   }
 
-  String fault() {
+  /** Returns why the state cannot be computed, or null while it is available. */
+  @Nullable String fault() {
     return fault;
   }
 
@@ -137,8 +138,9 @@ final class MachineInstance<S> {
     fail(what + ": " + cause.getMessage());
   }
 
+  /** Drops the state, which makes the state machine unavailable. The reason is kept unless there is an earlier fault. */
   void fail(String reason) {
-    fault = fault == null ? reason : fault;
+    if (fault == null) { fault = reason; }
     tip = tip.with(tip.offset(), tip.number(), null);
   }
 
@@ -146,8 +148,8 @@ final class MachineInstance<S> {
    * Applies a committed record. If that completes a snapshot which the caller should compare with
    * this replica's state, returns the snapshot, and otherwise null.
    */
-  Snapshot<S> apply(Record record) {
-    StreamLinkHeader link = StreamLinkHeader.in(record.headers());
+  @Nullable Snapshot<S> apply(Record record) {
+    StreamLinkHeader link = StreamLinkHeader.requireIn(record.headers());
     if (link.previous() < 0) {
       begin(record.offset());
     } else if (link.previous() != tip.offset()) {
@@ -172,6 +174,7 @@ final class MachineInstance<S> {
     return toCompare;
   }
 
+  /** Resets the state to the empty (initial) state that was in force when the state machine's first record was written at this offset. */
   private void begin(long offset) {
     try {
       set(empty.before(tip.id(), offset));
@@ -181,6 +184,7 @@ final class MachineInstance<S> {
     }
   }
 
+  /** Runs the event handler, and compares the new state's hash with the leader's if both run the same version. An unavailable state machine skips the event. */
   private void applyEvent(Payload event, MachineRecords.Check check, long offset) {
     if (fault != null) {
       return;
@@ -188,7 +192,7 @@ final class MachineInstance<S> {
     try {
       tip =
           MachineFailure.guarded(
-              () -> tip.afterEvent(offset, event, logic.apply(tip.state(), event)));
+              () -> tip.afterEvent(offset, event, logic.apply(tip.requireState(), event)));
     } catch (MachineFailure e) {
       fail("its event %s at offset %s failed".formatted(event.type(), offset), e);
       return;
@@ -200,29 +204,30 @@ final class MachineInstance<S> {
       fail(
           "its state after the event %s at offset %s differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %s with withVersion"
               .formatted(
-                  event.type(), offset, tip.state().getClass().getSimpleName(), check.version()));
+                  event.type(), offset, tip.requireState().getClass().getSimpleName(), check.version()));
     }
   }
 
-  private Snapshot<S> applyPart(MachineRecords.Part part, Record record) {
-    char kind = part == null ? '?' : part.kind();
-    if (kind == MachineRecords.BEGIN || kind == MachineRecords.WHOLE) {
-      pending = new Pending<>(tip, new ArrayList<>(), new ArrayList<>());
-    } else if (kind != MachineRecords.CHUNK && kind != MachineRecords.END) {
-      fail("only a later release can read its record at offset " + record.offset());
-      return null;
-    }
+  /** Collects one record of a snapshot. Returns the snapshot if it is now complete and should be compared with this replica's state, and otherwise null. */
+  private @Nullable Snapshot<S> applyPart(MachineRecords.@Nullable Part part, Record record) {
+    if (part == null || !part.hasKnownKind()) {
+fail("only a later release can read its record at offset " + record.offset());
+return null;
+}
+char kind = part.kind();
+if (kind == MachineRecords.BEGIN || kind == MachineRecords.WHOLE) { pending = new Pending<>(tip, new ArrayList<>(), new ArrayList<>()); }
     if (pending == null || kind == MachineRecords.BEGIN) {
       return null;
     }
-    pending.chunks().add(LengthPrefixedList.copyOf(record.value()));
-    return kind == MachineRecords.CHUNK ? null : complete(part.type(), record.offset());
+    pending.chunks().add(LengthPrefixedList.copyOf(record.requireValue()));
+    if (kind == MachineRecords.CHUNK) { return null; }
+return complete(pending, part.type(), record.offset());
   }
 
-  private Snapshot<S> complete(String type, long offset) {
-    Pending<S> all = pending;
+  /** Returns a complete snapshot for comparison with this replica's state. If that state is unavailable or stems from another version's events, this method instead replaces it with the snapshot and returns null. */
+  private @Nullable Snapshot<S> complete(Pending<S> all, String type, long offset) {
     pending = null;
-    Snapshot<S> snapshot = new Snapshot<>(all.begin().state(), type, all.chunks());
+    Snapshot<S> snapshot = new Snapshot<>(all.begin(), type, all.chunks());
     // Compare only if this version wrote all the events. Another version may legitimately compute a
     // different state, so its snapshot is adopted below, as it would be after a restart.
     if (fault == null && tip.otherVersion() == 0) {

@@ -1,5 +1,8 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.StreamWalk;
@@ -31,11 +34,13 @@ final class MachineLoader {
   private static final int MAX_RUNNING = 32;
   private static final int MAX_WAITERS = 50_000;
   private static final int PAGE_BYTES = 1 << 20;
-  private static final long RETRY_NANOS = 2_000_000_000L;
+  private static final long RETRY_NANOS = SECONDS.toNanos(2);
 
   /** Gets the result of each load. */
   interface Receiver {
     /**
+     * Rebuilds a state machine from the records that have been read.
+     *
      * @param records the records to replay, in log order and up to the state machine's latest
      */
     void loaded(String id, Collection<Record> records);
@@ -49,7 +54,7 @@ final class MachineLoader {
     private final Deque<Record> records = new ArrayDeque<>();
     private long head;
     private long bytes;
-    private long failsAt = Long.MAX_VALUE;
+    private long failsAt = NEVER;
 
     Load(String id) {
       this.id = id;
@@ -57,6 +62,7 @@ final class MachineLoader {
   }
 
   private final ReplicatedStateContext host;
+  /** Looks up the offset of a passivated state machine's last record, and how many bytes its load reads. */
   private final Function<String, StreamHead> heads;
   private final Receiver receiver;
   private final MemoryAccount memory;
@@ -75,14 +81,17 @@ final class MachineLoader {
     this.memory = host.memory(MemoryCategory.READS);
   }
 
+  /** Returns whether fewer loads are in progress than may run at once. */
   boolean hasRoom() {
     return loads.size() < MAX_RUNNING;
   }
 
   /**
+   * Queues the load of a state machine, unless it is already being loaded.
+   *
    * @param then runs when the load has ended; may be null
    */
-  void start(String id, Runnable then) {
+  void start(String id, @Nullable Runnable then) {
     Load load = loads.get(id);
     if (load == null) {
       load = new Load(id);
@@ -96,6 +105,7 @@ final class MachineLoader {
     next();
   }
 
+  /** Starts queued loads as far as the concurrency and memory limits allow. One load may always run, however large it is. */
   private void next() {
     while (running < MAX_RUNNING && !queued.isEmpty()) {
       Load load = queued.element();
@@ -129,12 +139,12 @@ final class MachineLoader {
                           it.value() == null ? null : LengthPrefixedList.copyOf(it.value())))
               .toList();
       load.records.add(
-          new Record(record.offset(), 0, null, LengthPrefixedList.copyOf(record.value()), headers));
+          new Record(record.offset(), 0, null, LengthPrefixedList.copyOf(record.requireValue()), headers));
     }
     return load != null;
   }
 
-  /** Ends any load of this state machine, and queues its waiters for {@link #runReady}. */
+  /** Ends any load of this state machine, and queues its callbacks for {@link #runReady}. */
   void end(String id) {
     Load load = loads.isEmpty() ? null : loads.remove(id);
     if (load != null) {
@@ -173,6 +183,7 @@ final class MachineLoader {
         });
   }
 
+  /** Adds a page of records to the load, and reads the next page or completes the load. After an error, the load is retried for two seconds before it fails. */
   private void answered(Load load, StreamWalk walk, ReadStreamResponse response) {
     if (response.error() == ErrorCode.NONE) {
       response.page().records().forEach(load.records::addFirst);
@@ -195,6 +206,7 @@ final class MachineLoader {
     }
   }
 
+  /** Restarts the loads whose last read has failed. */
   void timePassed() {
     queued.addAll(paused);
     paused.clear();

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -18,14 +20,14 @@ import java.util.TreeMap;
 public final class MachineProblems {
   private static final int SHOWN = 10;
   private static final int MAX_KEPT = 10_000;
-  private static final long WARN_NANOS = 1_000_000_000;
+  private static final long WARN_NANOS = SECONDS.toNanos(1);
 
   private final ReplicatedStateContext host;
 
   /** The fault of each state machine that is unavailable, or was when it was passivated. */
   private final NavigableMap<String, String> faults = new TreeMap<>();
 
-  /** The newest problems that leave their machine available. */
+  /** The newest problems that leave their state machine available. */
   private final Map<String, String> notes = new LinkedHashMap<>();
 
   private Set<String> reported = Set.of();
@@ -37,9 +39,11 @@ public final class MachineProblems {
   }
 
   /**
-   * @param fault null when the machine is available
+   * Records why a state machine is unavailable.
+   *
+   * @param fault the reason, or null if the state machine is available
    */
-  void setFault(String id, String fault) {
+  void setFault(String id, @Nullable String fault) {
     if (fault != null) {
       faults.put(id, fault);
     } else if (!faults.isEmpty()) {
@@ -71,6 +75,7 @@ public final class MachineProblems {
     return ids;
   }
 
+  /** Records a problem that leaves the state machine available, and logs at most one such warning per second. */
   public void note(String id, String problem) {
     notes.remove(id);
     notes.put(id, problem);
@@ -88,7 +93,7 @@ public final class MachineProblems {
    * because a later snapshot allowed its compaction.
    */
   public void timePassed() {
-    if (!host.isCaughtUp() || faults.isEmpty() && reported.isEmpty()) {
+    if (!host.isCaughtUp() || (faults.isEmpty() && reported.isEmpty())) {
       return;
     }
     Map<String, String> first = firstFaults();
@@ -103,6 +108,7 @@ public final class MachineProblems {
     reported = first.keySet();
   }
 
+  /** Returns the faults of the first ten unavailable state machines, in the order of their IDs. */
   private Map<String, String> firstFaults() {
     Map<String, String> first = new LinkedHashMap<>();
     faults.entrySet().stream().limit(SHOWN).forEach(it -> first.put(it.getKey(), it.getValue()));
@@ -113,6 +119,7 @@ public final class MachineProblems {
     return faults.size();
   }
 
+  /** Returns the first faults and the latest notes, by state machine ID. Faults are omitted until the replica has caught up. */
   public Map<String, String> shown() {
     Map<String, String> all = host.isCaughtUp() ? firstFaults() : new LinkedHashMap<>();
     notes.forEach(all::putIfAbsent);

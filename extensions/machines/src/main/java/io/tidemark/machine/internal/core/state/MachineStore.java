@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import java.util.Iterator;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
@@ -37,13 +41,16 @@ import java.util.function.Predicate;
  * passivated state machines.
  */
 public final class MachineStore<S> implements MachineLoader.Receiver {
-  private static final long UNREADABLE_NANOS = 5_000_000_000L;
+  private static final long UNREADABLE_NANOS = SECONDS.toNanos(5);
 
   /**
    * Limits the background comparisons of a state with the leader's snapshot, because each keeps a
    * whole snapshot in memory.
    */
   private static final int MAX_COMPARISONS = 2;
+
+/** The size up to which a snapshot is compared on the partition's own thread. */
+private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
 
   /** Timers and messages may create this many state machines even if the memory is full. */
   private static final int ASSURED_MACHINES = 1_000;
@@ -101,6 +108,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.unchecked = new UncheckedMachines(loader, id -> headOf(id).offset() >= 0);
   }
 
+  /** Returns the index entry of a passivated state machine. Its offset is negative if the state machine is not passivated. */
   private StreamHead headOf(String id) {
     return index.size() == 0 ? StreamHead.NONE : index.get(MachineRecords.key(id));
   }
@@ -110,7 +118,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   }
 
   /** Returns the committed state, or null if the state machine must be loaded first. */
-  public MachineState<S> find(String id) {
+  public @Nullable MachineState<S> find(String id) {
     MachineInstance<S> machine = findCached(id);
     if (machine != null) {
       return machine.tip();
@@ -118,7 +126,8 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return headOf(id).offset() < 0 ? empty.of(id) : null;
   }
 
-  private MachineInstance<S> findCached(String id) {
+  /** Returns a state machine from the cache, or null if it is not cached. If a handler has mutated its state, it is passivated instead, so that it is reloaded from the log. */
+  private @Nullable MachineInstance<S> findCached(String id) {
     MachineInstance<S> machine = cache.get(id);
     if (machine != null && isSpoiled(machine.tip())) {
       evict(id);
@@ -127,6 +136,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return machine;
   }
 
+  /** Returns whether a handler has mutated this state in place. The state is checked only once some handler has been caught mutating a state. */
   public boolean isSpoiled(MachineState<S> tip) {
     return hasMutableStates && !tip.isIntact();
   }
@@ -172,16 +182,14 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
    * passivated.
    */
   public void requireRoom(boolean isOfClient) {
-    boolean fits =
-        isOfClient
-            ? indexMemory.hasRoom(index.growthFor(cache.size() + 1))
-            : size() < ASSURED_MACHINES
-                || indexMemory.hasRoom(-indexMemory.limit() / OVERDRAFT_FRACTION);
+    boolean fits;
+if (isOfClient) { fits = indexMemory.hasRoom(index.growthFor(cache.size() + 1)); } else { fits = size() < ASSURED_MACHINES || indexMemory.hasRoom(-indexMemory.limit() / OVERDRAFT_FRACTION); }
     if (!fits) {
       throw new MachineFailure(ErrorCode.MEMORY_FULL, indexMemory.refusal());
     }
   }
 
+  /** Fails the request if a handler has mutated the state in place. */
   public void requireIntact(MachineState<S> tip) {
     if (!tip.isIntact()) {
       hasMutableStates = true;
@@ -189,10 +197,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     }
   }
 
+  /** Tells operators that a handler has mutated a state, and returns the failure for the request. */
   private MachineFailure changedInPlace(MachineState<S> tip) {
     String reason =
         "a handler has changed its state %s in place, which is undone. States must be immutable: return a new one, and make fields that only cache a value transient"
-            .formatted(tip.state().getClass().getSimpleName());
+            .formatted(tip.requireState().getClass().getSimpleName());
     problems.note(tip.id(), reason);
     return new MachineFailure(ErrorCode.HANDLER_FAILED, reason);
   }
@@ -204,7 +213,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
    * @return false, without doing anything, if too many callbacks are waiting or the state machine
    *     is not passivated
    */
-  public boolean load(String id, Runnable then) {
+  public boolean load(String id, @Nullable Runnable then) {
     if (loader.isFull() || headOf(id).offset() < 0) {
       return false;
     }
@@ -212,21 +221,27 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return true;
   }
 
+  /** Runs the callbacks that were waiting for loads which the records just applied have made unnecessary. */
   public void afterApply() {
     loader.runReady();
   }
 
   /** Returns the failure for a cached state machine whose state could not be computed. */
   public MachineFailure unavailable(String id) {
-    MachineInstance<S> machine = cache.get(id);
     return new MachineFailure(
         ErrorCode.MACHINE_UNAVAILABLE,
-        "its leader cannot serve it: " + machine.fault(),
-        new RequiredCapability.State(id, machine.hasDiverged()),
-        List.of());
-  }
+        "its leader cannot serve it: " + requireCached(id).fault(), missingCapability(id), List.of()); }
 
-  /** Applies a record that this replica has written as the leader. */
+/** Returns the capability that another replica needs to serve a cached state machine which is unavailable here. */
+RequiredCapability missingCapability(String id) { return new RequiredCapability.State(id, requireCached(id).hasDiverged()); }
+
+private MachineInstance<S> requireCached(String id) {
+MachineInstance<S> machine = cache.get(id);
+if (machine == null) { throw new IllegalStateException("a state machine must be cached while its fault is reported"); }
+return machine;
+}
+
+  /** Stores a state that this replica computed as the leader, once its record is committed. A state without records deletes the state machine. */
   public void set(MachineState<S> tip) {
     String id = tip.id();
     MachineInstance<S> machine = cache.get(id);
@@ -244,20 +259,18 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     changed(id);
   }
 
+  /** Applies a committed event, snapshot or tombstone that was read from the log. For a passivated state machine, it updates the index and may start a load. */
   public void apply(Record record) {
-    String id = MachineRecords.text(record.key());
+    String id = MachineRecords.text(record.requireKey());
     MachineInstance<S> machine = findCached(id);
     if (record.value() == null) {
       delete(id);
-    } else if (machine != null || headOf(id).offset() < 0) {
-      applyToCached(
-          machine == null ? new MachineInstance<>(logic, empty, find(id)) : machine,
-          record,
-          machine == null);
+    } else if (machine != null) { applyToCached(machine, record, /* isNew= */ false);
+} else if (headOf(id).offset() < 0) { applyToCached(new MachineInstance<>(logic, empty, empty.of(id)), record, /* isNew= */ true);
     } else {
       MachineRecords.Part part = MachineRecords.partOf(record.headers());
       long before = part != null && part.kind() == MachineRecords.WHOLE ? 0 : headOf(id).number();
-      index.put(record.key(), new StreamHead(before + record.value().remaining(), record.offset()));
+      index.put(record.requireKey(), new StreamHead(before + record.value().remaining(), record.offset()));
       if (!host.isCaughtUp() && part != null) {
         // Compaction removes the records before a snapshot, so a fault seen while catching up may
         // only be due to such a gap.
@@ -272,6 +285,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     changed(id);
   }
 
+  /** Applies a record to a state machine in memory. If the record completes a snapshot, the snapshot is compared with the local state, in the background if it is large. */
   private void applyToCached(MachineInstance<S> machine, Record record, boolean isNew) {
     boolean hadDiverged = machine.hasDiverged();
     MachineInstance.Snapshot<S> snapshot = machine.apply(record);
@@ -285,7 +299,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
       trim();
     }
     problems.setFault(machine.tip().id(), machine.fault());
-    if (snapshot != null && snapshot.chunks().size() == 1 && snapshot.bytes() <= 64 << 10) {
+    if (snapshot != null && snapshot.chunks().size() == 1 && snapshot.bytes() <= MAX_INLINE_COMPARISON_BYTES) {
       compared(machine, record.offset(), differenceOf(snapshot));
     } else if (snapshot != null && comparisons < MAX_COMPARISONS) {
       comparisons++;
@@ -302,7 +316,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private void noteDivergence(MachineInstance<S> machine) {
     if (machine.hasDiverged()) {
       divergences++;
-      problems.note(machine.tip().id(), machine.fault());
+      problems.note(machine.tip().id(), requireNonNull(machine.fault(), "divergence is a fault"));
     }
   }
 
@@ -310,9 +324,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
    * Compares the leader's snapshot with this replica's state. Returns null if they match, and
    * otherwise a message for the operator. Any thread may call this.
    */
-  private String differenceOf(MachineInstance.Snapshot<S> snapshot) {
+  private @Nullable String differenceOf(MachineInstance.Snapshot<S> snapshot) {
     try {
-      return MachineFailure.guarded(() -> logic.matches(snapshot.own(), snapshot.payload()))
+      S localState = snapshot.own().requireState();
+boolean matches = MachineFailure.guarded(() -> logic.matches(localState, snapshot.payload()));
+return matches
           ? null
           : "check that its event handlers are deterministic, and its state immutable";
     } catch (MachineFailure e) {
@@ -320,7 +336,8 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     }
   }
 
-  private void compared(MachineInstance<S> machine, long offset, String difference) {
+  /** Reports a difference between the local state and the leader's snapshot at the offset, if there was one. A follower then reloads the state from that snapshot. */
+  private void compared(MachineInstance<S> machine, long offset, @Nullable String difference) {
     String id = machine.tip().id();
     if (difference != null) {
       divergences++;
@@ -353,14 +370,17 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     }
   }
 
+  /** Passivates the least recently used state machines until the cache is within its limits. */
   private void trim() {
     for (String id = cache.excess(); id != null; id = cache.excess()) {
       evict(id);
     }
   }
 
+  /** Passivates a state machine by moving it from the cache to the index. */
   private void evict(String id) {
-    addTo(index, cache.remove(id).tip());
+    MachineInstance<S> machine = requireNonNull(cache.remove(id), "only cached state machines are evicted");
+addTo(index, machine.tip());
     indexMemory.set(index.bytes());
     problems.evicted(id);
   }
@@ -388,11 +408,12 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     add(machine);
   }
 
+  /** Marks a state machine whose records cannot be read as unavailable, until the load may be tried again. */
   @Override
   public void failed(String id, ErrorCode error) {
     MachineInstance<S> machine =
         new MachineInstance<>(
-            logic, empty, MachineState.of(id, headOf(id).offset(), 0, null, logic.converters()));
+            logic, empty, MachineState.unavailable(id, headOf(id).offset(), logic.converters()));
     machine.fail("its records cannot be read from the log: " + error);
     add(machine);
     unreadable.put(id, host.now() + UNREADABLE_NANOS);
@@ -404,6 +425,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return tip == null ? headOf(id).offset() : tip.offset();
   }
 
+  /** Runs a callback when the state machine next changes, or at once if it may have changed at or after the offset. Returns an action that cancels the watch. */
   public Runnable watch(String id, long offset, Runnable changed) {
     long last = lastOffset(id);
     if ((last < 0 ? lastDeletion : last) >= offset) {
@@ -425,6 +447,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     }
   }
 
+  /** Shrinks the cache, retries failed loads, and continues to check after a restart that this release can read the state machines. */
   public void timePassed() {
     // Shrink the cache even without new records, because other partitions may need the memory.
     trim();
@@ -433,16 +456,22 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     if (host.isCaughtUp()) {
       unchecked.loadMore();
     }
-    for (String id : List.copyOf(unreadable.keySet())) {
-      if (unreadable.get(id) <= host.now()) {
-        unreadable.remove(id);
-        if (cache.get(id) != null && cache.get(id).fault() != null) {
+    Iterator<Map.Entry<String, Long>> retries = unreadable.entrySet().iterator();
+while (retries.hasNext()) {
+Map.Entry<String, Long> retry = retries.next();
+if (retry.getValue() <= host.now()) {
+String id = retry.getKey();
+retries.remove();
+// Passivate the placeholder, so that the next use reads the log again.
+MachineInstance<S> machine = cache.get(id);
+if (machine != null && machine.fault() != null) {
           evict(id);
         }
       }
     }
   }
 
+  /** Returns the number of state machines, including the passivated ones. */
   public long size() {
     return (long) cache.size() + index.size();
   }
@@ -455,11 +484,12 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return cache.size();
   }
 
+  /** Returns how often a state that this replica computed has differed from the leader's. */
   public long divergences() {
     return divergences;
   }
 
-  /** Returns whether the replica has yet to learn if it can read what followed its checkpoint. */
+  /** Returns whether this restarted replica must still load some state machines to find out whether its release can read them. */
   public boolean hasUnchecked() {
     return !unchecked.isEmpty();
   }

@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.state;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Header;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.protocol.LengthPrefixedList;
@@ -35,13 +37,15 @@ public final class MachineWriter<S> {
   /** Limits concurrent chunked snapshots, because each holds a whole serialized state in memory. */
   private static final int MAX_SAVES = 2;
 
+  /** How many bytes of snapshot, beyond one chunk, each byte of events justifies when a diverged replica needs repair. */
   private static final int REPAIR_FACTOR = 16;
 
   /** A snapshot in chunks. One chunk at a time is uncommitted, so that commands get through. */
   private static final class Save {
     private final long begin;
     private final Runnable completed;
-    private Payload left;
+    /** The part of the serialized state that has yet to be appended. It is empty until the state is serialized. */
+    private Payload left = Payload.NONE;
     private long lastChunk = Long.MAX_VALUE;
 
     Save(long begin, Runnable completed) {
@@ -51,7 +55,7 @@ public final class MachineWriter<S> {
   }
 
   /** A serialized state, or the reason why it could not be serialized. */
-  private record Saved(Payload payload, String failure) {}
+  private record Saved(@Nullable Payload payload, @Nullable String failure) {}
 
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext host;
@@ -78,10 +82,11 @@ public final class MachineWriter<S> {
   /**
    * Returns the state including uncommitted events, or null if the committed state is the newest.
    */
-  public MachineState<S> find(String id) {
+  public @Nullable MachineState<S> find(String id) {
     return uncommitted.get(id);
   }
 
+  /** Appends an event with a link to the previous record and a hash of the resulting state, and returns that state. */
   public MachineState<S> appendEvent(MachineState<S> before, Payload event, MachineState<S> after) {
     MachineRecords.Check check =
         new MachineRecords.Check(logic.settings().version(), after.fingerprint());
@@ -102,15 +107,13 @@ public final class MachineWriter<S> {
     append(empty, null, List.of());
   }
 
-  /**
-   * Returns false if a newer version wrote some of the events. A snapshot by this version could
-   * lose data that the newer one derives from them and has shown to clients (M17).
-   */
+  /** Returns whether a snapshot or tombstone may replace the state machine's events. It may not if a newer version wrote some of them, because it could lose data that the newer version derives from them and has shown to clients (M17). */
   public boolean mayReplaceEvents(MachineState<S> tip) {
     return tip.otherVersion() < logic.settings().version();
   }
 
-  private MachineState<S> append(MachineState<S> after, ByteBuffer value, List<Header> headers) {
+  /** Appends a record with the resulting state attached, and keeps that state as the latest uncommitted one. */
+  private MachineState<S> append(MachineState<S> after, @Nullable ByteBuffer value, List<Header> headers) {
     log.append(MachineRecords.key(after.id()), value, headers, after);
     MachineState<S> before = uncommitted.put(after.id(), after);
     if (before != null) {
@@ -119,6 +122,7 @@ public final class MachineWriter<S> {
     return after;
   }
 
+  /** Appends one record of a snapshot, which lets compaction remove the state machine's records below {@code keepFrom}. */
   private void appendPart(MachineState<S> before, char kind, Payload part, long keepFrom) {
     StreamLinkHeader link = new StreamLinkHeader(before.offset(), before.number());
     MachineRecords.Part header = new MachineRecords.Part(kind, part.type());
@@ -137,7 +141,7 @@ public final class MachineWriter<S> {
    */
   public void snapshotIfDue(MachineState<S> tip, long room) {
     if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
-        && (tip.number() > 1 || StateFingerprint.isPartial(tip.state(), logic.converters()))) {
+        && (tip.number() > 1 || StateFingerprint.isPartial(tip.requireState(), logic.converters()))) {
       snapshot(tip, room, () -> {});
     }
   }
@@ -157,6 +161,8 @@ public final class MachineWriter<S> {
   }
 
   /**
+   * Appends a snapshot as one record if it fits into {@code room} and one chunk, and otherwise starts to write it in chunks. The snapshot is skipped if one is already in progress for this state machine, if too many others are, or if a newer version wrote some of the events.
+   *
    * @param completed runs after the snapshot's last record is appended, and may append records that
    *     commit atomically with it. It never runs if the snapshot is skipped, fails or is abandoned
    */
@@ -172,11 +178,10 @@ public final class MachineWriter<S> {
       return;
     }
     long estimate = tip.storedBytes();
-    Saved small = estimate <= chunkBytes() ? save(tip) : null;
-    int bytes = small == null || small.payload() == null ? -1 : small.payload().bytes().remaining();
-    if (bytes >= 0 && bytes <= Math.min(room, chunkBytes())) {
-      snapshots++;
-      appendPart(tip.withSizes(0, bytes), MachineRecords.WHOLE, small.payload(), log.nextOffset());
+    Payload whole = estimate <= chunkBytes() ? save(tip).payload() : null;
+if (whole != null && whole.bytes().remaining() <= Math.min(room, chunkBytes())) {
+snapshots++;
+      appendPart(tip.withSizes(0, whole.bytes().remaining()), MachineRecords.WHOLE, whole, log.nextOffset());
       completed.run();
     } else if (saves.size() < MAX_SAVES) {
       // The event size is reset now, so that a failing snapshot is not retried after every event.
@@ -198,7 +203,7 @@ public final class MachineWriter<S> {
   /** Serializes the state, and checks that no handler has mutated it. Any thread may call this. */
   private Saved save(MachineState<S> tip) {
     try {
-      Payload bytes = MachineFailure.guarded(() -> logic.snapshot(tip.state()));
+      Payload bytes = MachineFailure.guarded(() -> logic.snapshot(tip.requireState()));
       return tip.isIntact()
           ? new Saved(bytes, null)
           : new Saved(null, "a handler has changed its state in place");
@@ -207,6 +212,7 @@ public final class MachineWriter<S> {
     }
   }
 
+  /** Appends the first chunk of a state that was serialized in the background, or reports why serialization failed. An abandoned snapshot is ignored. */
   private void saved(String id, Save save, Saved result) {
     if (saves.get(id) != save) {
       return;
@@ -221,12 +227,13 @@ public final class MachineWriter<S> {
     }
   }
 
+  /** Appends a snapshot's next chunk, and completes the snapshot if that was the last. */
   private void appendChunk(String id, Save save) {
     ByteBuffer left = save.left.bytes();
     int length = Math.min(chunkBytes(), left.remaining());
     Payload chunk = new Payload(save.left.type(), left.slice(left.position(), length));
     left.position(left.position() + length);
-    MachineState<S> tip = uncommitted.get(id);
+    MachineState<S> tip = requireNonNull(uncommitted.get(id), "the state is kept until its snapshot ends");
     save.lastChunk = log.nextOffset();
     if (left.hasRemaining()) {
       appendPart(tip, MachineRecords.CHUNK, chunk, 0);
@@ -240,7 +247,7 @@ public final class MachineWriter<S> {
     log.endGroup();
   }
 
-  /** Called when the record that produced this state is committed. */
+  /** Handles the commit of the record that produced this state. It appends the next chunk if the record was a snapshot's chunk, and forgets the state if nothing else is pending for its state machine. */
   @SuppressWarnings("ReferenceEquality") // Comparing states would be slow, and is not needed.
   public void committed(MachineState<S> tip) {
     Save save = saves.isEmpty() ? null : saves.get(tip.id());

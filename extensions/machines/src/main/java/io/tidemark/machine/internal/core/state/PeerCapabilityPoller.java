@@ -1,5 +1,7 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machine.internal.core.model.RequiredCapability;
 import java.nio.ByteBuffer;
@@ -13,37 +15,38 @@ import java.util.function.Predicate;
 /**
  * Asks a partition's other replicas whether their release of the application can do something that
  * this replica's cannot, such as reading a new command class during a rolling upgrade. It keeps
- * their latest answers, from which {@code LeadershipHandoff} decides whether another replica should
+ * their latest responses, from which {@code LeadershipHandoff} decides whether another replica should
  * lead.
  */
 final class PeerCapabilityPoller {
   private static final int MAX_POLLS = 32;
 
   /**
-   * How long to wait for the answer of a replica, which may be starting. A replica that stays
+   * How long to wait for the response of a replica, which may be starting. A replica that stays
    * silent for longer does not delay later polls.
    */
-  private static final long PATIENCE_NANOS = 5_000_000_000L;
+  private static final long PATIENCE_NANOS = SECONDS.toNanos(5);
 
   /**
-   * The possible answers. {@code HAS} means that the peer has the capability but declines to lead.
+   * The possible responses. {@code HAS} means that the peer has the capability but declines to lead.
    */
   static final byte LACKS = 0;
 
   static final byte HAS = 1;
   static final byte WOULD_LEAD = 2;
 
-  /** The answers to one question. */
+  /** The other replicas' responses about one capability. */
   final class Poll {
     private final long beganAt = host.now();
     private final Map<Integer, Byte> answers = new HashMap<>();
 
-    /** Returns whether the poll still awaits an answer from a replica that has not timed out. */
+    /** Returns whether the poll still awaits a response from a replica that has not timed out. */
     boolean isOpen() {
       return host.now() - beganAt < PATIENCE_NANOS
           && host.peers().stream().anyMatch(it -> !answers.containsKey(it) && !isSilent(it));
     }
 
+    /** Returns whether a replica that has not timed out gave at least this response, in the order {@code LACKS}, {@code HAS}, {@code WOULD_LEAD}. */
     boolean hasAnswer(byte atLeast) {
       return host.peers().stream()
           .anyMatch(it -> !isSilent(it) && answers.getOrDefault(it, LACKS) >= atLeast);
@@ -54,7 +57,7 @@ final class PeerCapabilityPoller {
   private final Function<RequiredCapability, ByteBuffer> questions;
   private final Map<RequiredCapability, Poll> polls = new LinkedHashMap<>();
 
-  /** When each replica got the first question since its last answer. */
+  /** For each replica, when it was sent the first request since its last response. */
   private final Map<Integer, Long> askedSince = new HashMap<>();
 
   PeerCapabilityPoller(
@@ -63,14 +66,15 @@ final class PeerCapabilityPoller {
     this.questions = questions;
   }
 
-  /** Starts a poll unless it exists. Returns null while too many are open. */
-  Poll about(RequiredCapability capability) {
+  /** Returns the poll about a capability, starting it if necessary, or null if too many polls are in progress. */
+  @Nullable Poll about(RequiredCapability capability) {
     if (polls.size() >= MAX_POLLS && !polls.containsKey(capability)) {
       dropEnded();
     }
     if (polls.size() < MAX_POLLS && !polls.containsKey(capability)) {
-      polls.put(capability, new Poll());
-      ask(capability, polls.get(capability));
+      Poll poll = new Poll();
+polls.put(capability, poll);
+ask(capability, poll);
     }
     return polls.get(capability);
   }
@@ -95,7 +99,7 @@ final class PeerCapabilityPoller {
   /**
    * Returns the oldest poll in which a peer has the capability that this replica lacks, or null.
    */
-  private Poll proof() {
+  private @Nullable Poll proof() {
     return polls.values().stream().filter(it -> it.hasAnswer(HAS)).findFirst().orElse(null);
   }
 
@@ -111,6 +115,7 @@ final class PeerCapabilityPoller {
     return !polls.isEmpty() && proof() != null;
   }
 
+  /** Removes the polls that have ended, except for the oldest that found a capable peer. Returns whether any was removed. */
   private boolean dropEnded() {
     Poll proof = proof();
     return polls.values().removeIf(it -> !it.equals(proof) && (!it.isOpen() || it.hasAnswer(HAS)));

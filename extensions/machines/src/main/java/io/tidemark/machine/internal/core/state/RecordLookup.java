@@ -1,5 +1,9 @@
 package io.tidemark.machine.internal.core.state;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import io.tidemark.machine.internal.core.model.MachineRecords;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
@@ -18,11 +22,11 @@ import java.util.Map;
  * here. Records that nobody collects within a second are dropped.
  */
 public final class RecordLookup {
-  private static final long KEEP_NANOS = 1_000_000_000;
+  private static final long KEEP_NANOS = SECONDS.toNanos(1);
 
   private static final class Lookup {
-    /** Null while the log is being read. */
-    ReadStreamResponse response;
+    /** The log's response, or null while the read is in flight. */
+    @Nullable ReadStreamResponse response;
 
     long usedAt;
   }
@@ -35,24 +39,26 @@ public final class RecordLookup {
   }
 
   /**
-   * Returns the values of the records, or null if the command must wait for them.
+   * Returns the values of the records at these offsets if all have been read. Otherwise it starts the missing reads and returns null, and the caller must try again later.
    *
    * @throws MachineFailure if a record cannot be read
    */
-  public List<ByteBuffer> take(List<Long> offsets) {
+  public @Nullable List<ByteBuffer> take(List<Long> offsets) {
     List<Lookup> lookups =
         offsets.stream().map(it -> byOffset.computeIfAbsent(it, this::start)).toList();
     lookups.forEach(it -> it.usedAt = host.now());
-    if (lookups.stream().anyMatch(it -> it.response == null)) {
-      return null;
-    }
+    List<ReadStreamResponse> responses = new ArrayList<>(lookups.size());
+for (Lookup lookup : lookups) {
+if (lookup.response == null) { return null; }
+responses.add(lookup.response);
+}
     offsets.forEach(byOffset::remove);
-    return lookups.stream().map(it -> valueOf(it.response)).toList();
+    return responses.stream().map(RecordLookup::valueOf).toList();
   }
 
   private Lookup start(long offset) {
     Lookup lookup = new Lookup();
-    StreamWalk one = new StreamWalk(offset, 0, 0, 1, Integer.MAX_VALUE);
+    StreamWalk one = MachineRecords.singleRecordWalk(offset);
     host.askLog(
         new ReadStreamRequest(host.partition(), one),
         response -> {
@@ -69,9 +75,10 @@ public final class RecordLookup {
           "the leader cannot read the work from its log (%s); try again later"
               .formatted(response.error()));
     }
-    return response.page().records().get(0).value();
+    return response.page().records().get(0).requireValue();
   }
 
+  /** Drops the records that no request has collected within a second. */
   public void timePassed() {
     byOffset.values().removeIf(it -> it.response != null && host.now() - it.usedAt > KEEP_NANOS);
   }

@@ -25,9 +25,10 @@ final class SharedEmptyState<S> {
     this.bytes = logic.snapshot(state);
   }
 
+  /** Returns the empty state for a new state machine, first restoring the shared object if a handler has mutated it. */
   MachineState<S> of(String id) {
     MachineState<S> empty =
-        new MachineState<>(id, -1, 0, state, fingerprint, 0, 0, 0, logic.converters());
+        MachineState.initial(id, state, fingerprint, logic.converters());
     if (empty.isIntact()) {
       return empty;
     }
@@ -35,6 +36,7 @@ final class SharedEmptyState<S> {
     return empty.with(-1, 0, state);
   }
 
+  /** Returns whether a state equals the empty state. Only a match is followed by the more expensive check that the shared object is unmodified. */
   boolean isEqualTo(S other) {
     return other.equals(state) && other.equals(of("").state());
   }

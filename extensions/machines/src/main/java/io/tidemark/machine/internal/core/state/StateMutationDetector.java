@@ -42,6 +42,7 @@ final class StateMutationDetector<S> {
     this.logic = logic;
   }
 
+  /** Counts the request and, if it is due for a check, returns whether its handlers mutate a copy of the state. Returns false for a request that is not checked. */
   boolean findsChange(MachineState<S> tip, Payload call, Function<MachineState<S>, ?> handlers) {
     RequestStatistics calls = byClass.get(call.type());
     if (calls == null) {
@@ -59,14 +60,15 @@ final class StateMutationDetector<S> {
     return changes;
   }
 
+  /** Runs the handlers on a copy of the state, and returns whether they have changed the copy. Returns false if the state cannot be copied, or is small enough for its hash to cover it. */
   private boolean changesCopy(MachineState<S> tip, Function<MachineState<S>, ?> handlers) {
     try {
       return MachineFailure.guarded(
           () -> {
-            if (!StateFingerprint.isPartial(tip.state(), logic.converters())) {
+            if (!StateFingerprint.isPartial(tip.requireState(), logic.converters())) {
               return false;
             }
-            Payload before = logic.snapshot(tip.state());
+            Payload before = logic.snapshot(tip.requireState());
             S copy = logic.restore(before);
             run(handlers, tip.with(tip.offset(), tip.number(), copy));
             return !logic.matches(copy, before);

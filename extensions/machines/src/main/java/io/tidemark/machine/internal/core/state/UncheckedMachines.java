@@ -32,7 +32,7 @@ final class UncheckedMachines {
     this.isPassivated = isPassivated;
   }
 
-  /** Does nothing unless the replica is catching up from its checkpoint. */
+  /** Remembers a state machine for checking, if the replica is still catching up from its checkpoint. */
   void add(String id) {
     if (isCollecting && waiting.size() < MAX_IDS) {
       waiting.add(id);
@@ -43,7 +43,7 @@ final class UncheckedMachines {
     return waiting.isEmpty() && loading.isEmpty();
   }
 
-  /** Call this once the replica has caught up. */
+  /** Stops collecting IDs, and starts to load as many unchecked state machines as the loader has capacity for. Call this once the replica has caught up. */
   void loadMore() {
     isCollecting = false;
     while (!waiting.isEmpty() && (loading.isEmpty() || loads.hasRoom())) {
@@ -61,6 +61,7 @@ final class UncheckedMachines {
     }
   }
 
+  /** Saves the IDs of the unreadable and the still unchecked state machines, so that they are checked after the next restart. */
   void writeCheckpoint(CheckpointWriter out, Set<String> unreadable) {
     // The filter also keeps the IDs of deleted state machines out of the file.
     Stream<String> open = Stream.concat(loading.stream(), waiting.stream()).filter(isPassivated);
