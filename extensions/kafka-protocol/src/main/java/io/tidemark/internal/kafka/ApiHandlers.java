@@ -24,7 +24,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
  */
 final class ApiHandlers {
   /**
-   * Answers the requests of one API.
+   * Handles the requests of one API, and passes each response to a callback.
    *
    * @param <S> identifies the client that sent the request
    */
@@ -40,11 +40,13 @@ final class ApiHandlers {
     this.broker = broker;
   }
 
+  /** Registers a handler that responds through a callback. */
   <T extends AbstractRequest> void add(ApiKeys api, Class<T> type, Handler<T, Caller> handler) {
     addWithClient(
         api, type, (request, client, answer) -> handler.handle(request, client.caller(), answer));
   }
 
+  /** Registers a handler that needs the sender's {@code client.id} as well as its user and host. */
   <T extends AbstractRequest> void addWithClient(
       ApiKeys api, Class<T> type, Handler<T, KafkaClientIdentity> handler) {
     byApi.put(api, (request, client, answer) -> handler.handle(type.cast(request), client, answer));
@@ -70,11 +72,11 @@ final class ApiHandlers {
 
   /**
    * Requires a permission on the cluster for an API that is already registered. This is necessary
-   * if the handler can answer from the local metadata, because the broker's own authorization then
+   * if the handler can respond from the local metadata, because the broker's own authorization then
    * never sees the request.
    */
   void restrict(ApiKeys api, Operation onCluster) {
-    var handler = byApi.get(api);
+    var handler = get(api);
     byApi.put(
         api,
         (request, client, answer) -> {
@@ -91,8 +93,12 @@ final class ApiHandlers {
     return byApi.keySet();
   }
 
-  /** Returns the API's handler, or null if the API is not supported. */
-  Handler<AbstractRequest, KafkaClientIdentity> get(ApiKeys api) {
-    return byApi.get(api);
+  boolean supports(ApiKeys api) { return byApi.containsKey(api); }
+
+/** Returns the handler of an API, which must be {@linkplain #supports supported}. */
+Handler<AbstractRequest, KafkaClientIdentity> get(ApiKeys api) {
+var handler = byApi.get(api);
+if (handler == null) { throw new IllegalStateException("no handler is registered for " + api); }
+return handler;
   }
 }

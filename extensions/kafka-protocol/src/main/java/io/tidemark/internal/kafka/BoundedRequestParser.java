@@ -33,6 +33,8 @@ final class BoundedRequestParser extends ByteBufferAccessor {
   private static final int PARTITION_FIELD_BYTES = 96;
 
   /**
+   * A request that is ready to be dispatched to its handler.
+   *
    * @param heapBytes the estimated heap needed to process the request, excluding its receive buffer
    */
   record Parsed(RequestContext context, AbstractRequest request, long heapBytes) {}
@@ -43,6 +45,11 @@ final class BoundedRequestParser extends ByteBufferAccessor {
     super(payload);
   }
 
+  /**
+   * Parses a request's header, and leaves the buffer positioned at the body.
+   *
+   * @throws InvalidRequestException if the header is malformed, or the request is too large for its API
+   */
   static RequestHeader header(ByteBuffer payload) {
     int end = payload.limit();
     RequestHeader header = RequestHeader.parse(payload.limit(Math.min(end, MAX_HEADER_BYTES)));
@@ -58,6 +65,7 @@ final class BoundedRequestParser extends ByteBufferAccessor {
     return header;
   }
 
+  /** Parses the body that follows the header, removes duplicate entries, and estimates the request's heap usage. */
   static Parsed body(RequestContext context, ByteBuffer payload) {
     RequestHeader header = context.header;
     // The body of an unsupported version is not parsed. Kafka's request context throws, except for
@@ -78,7 +86,7 @@ final class BoundedRequestParser extends ByteBufferAccessor {
   }
 
   /**
-   * Kafka's parsers compare a list's declared length with this value before they allocate the list,
+   * Returns the number of unread bytes, capped at 2 MiB. Kafka's parsers compare a list's declared length with this value before they allocate the list,
    * so capping the value prevents huge allocations.
    */
   @Override

@@ -14,7 +14,7 @@ import org.apache.kafka.common.network.TransferableChannel;
  * copied over and over.
  */
 final class FetchResponseSend implements Send {
-  /** The most that a single write passes to the socket. */
+  /** The maximum number of bytes that a single write passes to the socket. */
   private static final int PART_BYTES = 256 << 10;
 
   private final Send encoded;
@@ -38,6 +38,7 @@ final class FetchResponseSend implements Send {
     return encoded.writeTo(size() > PART_BYTES ? new InParts(channel) : channel);
   }
 
+  /** Writes each buffer slice by slice, and stops when the socket's send buffer is full. */
   private record InParts(TransferableChannel socket) implements TransferableChannel {
     @Override
     public int write(ByteBuffer bytes) throws IOException {

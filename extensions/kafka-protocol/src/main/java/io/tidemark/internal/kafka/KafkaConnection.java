@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ClientQuotas;
@@ -23,7 +24,7 @@ import org.apache.kafka.common.network.NetworkReceive;
  * client that holds too much memory.
  */
 final class KafkaConnection implements ClientMemoryLimiter.Holder {
-  /** More than clients normally send at once. Further requests stay unread in the socket. */
+  /** The maximum number of requests in flight, which is more than clients normally send at once. Further requests stay unread in the socket. */
   private static final int MAX_IN_FLIGHT = 8;
 
   /** A request that waits for memory. Only its bytes are kept. */
@@ -42,15 +43,17 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   private long writingBytes;
 
   /** A SASL re-authentication request that waits until all earlier responses are sent, or null. */
-  private NetworkReceive pendingLogin;
+  private @Nullable NetworkReceive pendingLogin;
 
   /** The request that waits for memory, or null. No later request is read while it waits. */
-  Deferred deferred;
+  private @Nullable Deferred deferred;
 
-  /** Null until the client has authenticated. */
-  private PrincipalQuota quota;
+  /** The quota of the connection's user, or null until the client has authenticated. */
+  private @Nullable PrincipalQuota quota;
 
   /**
+   * Creates the state of a newly accepted connection.
+   *
    * @param onAnswered is called whenever a request of this connection has completed
    * @param incompleteBytes returns how many bytes of a partly received request count towards the
    *     client's memory usage
@@ -99,15 +102,32 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
     return now - acceptedAt > ConnectionLimits.GREETING_NANOS;
   }
 
+  /** Records the user as whom the client has authenticated, and looks up that user's quota. */
   void authenticated(String user, ClientQuotas quotas) {
     principal = user;
     quota = quotas.of(user);
   }
 
+  /** Returns the quota of the connection's user. The client must have authenticated. */
   PrincipalQuota quota() {
-    return quota;
-  }
+    if (quota == null) { throw new IllegalStateException("a connection has no quota before it has authenticated"); }
+return quota; }
 
+/** Keeps a request until there is enough memory to process it. */
+void defer(NetworkReceive receive, long heapBytes) { deferred = new Deferred(receive, heapBytes); }
+
+/** Returns the request that waits for memory, or null if there is none. */
+@Nullable Deferred peekDeferredRequest() { return deferred; }
+
+/** Removes the request that waits for memory, and returns its receive buffer. */
+NetworkReceive removeDeferredRequest() {
+if (deferred == null) { throw new IllegalStateException("no request of the connection waits for memory"); }
+NetworkReceive receive = deferred.receive();
+deferred = null;
+return receive;
+}
+
+  /** Returns whether the next request must stay unread, because too many requests are in flight or an earlier request must not be overtaken. */
   boolean isFull() {
     RequestExchange last = exchanges.peekLast();
     return exchanges.size() >= MAX_IN_FLIGHT
@@ -116,10 +136,12 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
         || (last != null && last.holdsBackLater());
   }
 
+  /** Returns whether the connection has no request in flight. */
   boolean isIdle() {
     return exchanges.isEmpty();
   }
 
+  /** Keeps a SASL re-authentication request until all earlier responses have been sent. */
   void holdLogin(NetworkReceive handshake) {
     pendingLogin = handshake;
   }
@@ -128,19 +150,16 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
    * Removes and returns the waiting SASL re-authentication request. Returns null if there is none,
    * or if earlier responses have yet to be sent.
    */
-  NetworkReceive takeLogin() {
-    NetworkReceive due = exchanges.isEmpty() && !isWriting() ? pendingLogin : null;
-    if (due != null) {
-      pendingLogin = null;
-    }
-    return due;
+  @Nullable NetworkReceive takeLogin() {
+    if (!exchanges.isEmpty() || isWriting()) { return null; }
+NetworkReceive handshake = pendingLogin; pendingLogin = null; return handshake;
   }
 
   /**
    * Removes and returns the oldest request, and releases its receive buffer. Returns null if there
    * is no request, or if the oldest has not completed.
    */
-  RequestExchange takeAnswered() {
+  @Nullable RequestExchange takeAnswered() {
     if (exchanges.isEmpty() || !exchanges.peek().isAnswered()) {
       return null;
     }
@@ -153,9 +172,11 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
     return writingBytes > 0;
   }
 
-  void writing(long bytes) {
-    writingBytes = bytes;
-  }
+  /** Records that a response of this size is being written to the socket. */
+void beginSend(long bytes) { writingBytes = bytes; }
+
+/** Records that the current response has been written completely. */
+void completeSend() { writingBytes = 0; }
 
   @Override
   public String principal() {
@@ -165,9 +186,9 @@ final class KafkaConnection implements ClientMemoryLimiter.Holder {
   @Override
   public long bufferedBytes() {
     long bytes = writingBytes + incompleteBytes.applyAsLong(this);
-    bytes += deferred == null ? 0 : deferred.receive().size();
+    if (deferred != null) { bytes += deferred.receive().size(); }
     for (RequestExchange exchange : exchanges) {
-      bytes += exchange.isAnswered() && exchange.answer() != null ? exchange.answer().size() : 0;
+      bytes += exchange.responseBytes();
     }
     return bytes;
   }

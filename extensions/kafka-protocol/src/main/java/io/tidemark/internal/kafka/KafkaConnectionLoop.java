@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl;
 import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.kafka.common.SilentLogContext;
@@ -74,6 +75,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private final ClientMemoryLimiter buffers;
   private final KafkaRequestMemoryLimiter requestMemory;
   private final MemoryAccount readBytes;
+  /** The connections whose next request waits for memory, in the order in which they began to wait. */
   private final Set<KafkaConnection> deferred = new LinkedHashSet<>();
   private final Selector selector;
   private final Map<String, KafkaConnection> connections = new HashMap<>();
@@ -90,11 +92,14 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   /** Work from other threads. It is bounded, because each task belongs to a request in flight. */
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-  private volatile Thread thread;
+  /** The thread that runs this loop, or null until the loop has started. */
+  private volatile @Nullable Thread thread;
   private long lastId;
   private volatile boolean closed;
 
   /**
+   * Creates the loop and its selector. Nothing is served until a thread calls {@link #run}.
+   *
    * @param channels adds TLS and SASL to new connections, as configured
    */
   KafkaConnectionLoop(
@@ -116,7 +121,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     // memory. Otherwise, incomplete requests could fill the pool and stop all reading.
     long maxRead = Math.max(MAX_REQUEST_BYTES, readBytes.limit()) * 5 / 4;
     this.receivePool =
-        new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
+        new SimpleMemoryPool(maxRead, MAX_REQUEST_BYTES, /* strict= */ false, metrics.sensor("memory"));
     this.selector =
         new Selector(
             MAX_REQUEST_BYTES,
@@ -124,9 +129,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
             metrics,
             Time.SYSTEM,
             "tidemark",
-            Map.of(),
-            false,
-            false,
+            Map.of(), /* metricsPerConnection= */ false, /* recordTimePerConnection= */ false,
             channels,
             receivePool,
             new SilentLogContext());
@@ -211,11 +214,11 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     if (!tasks.isEmpty() || !answered.isEmpty()) {
       return 0;
     }
-    return authenticating.isEmpty() && throttled.isEmpty() && awaitingLeadership.isEmpty()
-        ? POLL_MS
-        : SHORT_POLL_MS;
+    boolean hasWaitingConnections = !authenticating.isEmpty() || !throttled.isEmpty() || !awaitingLeadership.isEmpty();
+return hasWaitingConnections ? SHORT_POLL_MS : POLL_MS;
   }
 
+  /** Registers an accepted socket with the selector, and closes a connection if there are now too many. */
   private void register(SocketChannel socket) {
     keyRotation.check();
     String id = Long.toString(lastId++);
@@ -243,24 +246,25 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
             evicted -> fail(evicted, "too many connections; see tidemark.kafka.max-connections"));
   }
 
+  /** Checks whether a new connection has authenticated, and closes it if that takes too long. */
   private void checkAuthentication(KafkaConnection connection) {
     KafkaChannel channel = channelOf(connection);
     if (channel != null && channel.ready()) {
-      authenticated(connection);
-    } else if (connection.isGreetingOverdue(System.nanoTime())) {
+      authenticated(connection, channel); } else if (connection.isGreetingOverdue(System.nanoTime())) {
       fail(connection, "it did not authenticate within 3 s");
     }
   }
 
-  private void authenticated(KafkaConnection connection) {
+  /** Applies the user's quota to a connection that has just authenticated. Further calls have no effect. */
+  private void authenticated(KafkaConnection connection, KafkaChannel channel) {
     if (authenticating.remove(connection)) {
-      connection.authenticated(Acl.USER + channelOf(connection).principal().getName(), quotas);
+      connection.authenticated(Acl.USER + channel.principal().getName(), quotas);
       muteOrUnmute(connection);
     }
   }
 
   /**
-   * Stops reading from a connection that cannot take another request or whose user is over quota,
+   * Stops reading from a connection that cannot accept another request or whose user is over quota,
    * and otherwise resumes reading.
    */
   private void muteOrUnmute(KafkaConnection connection) {
@@ -293,6 +297,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     }
   }
 
+  /** Returns how many bytes of the connection's partly received request count towards its client's memory usage. */
   long incompleteBytes(KafkaConnection connection) {
     KafkaChannel channel = channelOf(connection);
     NetworkReceive receive = channel == null ? null : channel.currentReceive();
@@ -312,11 +317,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private void received(NetworkReceive receive) {
     gracePeriod.arrived(receive.source());
     KafkaConnection connection = connections.get(receive.source());
-    if (connection == null || channelOf(connection) == null) {
-      release(receive);
-      return;
-    }
-    authenticated(connection);
+    KafkaChannel channel = connection == null ? null : channelOf(connection);
+if (connection == null || channel == null) { release(receive); return; } authenticated(connection, channel);
     // A connection is protected from eviction only after its first request. Otherwise, silent
     // connections could occupy all slots of a port that requires no authentication.
     limits.authenticated(connection);
@@ -326,7 +328,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       write(connection);
       muteOrUnmute(connection);
     } else {
-      handle(connection, receive);
+      handle(connection, channel, receive);
     }
   }
 
@@ -340,12 +342,12 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
    * Starts SASL re-authentication (KIP-368). Kafka's channel writes those responses itself, so no
    * other response may be pending.
    */
-  private void logInAgain(KafkaConnection connection, NetworkReceive handshake) {
+  private void logInAgain(KafkaConnection connection, KafkaChannel channel, NetworkReceive handshake) {
     try {
-      if (channelOf(connection).maybeBeginServerReauthentication(handshake, System::nanoTime)) {
+      if (channel.maybeBeginServerReauthentication(handshake, System::nanoTime)) {
         release(handshake);
       } else {
-        handle(connection, handshake);
+        handle(connection, channel, handshake);
       }
     } catch (IOException | RuntimeException e) {
       release(handshake);
@@ -353,28 +355,30 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     }
   }
 
-  private void handle(KafkaConnection connection, NetworkReceive receive) {
+  /** Parses a request and starts it, or defers it if there is not enough memory. An invalid request closes the connection. */
+  private void handle(KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
     BoundedRequestParser.Parsed parsed;
     try {
-      parsed = parse(connection, receive);
+      parsed = parse(connection, channel, receive);
     } catch (RuntimeException e) {
       release(receive);
       fail(connection, e.toString());
       return;
     }
     if (requestMemory.admits(parsed.heapBytes(), connection.isIdle())) {
-      start(connection, receive, parsed);
+      start(connection, channel, receive, parsed);
     } else {
-      connection.deferred = new KafkaConnection.Deferred(receive, parsed.heapBytes());
+      // Keep only the bytes and parse them again later, because the parsed request is what does not fit.
+connection.defer(receive, parsed.heapBytes());
       deferred.add(connection);
       muteOrUnmute(connection);
       buffers.buffersChanged(connection);
     }
   }
 
-  private BoundedRequestParser.Parsed parse(KafkaConnection connection, NetworkReceive receive) {
+  private BoundedRequestParser.Parsed parse(KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
     var parsed =
-        router.parse(receive.payload().duplicate(), channelOf(connection), connection.client());
+        router.parse(receive.payload().duplicate(), channel, connection.client());
     if (parsed.heapBytes() > requestMemory.maxBytes()) {
       throw new IllegalArgumentException(
           "the request needs more than half of tidemark.memory; divide it");
@@ -382,20 +386,21 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     return parsed;
   }
 
+  /** Starts the connection's deferred request if there is enough memory for it now. */
   private void resume(KafkaConnection connection) {
-    KafkaConnection.Deferred next = connection.deferred;
-    if (next != null
-        && channelOf(connection) != null
-        && requestMemory.admits(next.heapBytes(), connection.isIdle())) {
-      connection.deferred = null;
-      deferred.remove(connection);
-      handle(connection, next.receive());
+    KafkaConnection.Deferred request = connection.peekDeferredRequest();
+KafkaChannel channel = channelOf(connection);
+if (request != null && channel != null && requestMemory.admits(request.heapBytes(), connection.isIdle())) {
+NetworkReceive receive = connection.removeDeferredRequest();
+deferred.remove(connection);
+handle(connection, channel, receive);
     }
   }
 
+  /** Reserves memory for a request, and passes it to its handler once the partitions' leaders are ready. If the client's SASL session has expired, closes the connection instead. */
   private void start(
-      KafkaConnection connection, NetworkReceive receive, BoundedRequestParser.Parsed parsed) {
-    if (channelOf(connection).serverAuthenticationSessionExpired(System.nanoTime())) {
+      KafkaConnection connection, KafkaChannel channel, NetworkReceive receive, BoundedRequestParser.Parsed parsed) {
+    if (channel.serverAuthenticationSessionExpired(System.nanoTime())) {
       release(receive);
       fail(connection, "its token has expired, and it did not log in again");
       return;
@@ -419,11 +424,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     }
   }
 
-  /**
-   * Returns the connection's channel, or null if it is gone. This includes a channel that the
-   * client has closed, because requests with acks=0 that arrived earlier must still be processed.
-   */
-  private KafkaChannel channelOf(KafkaConnection connection) {
+  /** Returns the connection's channel, or null if it is gone. A channel that the client has closed is returned while it is still closing, because requests with acks=0 that arrived earlier must still be processed. */
+  private @Nullable KafkaChannel channelOf(KafkaConnection connection) {
     KafkaChannel open = selector.channel(connection.id());
     return open == null ? selector.closingChannel(connection.id()) : open;
   }
@@ -431,7 +433,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   /** Sends the response to the connection's oldest request, if that response is ready. */
   private void write(KafkaConnection connection) {
     boolean isOpen = selector.channel(connection.id()) != null;
-    if (channelOf(connection) == null || (isOpen && connection.isWriting())) {
+    KafkaChannel channel = channelOf(connection);
+if (channel == null || (isOpen && connection.isWriting())) {
       return;
     }
     RequestExchange next = connection.takeAnswered();
@@ -443,13 +446,13 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       return;
     }
     if (next != null) {
-      connection.writing(next.answer().size());
+      connection.beginSend(next.answer().size());
       connection.quota().sent(next.answer().size(), System.nanoTime());
       selector.send(new NetworkSend(connection.id(), next.answer()));
     }
     NetworkReceive login = isOpen ? connection.takeLogin() : null;
     if (login != null) {
-      logInAgain(connection, login);
+      logInAgain(connection, channel, login);
     }
     muteOrUnmute(connection);
   }
@@ -457,7 +460,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private void written(String id) {
     KafkaConnection connection = connections.get(id);
     if (connection != null) {
-      connection.writing(0);
+      connection.completeSend();
       write(connection);
       buffers.buffersChanged(connection);
     }
@@ -468,6 +471,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     forget(connection.id());
   }
 
+  /** Removes all state of a closed connection, and releases its buffers. */
   private void forget(String id) {
     KafkaConnection connection = connections.remove(id);
     if (connection != null) {
@@ -478,8 +482,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       gracePeriod.closed(id, System.nanoTime());
       connection.end();
       if (deferred.remove(connection)) {
-        release(connection.deferred.receive());
-        connection.deferred = null;
+        release(connection.removeDeferredRequest());
       }
       Optional.ofNullable(connection.takeLogin()).ifPresent(KafkaConnectionLoop::release);
       buffers.buffersChanged(connection);

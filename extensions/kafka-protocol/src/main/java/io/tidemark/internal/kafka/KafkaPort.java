@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.ClientPort;
 import io.tidemark.internal.kafka.common.KafkaKeystore;
@@ -37,13 +38,14 @@ final class KafkaPort implements ClientPort {
    */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Opening a PKCS#12 file is deliberately slow, so not every scrape of the metrics does it. */
+  /** How long the certificate's expiry date is cached. Opening a PKCS#12 file is deliberately slow, so not every scrape of the metrics does it. */
   private static final long EXPIRY_CACHE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
   private final KafkaSettings settings;
   private final ServerSocketChannel server;
-  private volatile KafkaConnectionLoop connections;
+  /** The loop that serves the connections, or null until {@link #prepare} has created it. */
+  private volatile @Nullable KafkaConnectionLoop connections;
   private Optional<CertificateExpiry> expiry = Optional.empty();
   private long expiryReadAt;
 
@@ -53,6 +55,8 @@ final class KafkaPort implements ClientPort {
   }
 
   /**
+   * Binds the configured address, without accepting connections yet.
+   *
    * @throws IllegalStateException if the address cannot be bound
    */
   static KafkaPort listen(KafkaSettings settings) {
@@ -107,7 +111,7 @@ final class KafkaPort implements ClientPort {
             memory.open(MemoryCategory.REQUESTS, "kafka-port"),
             KafkaConnectionLoop.MAX_REQUEST_BYTES);
     RequestRouter router =
-        new RequestRouter(brokerId, broker, settings, buffers, task -> connections.execute(task));
+        new RequestRouter(brokerId, broker, settings, buffers, task -> requireLoop().execute(task));
     ChannelBuilder channels = settings.security().channels(router::versions, broker::image);
     TlsKeyRotation keyRotation = new TlsKeyRotation(channels, settings.security(), keysFailed);
     connections =
@@ -120,11 +124,17 @@ final class KafkaPort implements ClientPort {
     };
   }
 
-  private void accept() {
+  private KafkaConnectionLoop requireLoop() {
+KafkaConnectionLoop loop = connections;
+if (loop == null) { throw new IllegalStateException("the port serves no connections before it has been prepared"); }
+return loop;
+}
+
+private void accept() {
     while (server.isOpen()) {
       try {
         SocketChannel socket = server.accept();
-        if (!connections.offer(socket)) {
+        if (!requireLoop().offer(socket)) {
           socket.close();
         }
       } catch (ClosedChannelException e) {

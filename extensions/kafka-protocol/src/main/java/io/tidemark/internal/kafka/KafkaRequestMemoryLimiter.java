@@ -24,7 +24,7 @@ final class KafkaRequestMemoryLimiter {
    */
   private static final int SMALL_BYTES = 8 << 10;
 
-  /** Reservations expire, so that a bug that loses a response cannot block the port forever. */
+  /** The time after which a reservation expires, so that a bug that loses a response cannot block the port forever. */
   private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private record Taken(MemoryAccount from, long bytes, long at) {}
@@ -40,7 +40,7 @@ final class KafkaRequestMemoryLimiter {
     this.maxBytes = budget.total() / 2;
   }
 
-  /** Returns the most heap that one request may need. A larger request is rejected. */
+  /** Returns the maximum heap that one request may need. A larger request is rejected. */
   long maxBytes() {
     return maxBytes;
   }
@@ -55,10 +55,9 @@ final class KafkaRequestMemoryLimiter {
    * @param isAlone whether the request's connection has no other request in flight
    */
   synchronized boolean admits(long bytes, boolean isAlone) {
-    return isHuge(bytes)
-        ? hugeRequests.bytes() == 0
-        : ordinaryRequests.bytes() + bytes <= ordinaryRequests.limit() / 2
-            || isAlone && bytes <= SMALL_BYTES;
+    if (isHuge(bytes)) { return hugeRequests.bytes() == 0; }
+boolean fits = ordinaryRequests.bytes() + bytes <= ordinaryRequests.limit() / 2;
+return fits || (isAlone && bytes <= SMALL_BYTES);
   }
 
   /** Reserves the bytes, and returns the action that releases them. */

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -29,13 +30,13 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
   /**
    * The longest wait for a new leader, which must first recover its log and store its leader epoch.
    */
-  private static final long START_NANOS = 5_000_000_000L;
+  private static final long START_NANOS = SECONDS.toNanos(5);
 
   /**
    * How long a Produce request waits for an unknown partition. The client may have learned of the
    * partition from a broker with newer metadata.
    */
-  private static final long METADATA_NANOS = 1_000_000_000L;
+  private static final long METADATA_NANOS = SECONDS.toNanos(1);
 
   /**
    * Returns a predicate for each partition that is not ready. Given the nanoseconds waited so far,
@@ -77,6 +78,11 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
     return awaited;
   }
 
+  /**
+   * Adds a predicate to {@code awaited} if the request has to wait for this partition.
+   *
+   * @param unknownNanos how long to wait if the partition is missing from this node's metadata
+   */
   private void add(
       String name, Uuid id, int index, long unknownNanos, Deque<LongPredicate> awaited) {
     LongPredicate waits =
@@ -84,11 +90,8 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
           MetadataImage image = broker.image();
           PartitionId partition = new TopicResolver(image).partition(name, id, index);
           PartitionState state = partition == null ? null : image.partition(partition);
-          return state == null
-              ? waited < unknownNanos
-              : waited < START_NANOS
-                  && state.leader() == brokerId
-                  && broker.ledEpoch(partition) < state.leaderEpoch();
+          if (partition == null || state == null) { return waited < unknownNanos; }
+return waited < START_NANOS && state.leader() == brokerId && broker.ledEpoch(partition) < state.leaderEpoch();
         };
     if (waits.test(0)) {
       awaited.add(waits);

@@ -37,10 +37,12 @@ final class RequestArrivalGracePeriod {
     return bytes > ORDINARY_BYTES || now < strictUntil ? bytes : 0;
   }
 
+  /** Ends the grace period of a connection whose request has arrived completely. */
   void arrived(String connection) {
     awaitedSince.remove(connection);
   }
 
+  /** Forgets a closed connection. If it has abandoned a request during its grace period, suspends the grace period for all clients. */
   void closed(String connection, long now) {
     if (awaitedSince.remove(connection) != null && now >= strictUntil) {
       strictUntil = now + STRICT_NANOS;

@@ -39,6 +39,8 @@ final class RequestDeduplicator {
   private RequestDeduplicator() {}
 
   /**
+   * Removes the duplicate entries from a request, in place.
+   *
    * @throws InvalidRequestException if the request repeats a write or a change, or has too many
    *     entries for the length of its group ID
    */
@@ -93,7 +95,7 @@ final class RequestDeduplicator {
   }
 
   /**
-   * Prevents a long group ID from being multiplied in memory. Each entry becomes a separate request
+   * Rejects a request that would multiply a long group ID in memory. Each entry becomes a separate request
    * to the coordinator, and each of those contains the group ID.
    */
   private static void limitRepeatedGroupId(String groupId, int entries) {
@@ -121,6 +123,7 @@ final class RequestDeduplicator {
     }
   }
 
+  /** Removes the partitions that the request has already named for this topic, and returns whether there were any. */
   private <T> boolean remove(String topic, List<T> partitions, Function<T, Integer> number) {
     Set<Integer> named = seen.computeIfAbsent(topic, name -> new HashSet<>());
     return partitions.removeIf(it -> !named.add(number.apply(it)));

@@ -77,8 +77,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * Parses the requests that {@link KafkaConnectionLoop} receives from Kafka clients, dispatches each
- * to the handler of its API, and encodes the response. It creates all handlers, and answers
- * ApiVersions itself from the list of registered APIs.
+ * to the handler of its API, and encodes the response. It creates all handlers, and responds to ApiVersions itself from the list of registered APIs.
  */
 final class RequestRouter {
 
@@ -97,6 +96,8 @@ final class RequestRouter {
   private final ApiVersionCollection versions = new ApiVersionCollection();
 
   /**
+   * Creates and registers the handlers of all supported APIs.
+   *
    * @param brokerId this node's broker ID
    * @param networkThread runs a task on the thread that serves the connections
    */
@@ -138,7 +139,7 @@ final class RequestRouter {
     AdminApis.addTopics(handlers, brokerId, broker, settings);
     AdminApis.addCluster(handlers, brokerId, broker, settings);
     if (settings.security().hasLogin()) {
-      // Kafka's channel answers these requests itself during authentication, so any that reach the
+      // Kafka's channel handles these requests itself during authentication, so any that reach the
       // router are out of sequence.
       handlers.add(ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::refuseLogin);
       handlers.add(ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::refuseLogin);
@@ -208,13 +209,15 @@ final class RequestRouter {
   }
 
   /**
+   * Parses the header and the body of a request that has arrived on the given channel.
+   *
    * @throws RuntimeException if the request is malformed or its API is not supported. The caller
    *     must close the connection, because there is no response that the client could parse
    */
   BoundedRequestParser.Parsed parse(
       ByteBuffer payload, KafkaChannel connection, InetAddress client) {
     RequestHeader header = BoundedRequestParser.header(payload);
-    if (handlers.get(header.apiKey()) == null) {
+    if (!handlers.supports(header.apiKey())) {
       throw new InvalidRequestException(header.apiKey() + " is not supported");
     }
     RequestContext context =
@@ -230,6 +233,7 @@ final class RequestRouter {
     return BoundedRequestParser.body(context, payload);
   }
 
+  /** Prepares the call of a request's handler, and determines the starting partition leaders for which that call must wait. The handler does not run yet. */
   RequestsAwaitingLeadership.Request route(
       BoundedRequestParser.Parsed parsed, RequestExchange exchange) {
     RequestContext context = parsed.context();
@@ -250,6 +254,7 @@ final class RequestRouter {
         () -> handle(request, context, caller, exchange));
   }
 
+  /** Calls the handler of the request's API. If the handler throws unexpectedly, closes the connection. */
   private void handle(
       AbstractRequest request, RequestContext context, Caller caller, RequestExchange exchange) {
     RequestHeader header = context.header;
@@ -271,6 +276,7 @@ final class RequestRouter {
     }
   }
 
+  /** Encodes a response, and completes the exchange with it. If encoding fails, closes the connection. */
   private void send(AbstractResponse response, RequestContext context, RequestExchange exchange) {
     try {
       Send send = context.buildResponseSend(response);

@@ -17,6 +17,8 @@ import java.util.function.LongPredicate;
  */
 final class RequestsAwaitingLeadership {
   /**
+   * A request whose handler runs once none of its partitions has to be waited for any longer.
+   *
    * @param awaited one predicate for each partition that is not ready. Given the nanoseconds waited
    *     so far, it says whether to keep waiting
    */
@@ -31,6 +33,7 @@ final class RequestsAwaitingLeadership {
 
   private final Map<String, Deque<Request>> byConnection = new HashMap<>();
 
+  /** Runs the request's handler now, or queues the request if it or an earlier request of its connection has to wait. */
   void handleOrHold(String connection, Request request) {
     if (request.awaited().isEmpty() && !byConnection.containsKey(connection)) {
       request.handler().run();
@@ -39,6 +42,7 @@ final class RequestsAwaitingLeadership {
     }
   }
 
+  /** Runs the queued requests whose leaders are ready or whose wait has timed out, in each connection's request order. */
   void handleDue(long now) {
     for (Deque<Request> held : byConnection.values()) {
       while (!held.isEmpty() && held.peek().isDue(now)) {

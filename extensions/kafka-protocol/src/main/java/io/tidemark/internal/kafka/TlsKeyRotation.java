@@ -32,6 +32,7 @@ final class TlsKeyRotation {
     this.channels = channels;
   }
 
+  /** Reloads the keys if their files have changed. Does nothing without TLS, or within a second of the last check. */
   void check() {
     long now = System.nanoTime();
     if (now - checkedAt >= CHECK_NANOS && channels instanceof Reconfigurable tls) {

@@ -92,10 +92,10 @@ public final class AclRequests {
     reply(
         request,
         answer,
-        list(caller, new ArrayList<>()).thenCompose(all -> delete(request, caller, all)));
+        list(caller, new ArrayList<>()).thenCompose(all -> deleteMatchingAcls(request, caller, all)));
   }
 
-  private CompletionStage<AbstractResponse> delete(
+  private CompletionStage<AbstractResponse> deleteMatchingAcls(
       DeleteAclsRequest request, Caller caller, List<Acl> all) {
     if ((long) request.filters().size() * all.size() > MAX_COMPARISONS) {
       throw Errors.INVALID_REQUEST.exception(
@@ -121,27 +121,26 @@ public final class AclRequests {
     return acls.stream().map(AclRequests::bindingOf).filter(filter::matches).toList();
   }
 
+  /** Fetches the remaining pages of ACLs from the controller, and appends them to {@code known}. */
   private CompletionStage<List<Acl>> list(Caller caller, List<Acl> known) {
     Acl last = known.isEmpty() ? null : known.get(known.size() - 1);
     return control(caller, new ControllerRequest.ListAcls(last))
         .thenApply(response -> ((ControllerResponse.AclsListed) response).acls())
         .thenCompose(
-            page ->
-                known.addAll(page)
-                    ? list(caller, known)
-                    : CompletableFuture.completedFuture(known));
+            page -> { if (page.isEmpty()) { return CompletableFuture.completedFuture(known); }
+known.addAll(page); return list(caller, known); });
   }
 
+  /** Sends ACL changes to the controller in batches that fit into one message, and stops at the first failure. */
   private CompletionStage<ControllerResponse> alter(
       Caller caller, List<Acl> acls, Function<List<Acl>, AlterAcls> change) {
     int count = Math.min(acls.size(), Acl.MAX_PER_MESSAGE);
     CompletionStage<ControllerResponse> first =
         control(caller, change.apply(acls.subList(0, count)));
-    return count == acls.size()
-        ? first
-        : first.thenCompose(done -> alter(caller, acls.subList(count, acls.size()), change));
+    if (count == acls.size()) { return first; } return first.thenCompose(done -> alter(caller, acls.subList(count, acls.size()), change));
   }
 
+  /** Sends a request to the active controller. An error response fails the stage with the corresponding Kafka exception. */
   private CompletionStage<ControllerResponse> control(Caller caller, ControllerRequest request) {
     CompletableFuture<ControllerResponse> result = new CompletableFuture<>();
     broker.control(
@@ -178,6 +177,7 @@ public final class AclRequests {
             constantWithSameName(AclPermissionType.class, acl.permission())));
   }
 
+  /** Converts a Kafka ACL binding to Tidemark's ACL, or throws Kafka's INVALID_REQUEST exception if it is invalid or unsupported. */
   private static Acl aclOf(AclBinding binding) {
     AccessControlEntry entry = binding.entry();
     ResourcePattern pattern = binding.pattern();
@@ -190,9 +190,7 @@ public final class AclRequests {
             constantWithSameName(Acl.Resource.class, pattern.resourceType()),
             constantWithSameName(Acl.PatternType.class, pattern.patternType()),
             pattern.name());
-    if (AclRules.problemOf(acl) != null) {
-      throw Errors.INVALID_REQUEST.exception(AclRules.problemOf(acl));
-    }
+    String problem = AclRules.problemOf(acl); if (problem != null) { throw Errors.INVALID_REQUEST.exception(problem); }
     return acl;
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.admin;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.AuthorizedOperations;
 import io.tidemark.internal.kafka.common.ControllerGateway;
@@ -48,7 +49,7 @@ import org.apache.kafka.common.requests.UnregisterBrokerResponse;
 
 /**
  * Handles the Kafka admin requests about cluster membership: DescribeCluster, DescribeQuorum,
- * AddRaftVoter, RemoveRaftVoter and UnregisterBroker. DescribeCluster is answered from this node's
+ * AddRaftVoter, RemoveRaftVoter and UnregisterBroker. DescribeCluster is served from this node's
  * metadata, and the others are forwarded to the active controller.
  */
 public final class ClusterRequests {
@@ -102,17 +103,15 @@ public final class ClusterRequests {
     broker.control(
         caller,
         new DescribeQuorum(),
-        found ->
-            answer.accept(
-                new DescribeQuorumResponse(
-                    found instanceof QuorumDescribed described
-                        ? describe(described.quorum(), request.version() >= 2)
-                        : new DescribeQuorumResponseData()
-                            .setErrorCode(KafkaErrors.codeOf(found.error()))
-                            .setErrorMessage(null))));
+        found -> { DescribeQuorumResponseData response;
+if (found instanceof QuorumDescribed described) { response = describe(described.quorum(), request.version() >= 2); }
+else { response = new DescribeQuorumResponseData().setErrorCode(KafkaErrors.codeOf(found.error())).setErrorMessage(null); }
+answer.accept(new DescribeQuorumResponse(response)); });
   }
 
   /**
+   * Converts the controller's description of the quorum to Kafka's response.
+   *
    * @param isDetailed whether the response version includes directory IDs and the voters' addresses
    *     (KIP-853)
    */
@@ -182,12 +181,16 @@ public final class ClusterRequests {
                         .setErrorMessage(error.message())));
   }
 
+  /**
+   * Forwards a change of the voters to the controller, unless the client has named another cluster.
+   *
+   * @param clusterId the cluster ID that the client expects, or null if it has sent none
+   */
   private CompletableFuture<ApiError> changeVoters(
-      String clusterId, ControllerRequest change, Caller caller) {
+      @Nullable String clusterId, ControllerRequest change, Caller caller) {
     String own = String.valueOf(broker.image().clusterId());
-    return clusterId == null || clusterId.equals(own)
-        ? controller.ask(caller, change)
-        : ControllerGateway.refused(Errors.INCONSISTENT_CLUSTER_ID, "this is cluster " + own);
+    if (clusterId != null && !clusterId.equals(own)) { return ControllerGateway.refused(Errors.INCONSISTENT_CLUSTER_ID, "this is cluster " + own); }
+return controller.ask(caller, change);
   }
 
   public CompletableFuture<AbstractResponse> unregister(

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.admin;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.ControllerGateway;
@@ -100,12 +101,12 @@ public final class ConfigRequests {
     }
     if (resource.resourceType() == TOPIC) {
       TopicImage topic = broker.image().topicsByName().get(name);
-      return topic == null
-          ? result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
-          : result.setConfigs(KafkaTopicConfigs.describe(topic));
+      if (topic == null) { return result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()); }
+return result.setConfigs(KafkaTopicConfigs.describe(topic));
     }
     if (resource.resourceType() == BROKER) {
-      if (!name.isEmpty()) {
+      // An empty name selects the defaults of all brokers, which have no static settings.
+if (!name.isEmpty()) {
         result.configs().addAll(KafkaBrokerConfigs.describe(brokerId, settings, broker.image()));
       }
       result.configs().addAll(KafkaBrokerConfigs.describeChanged(name, broker.image().settings()));
@@ -166,7 +167,7 @@ public final class ConfigRequests {
   }
 
   /** Returns the setting's value after the change, or null if it reverts to its default. */
-  private String valueAfter(AlterableConfig change, String name) {
+  private @Nullable String valueAfter(AlterableConfig change, String name) {
     OpType operation = OpType.forId(change.configOperation());
     if (operation == OpType.DELETE || change.value() == null) {
       return null;
@@ -231,11 +232,10 @@ public final class ConfigRequests {
         caller);
   }
 
+  /** Forwards a change of a topic's settings to the controller. If the resource is not a topic, the change is rejected unless it sets nothing. */
   private CompletableFuture<ApiError> ask(byte type, AlterTopicConfigs change, Caller caller) {
     if (type != TOPIC) {
-      return change.set().isEmpty()
-          ? CompletableFuture.completedFuture(ApiError.NONE)
-          : ControllerGateway.refused(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
+      if (change.set().isEmpty()) { return CompletableFuture.completedFuture(ApiError.NONE); } return ControllerGateway.refused(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
     }
     return controller.ask(
         caller,
@@ -249,6 +249,7 @@ public final class ConfigRequests {
     return new SettingsOwner(SettingsOwner.Kind.BROKER, broker);
   }
 
+  /** Returns the settings that were set explicitly for a topic, or an empty map if the topic does not exist. */
   private static Map<String, String> overridesOf(String name, MetadataImage image) {
     TopicImage topic = image.topicsByName().get(name);
     return topic == null ? Map.of() : topic.configs();

@@ -60,11 +60,9 @@ public final class DescribeTopicPartitionsRequests {
       response.topics().add(described);
       TopicImage topic = image.topicsByName().get(name);
       if (topic == null || !isVisible.test(name)) {
-        described.setErrorCode(
-            (isVisible.test(name)
-                    ? Errors.UNKNOWN_TOPIC_OR_PARTITION
-                    : Errors.TOPIC_AUTHORIZATION_FAILED)
-                .code());
+        // An unauthorized client must not learn whether the topic exists.
+Errors error = isVisible.test(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.TOPIC_AUTHORIZATION_FAILED;
+described.setErrorCode(error.code());
         continue;
       }
       described.setTopicId(TopicResolver.idOf(topic)).setIsInternal(TopicName.isInternal(name));
@@ -86,7 +84,7 @@ public final class DescribeTopicPartitionsRequests {
 
   private static DescribeTopicPartitionsResponsePartition describe(
       PartitionId id, MetadataImage image) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     return new DescribeTopicPartitionsResponsePartition()
         .setPartitionIndex(id.partition())
         .setLeaderId(state.leader())

@@ -25,6 +25,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 final class KafkaBrokerConfigs {
   private KafkaBrokerConfigs() {}
 
+  /** Describes the read-only broker settings that are derived from this node's configuration. */
   static List<DescribeConfigsResourceResult> describe(
       int brokerId, KafkaSettings settings, MetadataImage image) {
     NewTopicDefaults topics = settings.newTopics();

@@ -1,5 +1,9 @@
 package io.tidemark.internal.kafka.admin;
 
+import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.HOURS;
+import org.jspecify.annotations.Nullable;
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Range.between;
 import static org.apache.kafka.common.config.ConfigDef.ValidString.in;
@@ -51,10 +55,11 @@ final class KafkaTopicConfigs {
           "unclean.leader.election.enable", TopicConfig.UNCLEAN_LEADER_ELECTION);
 
   /**
-   * @param usual the default value
+   * The type, default and allowed values of one of Kafka's topic settings.
+   *
    * @param range validates a value, or is null if every value of the type is allowed
    */
-  private record Definition(ConfigDef.Type type, Object usual, Validator range) {}
+  private record Definition(ConfigDef.Type type, Object usual, @Nullable Validator range) {}
 
   private static final Map<String, Definition> DEFINITIONS = new TreeMap<>();
 
@@ -68,9 +73,9 @@ final class KafkaTopicConfigs {
         "producer",
         in("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"));
     define("compression.zstd.level", ConfigDef.Type.INT, 3, between(-131_072, 22));
-    define("delete.retention.ms", ConfigDef.Type.LONG, 86_400_000L, atLeast(0));
-    define("errors.deadletterqueue.group.enable", ConfigDef.Type.BOOLEAN, false, null);
-    define("file.delete.delay.ms", ConfigDef.Type.LONG, 60_000L, atLeast(0));
+    define("delete.retention.ms", ConfigDef.Type.LONG, DAYS.toMillis(1), atLeast(0));
+    define("errors.deadletterqueue.group.enable", ConfigDef.Type.BOOLEAN, false);
+    define("file.delete.delay.ms", ConfigDef.Type.LONG, MINUTES.toMillis(1), atLeast(0));
     define("flush.messages", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
     define("flush.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
     define(
@@ -93,7 +98,7 @@ final class KafkaTopicConfigs {
         2_147_483_639,
         between(1, 2_147_483_639));
     define("max.message.bytes", ConfigDef.Type.INT, 1_048_588, atLeast(0));
-    define("message.timestamp.after.max.ms", ConfigDef.Type.LONG, 3_600_000L, atLeast(0));
+    define("message.timestamp.after.max.ms", ConfigDef.Type.LONG, HOURS.toMillis(1), atLeast(0));
     define("message.timestamp.before.max.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
     define(
         "message.timestamp.type",
@@ -103,24 +108,27 @@ final class KafkaTopicConfigs {
     define("min.cleanable.dirty.ratio", ConfigDef.Type.DOUBLE, 0.5, between(0, 1));
     define("min.compaction.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
     define("min.insync.replicas", ConfigDef.Type.INT, 1, atLeast(1));
-    define("preallocate", ConfigDef.Type.BOOLEAN, false, null);
+    define("preallocate", ConfigDef.Type.BOOLEAN, false);
     define("remote.copy.lag.bytes", ConfigDef.Type.LONG, -1L, atLeast(-1));
     define("remote.copy.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(-1));
-    define("remote.log.copy.disable", ConfigDef.Type.BOOLEAN, false, null);
-    define("remote.log.delete.on.disable", ConfigDef.Type.BOOLEAN, false, null);
-    define("remote.storage.enable", ConfigDef.Type.BOOLEAN, false, null);
-    define("retention.bytes", ConfigDef.Type.LONG, -1L, null);
+    define("remote.log.copy.disable", ConfigDef.Type.BOOLEAN, false);
+    define("remote.log.delete.on.disable", ConfigDef.Type.BOOLEAN, false);
+    define("remote.storage.enable", ConfigDef.Type.BOOLEAN, false);
+    define("retention.bytes", ConfigDef.Type.LONG, -1L);
     define("retention.ms", ConfigDef.Type.LONG, -1L, atLeast(-1));
     define("segment.bytes", ConfigDef.Type.INT, 1_073_741_824, atLeast(1_048_576));
     define("segment.index.bytes", ConfigDef.Type.INT, 10_485_760, atLeast(4));
     define("segment.jitter.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
-    define("segment.ms", ConfigDef.Type.LONG, 604_800_000L, atLeast(1));
-    define("unclean.leader.election.enable", ConfigDef.Type.BOOLEAN, false, null);
+    define("segment.ms", ConfigDef.Type.LONG, DAYS.toMillis(7), atLeast(1));
+    define("unclean.leader.election.enable", ConfigDef.Type.BOOLEAN, false);
   }
 
   private KafkaTopicConfigs() {}
 
-  private static void define(String name, ConfigDef.Type type, Object usual, Validator range) {
+  /** Defines a setting that allows every value of its type. */
+private static void define(String name, ConfigDef.Type type, Object defaultValue) { DEFINITIONS.put(name, new Definition(type, defaultValue, null)); }
+
+private static void define(String name, ConfigDef.Type type, Object usual, Validator range) {
     DEFINITIONS.put(name, new Definition(type, usual, range));
   }
 
@@ -139,7 +147,9 @@ final class KafkaTopicConfigs {
   }
 
   /**
-   * @throws ConfigException unless items can be appended to this setting
+   * Checks that items can be appended to this setting or subtracted from it.
+   *
+   * @throws ConfigException if Kafka defines the setting with a type other than a list
    */
   static void requireList(String name) {
     if (DEFINITIONS.containsKey(name) && DEFINITIONS.get(name).type() != ConfigDef.Type.LIST) {
@@ -153,7 +163,7 @@ final class KafkaTopicConfigs {
    *
    * @throws ConfigException if Kafka would reject the value
    */
-  static void put(String name, String value, Map<String, String> configs) {
+  static void put(String name, @Nullable String value, Map<String, String> configs) {
     if (value == null || name.equals(WITHOUT_EFFECT)) {
       return;
     }
@@ -186,7 +196,7 @@ final class KafkaTopicConfigs {
     };
   }
 
-  /** All settings of the topic, under Kafka's names. */
+  /** Returns all settings of the topic, including defaults, under Kafka's names and in Kafka's units. */
   static Map<String, String> valuesOf(TopicImage topic) {
     TopicConfig config = topic.config();
     Map<String, String> given = topic.allConfigs();
@@ -202,10 +212,12 @@ final class KafkaTopicConfigs {
     return values;
   }
 
+  /** Formats a limit in milliseconds as Kafka does, where {@link Long#MAX_VALUE} means unlimited. */
   private static String limit(long ms) {
     return String.valueOf(ms == TopicConfig.UNLIMITED ? Long.MAX_VALUE : ms);
   }
 
+  /** Returns the entries of a DescribeConfigs response for all settings of the topic. */
   static List<DescribeConfigsResourceResult> describe(TopicImage topic) {
     List<DescribeConfigsResourceResult> all = new ArrayList<>();
     valuesOf(topic).forEach((name, value) -> all.add(describe(topic, name, value)));
@@ -229,11 +241,12 @@ final class KafkaTopicConfigs {
 
   private static DescribeConfigsResourceResult describe(
       TopicImage topic, String name, String value) {
-    boolean own = topic.configs().containsKey(nameOf(name));
+    Definition definition = DEFINITIONS.get(name);
+if (definition == null) { throw new IllegalStateException("the topic setting " + name + " has no definition"); }
+boolean own = topic.configs().containsKey(nameOf(name));
     return entry(
             name,
-            value,
-            DEFINITIONS.get(name).type(),
+            value, definition.type(),
             own ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG)
         .setDocumentation(
             TopicConfig.WITHOUT_EFFECT.contains(name) ? "Has no effect in Tidemark." : null);

@@ -57,7 +57,7 @@ public final class LogDirRequests {
     }
     SequentialRequests steps = new SequentialRequests();
     for (PartitionId id : image.partitionsOn(brokerId)) {
-      String name = image.topicsById().get(id.topicId()).name();
+      String name = image.requireTopic(id.topicId()).name();
       if (request.isAllTopicPartitions()
           || asked.getOrDefault(name, Set.of()).contains(id.partition())) {
         var topic = topics.computeIfAbsent(name, it -> new DescribeLogDirsTopic().setName(it));

@@ -84,18 +84,18 @@ public final class PartitionAdminRequests {
 
   private CompletableFuture<ApiError> reassign(
       AlterPartitionReassignment move, boolean mayResize, Caller caller) {
-    boolean resizes =
-        move.replicas() != null
+    // A reassignment without replicas cancels the one in progress.
+List<Integer> targetReplicas = move.replicas();
+boolean resizes = targetReplicas != null
             && stateOf(move.topic(), move.partition(), broker.image())
                 .filter(
                     state ->
-                        state.replicas().size() - state.removing().size() != move.replicas().size())
+                        state.replicas().size() - state.removing().size() != targetReplicas.size())
                 .isPresent();
-    return resizes && !mayResize
-        ? ControllerGateway.refused(
+    if (resizes && !mayResize) { return ControllerGateway.refused(
             Errors.INVALID_REPLICATION_FACTOR,
             "the request does not allow another number of replicas")
-        : controller.ask(caller, move);
+        ; } return controller.ask(caller, move);
   }
 
   private static Optional<PartitionState> stateOf(
@@ -162,7 +162,7 @@ public final class PartitionAdminRequests {
         ElectLeader election = new ElectLeader(topic, partition, unclean);
         if (!isAll || !isDone(election, broker.image())) {
           steps.add(
-              () -> elect(election, caller),
+              () -> electLeader(election, caller),
               error ->
                   topicResponse
                       .partitionResult()
@@ -177,12 +177,11 @@ public final class PartitionAdminRequests {
     return steps.then(() -> new ElectLeadersResponse(response));
   }
 
-  private CompletableFuture<ApiError> elect(ElectLeader election, Caller caller) {
-    return isDone(election, broker.image())
-        ? ControllerGateway.refused(Errors.ELECTION_NOT_NEEDED, null)
-        : controller.ask(caller, election, image -> isDone(election, image));
+  private CompletableFuture<ApiError> electLeader(ElectLeader election, Caller caller) {
+    if (isDone(election, broker.image())) { return ControllerGateway.refused(Errors.ELECTION_NOT_NEEDED, null); } return controller.ask(caller, election, image -> isDone(election, image));
   }
 
+  /** Returns whether the partition already has the leader that the election is meant to give it: any leader for an unclean election, and otherwise the preferred replica. */
   private static boolean isDone(ElectLeader election, MetadataImage image) {
     return stateOf(election.topic(), election.partition(), image)
         .filter(

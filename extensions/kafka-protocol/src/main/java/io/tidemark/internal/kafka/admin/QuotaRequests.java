@@ -78,6 +78,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
             new DescribeClientQuotasResponseData().setErrorMessage(null).setEntries(entries)));
   }
 
+  /** Returns the configured byte rates under Kafka's names, omitting those that are unlimited. */
   private static Map<String, Double> ratesIn(Config config) {
     Map<String, Double> rates = new TreeMap<>();
     RATES.forEach((setting, kafka) -> rates.put(kafka, config.getBytes(setting).doubleValue()));
@@ -86,6 +87,8 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   }
 
   /**
+   * Builds the response entry for one user's quota.
+   *
    * @param user the user's name, or empty for the default quota
    */
   private static EntryData entry(String user, Map<String, Double> rates) {
@@ -101,9 +104,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   }
 
   private static boolean matches(DescribeClientQuotasRequestData filter, EntityData user) {
-    return filter.components().isEmpty()
-        ? !filter.strict()
-        : filter.components().stream().allMatch(it -> matches(it, user));
+    if (filter.components().isEmpty()) { return !filter.strict(); } return filter.components().stream().allMatch(it -> matches(it, user));
   }
 
   private static boolean matches(ComponentData filter, EntityData user) {

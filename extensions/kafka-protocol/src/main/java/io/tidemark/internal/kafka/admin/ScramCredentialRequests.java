@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.admin;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.ControllerGateway;
 import io.tidemark.internal.kafka.common.KafkaSettings;
@@ -74,20 +75,20 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
             .add(new CredentialInfo().setMechanism(mechanism.type()).setIterations(iterations));
       }
     }
-    return result.credentialInfos().isEmpty()
-        ? result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
-        : result;
+    if (result.credentialInfos().isEmpty()) { result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code()); } return result;
   }
 
+  /** Returns whether the user is defined in the node's setting {@code tidemark.kafka.users}. */
   private boolean isConfigured(String user) {
     return settings.security().users().containsKey(user);
   }
 
+  /** Returns the user's credentials from the cluster metadata, by SCRAM mechanism. */
   private Map<String, String> storedOf(String user) {
     return broker.image().settings().of(new SettingsOwner(SettingsOwner.Kind.SCRAM, user));
   }
 
-  /** The changes of one user are applied together, or not at all. */
+  /** Collects the changes of one user's credentials, which are applied together or not at all. */
   private static final class Change {
     private final Map<String, String> set = new HashMap<>();
     private final List<String> reset = new ArrayList<>();
@@ -97,7 +98,7 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
      * Returns the SCRAM mechanism with this type code. If it is unknown, or the request already
      * changes it for this user, records an error and returns null.
      */
-    ScramMechanism mechanismOf(byte type) {
+    @Nullable ScramMechanism mechanismOf(byte type) {
       for (ScramMechanism mechanism : ScramMechanism.values()) {
         if (mechanism.type() == type
             && (set.containsKey(mechanism.mechanismName())

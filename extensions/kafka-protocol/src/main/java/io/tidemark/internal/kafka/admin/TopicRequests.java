@@ -60,6 +60,7 @@ import org.apache.kafka.common.requests.DeleteTopicsResponse;
  * the partition's leader on this node.
  */
 public final class TopicRequests {
+  /** The partition count or replication factor with which a client leaves the choice to the broker. */
   private static final int DEFAULT = -1;
 
   private final BrokerApi broker;
@@ -134,9 +135,7 @@ public final class TopicRequests {
     if (topic.replicationFactor() != DEFAULT) {
       return topic.replicationFactor();
     }
-    return topic.assignments().isEmpty()
-        ? defaults.replicas(broker.image())
-        : topic.assignments().find(0).brokerIds().size();
+    if (topic.assignments().isEmpty()) { return defaults.replicas(broker.image()); } return topic.assignments().find(0).brokerIds().size();
   }
 
   /**
@@ -155,6 +154,7 @@ public final class TopicRequests {
         .withConfigs(configsOf(asked));
   }
 
+  /** Builds one topic's entry in the CreateTopics response. The entry includes the new topic's settings if the client may describe them. */
   private CreatableTopicResult created(
       CreatableTopic asked, boolean validateOnly, ApiError error, Caller caller) {
     String name = asked.name();
@@ -197,7 +197,7 @@ public final class TopicRequests {
     SequentialRequests steps = new SequentialRequests();
     for (DeleteTopicState topic : request.topics()) {
       steps.add(
-          () -> delete(topic, caller),
+          () -> deleteTopic(topic, caller),
           error ->
               response
                   .responses()
@@ -211,18 +211,16 @@ public final class TopicRequests {
     return steps.then(() -> new DeleteTopicsResponse(response));
   }
 
-  private CompletableFuture<ApiError> delete(DeleteTopicState asked, Caller caller) {
+  private CompletableFuture<ApiError> deleteTopic(DeleteTopicState asked, Caller caller) {
     TopicImage topic = new TopicResolver(broker.image()).find(asked.name(), asked.topicId());
     String name = topic == null ? asked.name() : topic.name();
     if (name != null
         && !broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, name))) {
       return ControllerGateway.refused(Errors.TOPIC_AUTHORIZATION_FAILED, null);
     }
-    return topic == null
-        ? ControllerGateway.refused(TopicResolver.unknown(name), null)
-        : controller.ask(
+    if (topic == null) { return ControllerGateway.refused(TopicResolver.unknown(name), null); } return controller.ask(
             caller,
-            new DeleteTopic(name, topic.id()),
+            new DeleteTopic(topic.name(), topic.id()),
             image -> !image.topicsById().containsKey(topic.id()));
   }
 
@@ -263,12 +261,11 @@ public final class TopicRequests {
             isExtended)
         .thenApply(
             error ->
-                error.isSuccess() && wasExtended
-                    ? new ApiError(
+                { if (error.isSuccess() && wasExtended) { return new ApiError(
                         Errors.INVALID_PARTITIONS,
                         "topic '%s' already has %s partitions"
                             .formatted(topic.name(), topic.count()))
-                    : error);
+                    ; } return error; });
   }
 
   public CompletableFuture<AbstractResponse> deleteRecords(

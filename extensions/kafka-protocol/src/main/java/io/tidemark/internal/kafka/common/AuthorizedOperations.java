@@ -54,8 +54,7 @@ public final class AuthorizedOperations {
 
   /** Returns the allowed cluster operations, or 0 if the caller may not describe the cluster. */
   public static int ofCluster(BrokerApi broker, Caller caller) {
-    return broker.allows(caller, RequiredPermission.cluster(DESCRIBE))
-        ? bits(
+    if (!broker.allows(caller, RequiredPermission.cluster(DESCRIBE))) { return 0; } return bits(
             broker,
             caller,
             RequiredPermission::cluster,
@@ -66,9 +65,10 @@ public final class AuthorizedOperations {
             DESCRIBE_CONFIGS,
             ALTER_CONFIGS,
             IDEMPOTENT_WRITE)
-        : 0;
+        ;
   }
 
+  /** Returns a bit field with one bit for each of the given operations that the caller may perform. */
   private static int bits(
       BrokerApi broker,
       Caller caller,

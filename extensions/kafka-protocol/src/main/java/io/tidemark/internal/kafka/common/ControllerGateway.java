@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.common;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -32,11 +33,14 @@ public final class ControllerGateway {
     this.broker = broker;
   }
 
+  /** Forwards a request to the controller, without waiting for this node's metadata to show the change. */
   public CompletableFuture<ApiError> ask(Caller caller, ControllerRequest request) {
     return ask(caller, request, image -> true);
   }
 
   /**
+   * Forwards a request to the controller and, if it succeeds, waits briefly until this node's metadata shows the change.
+   *
    * @param isVisible tests whether this node's metadata already shows the change
    */
   public CompletableFuture<ApiError> ask(
@@ -75,12 +79,14 @@ public final class ControllerGateway {
         && reset.stream().filter(settings::containsKey).allMatch(set::containsKey);
   }
 
+  /** Polls the local metadata until it shows the change or no polls remain. The result is a success either way, because the controller has accepted the change. */
   private void await(
       Predicate<MetadataImage> isVisible, int pauses, CompletableFuture<ApiError> result) {
     if (pauses == 0 || isVisible.test(broker.image())) {
       result.complete(ApiError.NONE);
     } else {
-      broker.await(
+      // A wait for no partitions serves as a timer.
+broker.await(
           Map.of(),
           IsolationLevel.READ_UNCOMMITTED,
           PAUSE,
@@ -88,7 +94,12 @@ public final class ControllerGateway {
     }
   }
 
-  public static CompletableFuture<ApiError> refused(Errors error, String message) {
+  /**
+   * Returns the result of a change that is rejected without contacting the controller.
+   *
+   * @param message the explanation for the client, or null if the error code suffices
+   */
+  public static CompletableFuture<ApiError> refused(Errors error, @Nullable String message) {
     return CompletableFuture.completedFuture(new ApiError(error, message));
   }
 }

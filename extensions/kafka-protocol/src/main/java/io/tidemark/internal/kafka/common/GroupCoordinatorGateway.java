@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * NOT_COORDINATOR}, which makes the client look up the coordinator again and retry.
  */
 public final class GroupCoordinatorGateway {
-  /** Longer than a healthy coordinator takes to write to its log. */
+  /** How long to wait for a response. This is longer than a healthy coordinator takes to write to its log. */
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private final BrokerApi broker;
@@ -52,9 +52,7 @@ public final class GroupCoordinatorGateway {
   }
 
   public CompletableFuture<GroupResponse> ask(Caller caller, GroupRequest request) {
-    CompletableFuture<GroupResponse> answer = new CompletableFuture<>();
-    ask(caller, request, answer::complete);
-    return answer;
+    CompletableFuture<GroupResponse> response = new CompletableFuture<>(); ask(caller, request, response::complete); return response;
   }
 
   /**

@@ -50,6 +50,7 @@ public record KafkaKeystore(Path path, String password) {
     return settings;
   }
 
+  /** Returns Kafka's name for the format of a keystore or truststore, judging by the file's extension. */
   static String typeOf(String file) {
     return file.endsWith(".pem") || file.endsWith(".crt") ? "PEM" : "PKCS12";
   }
@@ -86,7 +87,7 @@ public record KafkaKeystore(Path path, String password) {
     throw new IllegalArgumentException("The keystore %s has no private key".formatted(path));
   }
 
-  /** Omits the password. */
+  /** Returns only the path, so that the password cannot end up in a log. */
   @Override
   public String toString() {
     return path.toString();

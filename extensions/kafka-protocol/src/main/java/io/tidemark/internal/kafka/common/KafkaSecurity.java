@@ -46,7 +46,7 @@ public record KafkaSecurity(
 
   private static final String PLAIN = "PLAIN";
 
-  /** True when clients have to authenticate. */
+  /** Returns whether clients have to authenticate, with SASL or with a certificate. */
   boolean authenticates() {
     return hasLogin() || !truststore.isEmpty();
   }
@@ -75,16 +75,16 @@ public record KafkaSecurity(
    * sends the password in clear text.
    */
   private List<String> mechanisms() {
-    return keystore.isEmpty()
-        ? List.copyOf(ScramMechanism.mechanismNames())
-        : List.of(
+    if (keystore.isEmpty()) { return List.copyOf(ScramMechanism.mechanismNames()); } return List.of(
             PLAIN,
             ScramMechanism.SCRAM_SHA_256.mechanismName(),
             ScramMechanism.SCRAM_SHA_512.mechanismName());
   }
 
   /**
-   * @param versions answers ApiVersions requests, which clients may send before they authenticate
+   * Creates the Kafka channel builder that adds TLS and SASL to each new connection.
+   *
+   * @param versions responds to ApiVersions requests, which clients may send before they authenticate
    * @param metadata supplies the credentials of users who were added at run time
    * @throws org.apache.kafka.common.KafkaException if a file cannot be read
    */
@@ -92,12 +92,10 @@ public record KafkaSecurity(
       Function<Short, ApiVersionsResponse> versions, Supplier<MetadataImage> metadata) {
     ListenerName listener = ListenerName.forSecurityProtocol(protocol());
     return ChannelBuilders.serverChannelBuilder(
-        listener,
-        false,
+        listener, /* isInterBrokerListener= */ false,
         protocol(),
-        new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, config(listener), false),
-        new ScramUsers(users, metadata),
-        null,
+        new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, config(listener), /* doLog= */ false),
+        new ScramUsers(users, metadata), /* tokenCache= */ null,
         Time.SYSTEM,
         new SilentLogContext(),
         versions);
@@ -162,7 +160,7 @@ public record KafkaSecurity(
     return login.append(';').toString();
   }
 
-  /** Omits the passwords, so that they cannot end up in a log. */
+  /** Returns only the protocol and the user names, so that the passwords cannot end up in a log. */
   @Override
   public String toString() {
     return protocol() + " with users " + users.keySet();

@@ -47,6 +47,8 @@ public record KafkaSettings(
   private static final Pattern USER = Pattern.compile("([\\w-]+):(.+)");
 
   /**
+   * Reads and validates the settings under {@code tidemark.kafka}.
+   *
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static KafkaSettings from(Config config) {
@@ -107,10 +109,7 @@ public record KafkaSettings(
         OAuthSettings.from(read));
   }
 
-  /**
-   * Kafka's SCRAM code writes its iteration count with the digits of the JVM's locale. With other
-   * digits than 0 to 9, every client would reject the node's message, and no login would succeed.
-   */
+  /** Rejects a JVM whose locale does not use the digits 0 to 9. Kafka's SCRAM code writes its iteration count with the locale's digits, so every client would reject the node's message, and no login would succeed. */
   private static void requireAsciiDigits() {
     Locale locale = Locale.getDefault(Locale.Category.FORMAT);
     if (DecimalFormatSymbols.getInstance(locale).getZeroDigit() != '0') {
@@ -126,6 +125,7 @@ public record KafkaSettings(
         .contains(read.oneOf(PATH + name, List.of("on", "off", "true", "false")));
   }
 
+  /** Rejects a wildcard as the advertised host, and a bind address that cannot be resolved or that would let other hosts connect without authentication. */
   private void check(SettingsReader read, boolean allowInsecure) {
     // An unresolvable advertised host is accepted, because only clients need to resolve it.
     InetAddress advertised = new InetSocketAddress(advertisedHost, port).getAddress();
@@ -176,7 +176,7 @@ public record KafkaSettings(
     return advertisedHost + ":" + port;
   }
 
-  /** Omits the node's configuration, which may contain passwords. */
+  /** Returns only the advertised address, because the node's configuration may contain passwords. */
   @Override
   public String toString() {
     return "Kafka's port " + advertisedAddress();

@@ -19,7 +19,7 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallback
 record OAuthSettings(String jwksUrl, String issuer, String audience) {
   static final String MECHANISM = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
 
-  /** Tokens need a higher size limit than the messages of other SASL mechanisms. */
+  /** The size limit of a SASL message with a token, which is higher than other mechanisms need. */
   static final int MAX_TOKEN_BYTES = 16 << 10;
 
   private static final String PATH = "tidemark.kafka.oauth.";

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.common;
 
+import org.jspecify.annotations.Nullable;
 import org.apache.kafka.common.network.Send;
 
 /**
@@ -20,10 +21,16 @@ public final class RequestExchange {
 
   private final Runnable onCompleted;
   private final Runnable release;
-  private Send answer;
+  private @Nullable Send answer;
   private boolean mustNotBeOvertaken;
   private volatile Outcome outcome = Outcome.OPEN;
 
+  /**
+   * Creates the exchange for a request that is about to be handled.
+   *
+   * @param onCompleted runs on the thread that completes the exchange
+   * @param release returns the request's receive buffer to the pool
+   */
   public RequestExchange(Runnable onCompleted, Runnable release) {
     this.onCompleted = onCompleted;
     this.release = release;
@@ -61,6 +68,7 @@ public final class RequestExchange {
     mustNotBeOvertaken = true;
   }
 
+  /** Returns whether the connection's later requests must still wait for this request to complete. */
   public boolean holdsBackLater() {
     return mustNotBeOvertaken && !isAnswered();
   }
@@ -73,9 +81,15 @@ public final class RequestExchange {
     return outcome == Outcome.CLOSE;
   }
 
-  public Send answer() {
-    return answer;
-  }
+  /** Returns the encoded response. The exchange must have been completed with a response. */
+public Send answer() {
+if (answer == null) { throw new IllegalStateException("the request has not been completed with a response"); }
+return answer; }
+
+/** Returns the size of the encoded response, or 0 if the exchange is pending or has no response. */
+public long responseBytes() {
+// Reading the volatile outcome first makes the response visible to this thread.
+return isAnswered() && answer != null ? answer.size() : 0; }
 
   public void release() {
     release.run();

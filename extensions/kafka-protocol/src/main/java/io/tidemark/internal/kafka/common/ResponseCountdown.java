@@ -12,6 +12,8 @@ public final class ResponseCountdown {
   private final Runnable onAllAnswered;
 
   /**
+   * Starts the countdown.
+   *
    * @param answers the number of responses to wait for. If it is 0, the callback runs immediately
    */
   public ResponseCountdown(int answers, Runnable onAllAnswered) {
@@ -21,6 +23,7 @@ public final class ResponseCountdown {
     answered();
   }
 
+  /** Counts one response, and runs the callback if it was the last. */
   public void answered() {
     if (remaining.decrementAndGet() == 0) {
       onAllAnswered.run();

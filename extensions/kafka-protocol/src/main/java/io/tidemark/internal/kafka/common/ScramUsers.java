@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.common;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import java.security.NoSuchAlgorithmException;
@@ -27,7 +28,7 @@ final class ScramUsers extends CredentialCache {
       Cache<ScramCredential> users =
           new Cache<>(ScramCredential.class) {
             @Override
-            public ScramCredential get(String user) {
+            public @Nullable ScramCredential get(String user) {
               if (passwords.containsKey(user)) {
                 return super.get(user);
               }
@@ -47,7 +48,7 @@ final class ScramUsers extends CredentialCache {
 
   @Override
   @SuppressWarnings("unchecked") // Kafka always passes ScramCredential here.
-  public <C> Cache<C> cache(String mechanism, Class<C> type) {
+  public <C> @Nullable Cache<C> cache(String mechanism, Class<C> type) {
     return (Cache<C>) byMechanism.get(mechanism);
   }
 

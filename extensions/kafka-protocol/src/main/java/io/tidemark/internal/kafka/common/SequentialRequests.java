@@ -17,11 +17,12 @@ public final class SequentialRequests {
   private final Queue<Supplier<CompletableFuture<?>>> steps = new ArrayDeque<>();
   private final CompletableFuture<Void> all = new CompletableFuture<>();
 
+  /** Queues a step, and the callback that receives its result. Nothing is sent before {@link #then} is called. */
   public <T> void add(Supplier<CompletableFuture<T>> step, Consumer<T> result) {
     steps.add(() -> step.get().thenAccept(result));
   }
 
-  /** Runs all steps, and then makes the response. */
+  /** Runs all steps in order, and then builds the response. If a step fails, the rest are skipped and the future fails. */
   public CompletableFuture<AbstractResponse> then(Supplier<AbstractResponse> response) {
     advance();
     return all.thenApply(done -> response.get());
@@ -31,7 +32,7 @@ public final class SequentialRequests {
    * Starts steps until one has to wait. Completed steps are handled in a loop, because recursion
    * could overflow the stack.
    */
-  @SuppressWarnings("FutureReturnValueIgnored") // Every failure completes the future "all".
+  @SuppressWarnings("FutureReturnValueIgnored") // Every failure completes the future "completion".
   private void advance() {
     try {
       while (!steps.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.common;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
@@ -29,37 +30,33 @@ public final class TopicResolver {
   }
 
   /**
+   * Looks up a topic by its name or, if the request has no name for it, by its ID.
+   *
    * @param name the topic's name, which is null or empty if the request uses topic IDs
    * @param id the topic's ID, or null if the request has no topic IDs
    * @return the topic, or null if it does not exist
    */
-  public TopicImage find(String name, Uuid id) {
-    return id != null && (name == null || name.isEmpty())
-        ? image
-            .topicsById()
-            .get(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
-        : image.topicsByName().get(name);
+  public @Nullable TopicImage find(@Nullable String name, @Nullable Uuid id) {
+    if (id != null && (name == null || name.isEmpty())) { return image.topicsById().get(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits())); } return image.topicsByName().get(name);
   }
 
-  /** Null when there is no such partition. */
-  public PartitionId partition(String name, Uuid id, int partition) {
+  /** Returns Tidemark's ID for a partition in a request, or null if the partition does not exist. The topic is looked up as in {@link #find}. */
+  public @Nullable PartitionId partition(@Nullable String name, @Nullable Uuid id, int partition) {
     TopicImage topic = find(name, id);
-    return topic == null || partition < 0 || partition >= topic.partitions()
-        ? null
-        : new PartitionId(topic.id(), partition);
+    if (topic == null || partition < 0 || partition >= topic.partitions()) { return null; } return new PartitionId(topic.id(), partition);
   }
 
   /**
    * Returns the error for an unknown partition, which depends on whether the request identified the
    * topic by name or by ID.
    */
-  public static Errors unknown(String name) {
+  public static Errors unknown(@Nullable String name) {
     return name == null || name.isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
-  /** The sorted numbers of these partitions, by topic ID. */
+  /** Groups the partitions by topic ID, and returns each topic's partition indexes in ascending order. */
   public static Map<UUID, List<Integer>> numbersByTopic(List<PartitionId> partitions) {
     Map<UUID, List<Integer>> all = new TreeMap<>();
     partitions.stream()
@@ -89,7 +86,7 @@ public final class TopicResolver {
   }
 
   /** Returns the broker's rack, or null if it has none. */
-  public static String rackOf(RegisteredBroker broker) {
+  public static @Nullable String rackOf(RegisteredBroker broker) {
     return broker.rack().isEmpty() ? null : broker.rack();
   }
 

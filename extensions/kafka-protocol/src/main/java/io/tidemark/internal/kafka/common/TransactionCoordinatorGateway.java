@@ -29,6 +29,7 @@ public final class TransactionCoordinatorGateway {
         && transactionalId.length() <= TransactionalProducer.MAX_ID_LENGTH;
   }
 
+  /** Sends a request to this node's replica of the responsible partition of the transaction topic. If that topic does not exist yet, the response is NOT_COORDINATOR. */
   public void ask(Caller caller, TransactionRequest request, Consumer<TransactionResponse> answer) {
     TopicImage topic = broker.image().topicsByName().get(TopicName.TRANSACTIONS);
     if (topic == null) {
@@ -40,6 +41,8 @@ public final class TransactionCoordinatorGateway {
   }
 
   /**
+   * Returns the Kafka error code, with INVALID_PRODUCER_EPOCH in place of PRODUCER_FENCED for older clients.
+   *
    * @param knowsFenced whether the request's version has PRODUCER_FENCED (KIP-588)
    */
   public static short codeOf(ErrorCode error, boolean knowsFenced) {

@@ -29,6 +29,8 @@ public final class UntrustedRegex {
   private UntrustedRegex() {}
 
   /**
+   * Compiles the expression to a predicate that tests whether a whole string matches.
+   *
    * @throws InvalidRegularExpression if the expression is invalid or too expensive to compile
    */
   public static Predicate<String> compile(String expression) {

@@ -73,15 +73,13 @@ public final class ClassicMembershipRequests {
             : data.memberId();
     Consumer<GroupResponse> reply =
         result -> {
-          var response =
-              result.error() == ErrorCode.NONE
-                  ? encode(result, request).setMemberId(id)
-                  : new JoinGroupResponseData()
-                      .setErrorCode(GroupCoordinatorGateway.codeOf(result))
-                      .setMemberId(data.memberId());
+          JoinGroupResponseData response;
+if (result.error() == ErrorCode.NONE) { response = encode(result, request).setMemberId(id); }
+else { response = new JoinGroupResponseData().setErrorCode(GroupCoordinatorGateway.codeOf(result)).setMemberId(data.memberId()); }
           answer.accept(new JoinGroupResponse(response, request.version()));
         };
-    if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
+    // A new member first gets its ID and then joins again, so that a retry does not add a second member (KIP-394).
+if (isNew && JoinGroupRequest.requiresKnownMemberId(data, request.version())) {
       groups.ask(client.caller(), new ReserveMemberId(data.groupId(), id), reply);
       return;
     }
@@ -104,6 +102,7 @@ public final class ClassicMembershipRequests {
         reply);
   }
 
+  /** Converts a successful response of the coordinator to a JoinGroup response. If the coordinator has only reserved a member ID, MEMBER_ID_REQUIRED tells the client to join again with that ID. */
   @SuppressWarnings("ByteBufferBackingArray") // The buffer wraps a whole array.
   private static JoinGroupResponseData encode(GroupResponse result, JoinGroupRequest request) {
     if (!(result instanceof Joined joined)) {
@@ -116,7 +115,8 @@ public final class ClassicMembershipRequests {
             .setProtocolName(joined.protocol());
     if (joined.skipAssignment()
         && !JoinGroupRequest.supportsSkippingAssignment(request.version())) {
-      return response.setLeader(Joined.NO_LEADER);
+      // An older client would compute a new assignment if it learned that it leads the group.
+return response.setLeader(Joined.NO_LEADER);
     }
     for (var member : joined.members().entrySet()) {
       response

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -39,11 +40,11 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
  * DESCRIBE permission, except internal topics, and passes the result to the coordinator.
  */
 public final class ConsumerHeartbeatRequests {
-  /** In this protocol the broker chooses the session timeout. This is Kafka's default. */
+  /** The members' session timeout, which the broker chooses in this protocol. The value is Kafka's default. */
   private static final int SESSION_TIMEOUT_MS = 45_000;
 
   /**
-   * The same interval as for Tidemark's own consumers. It is short because a member learns of a new
+   * The members' heartbeat interval, which is the same as for Tidemark's own consumers. It is short because a member learns of a new
    * assignment only from a heartbeat response.
    */
   private static final int HEARTBEAT_INTERVAL_MS = 1_000;
@@ -87,7 +88,7 @@ public final class ConsumerHeartbeatRequests {
   }
 
   /** Returns the partitions that the member owns, or null if they are unchanged. */
-  private List<PartitionId> owned(ConsumerGroupHeartbeatRequestData data) {
+  private @Nullable List<PartitionId> owned(ConsumerGroupHeartbeatRequestData data) {
     if (data.topicPartitions() == null) {
       return null;
     }
@@ -138,6 +139,11 @@ public final class ConsumerHeartbeatRequests {
                 encode(heartbeat, done.error() == ErrorCode.NONE ? assigned : done, true)));
   }
 
+  /**
+   * Converts the coordinator's response to a ConsumerGroupHeartbeat response.
+   *
+   * @param isNewlyMatched whether the member's subscription pattern was just matched against the topics, so that its assignment may be about to change
+   */
   private static AbstractResponse encode(
       ConsumerHeartbeat heartbeat, GroupResponse result, boolean isNewlyMatched) {
     var response =

@@ -78,9 +78,7 @@ public final class DescribeGroupsRequests {
    */
   static String nameOf(GroupState state, int consumerEpoch) {
     boolean isRebalancing = state != GroupState.STABLE && state != GroupState.EMPTY;
-    return consumerEpoch > 0 && isRebalancing
-        ? org.apache.kafka.common.GroupState.RECONCILING.toString()
-        : org.apache.kafka.common.GroupState.valueOf(state.name()).toString();
+    if (consumerEpoch > 0 && isRebalancing) { return org.apache.kafka.common.GroupState.RECONCILING.toString(); } return org.apache.kafka.common.GroupState.valueOf(state.name()).toString();
   }
 
   public CompletableFuture<AbstractResponse> classic(DescribeGroupsRequest request, Caller caller) {
@@ -90,7 +88,7 @@ public final class DescribeGroupsRequests {
       steps.add(
           () -> groups.ask(caller, new DescribeGroup(id)),
           found -> {
-            DescribedGroup group = classic(found, request.version()).setGroupId(id);
+            DescribedGroup group = toClassicDescription(found, request.version()).setGroupId(id);
             if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
               group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, id));
             }
@@ -100,12 +98,12 @@ public final class DescribeGroupsRequests {
     return steps.then(() -> new DescribeGroupsResponse(response));
   }
 
-  private DescribedGroup classic(GroupResponse response, short version) {
+  private DescribedGroup toClassicDescription(GroupResponse response, short version) {
     DescribedGroup described = new DescribedGroup().setGroupState("Dead");
     if (!(response instanceof GroupDescribed group)) {
       boolean isError =
           version >= NOT_FOUND_VERSION || response.error() != ErrorCode.GROUP_ID_NOT_FOUND;
-      return isError ? described.setErrorCode(GroupCoordinatorGateway.codeOf(response)) : described;
+      if (isError) { described.setErrorCode(GroupCoordinatorGateway.codeOf(response)); } return described;
     }
     Map<String, ClassicMembership.Assigned> classic = new HashMap<>();
     group.classicMembers().forEach(it -> classic.put(it.member().id(), it));
@@ -127,6 +125,7 @@ public final class DescribeGroupsRequests {
         .setProtocolData(group.protocol());
   }
 
+  /** Fills in a classic member's subscription and assignment, which the coordinator keeps in the clients' own encoding. */
   private static DescribedGroupMember copy(
       DescribedGroupMember described,
       ClassicMembership.Assigned classicMember,
@@ -141,6 +140,7 @@ public final class DescribeGroupsRequests {
         .setMemberAssignment(classicMember.assignment().array());
   }
 
+  /** Fills in the subscription and assignment of a member that does not use the classic protocol, by encoding its assigned partitions as a classic consumer would. */
   private static DescribedGroupMember encode(DescribedGroupMember described, Member member) {
     Map<String, List<Integer>> held = new TreeMap<>();
     member.assignment().topicPartitions().forEach(it -> held.put(it.topicName(), it.partitions()));
@@ -158,7 +158,7 @@ public final class DescribeGroupsRequests {
       steps.add(
           () -> groups.ask(caller, new DescribeGroup(id)),
           found -> {
-            var group = consumer(found, caller).setGroupId(id);
+            var group = toConsumerDescription(found, caller).setGroupId(id);
             if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
               group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, id));
             }
@@ -168,8 +168,7 @@ public final class DescribeGroupsRequests {
     return steps.then(() -> new ConsumerGroupDescribeResponse(response));
   }
 
-  private ConsumerGroupDescribeResponseData.DescribedGroup consumer(
-      GroupResponse response, Caller caller) {
+  private ConsumerGroupDescribeResponseData.DescribedGroup toConsumerDescription(GroupResponse response, Caller caller) {
     var described = new ConsumerGroupDescribeResponseData.DescribedGroup();
     if (!(response instanceof GroupDescribed group)) {
       return described.setErrorCode(GroupCoordinatorGateway.codeOf(response));
@@ -200,6 +199,7 @@ public final class DescribeGroupsRequests {
         .setMembers(members);
   }
 
+  /** Describes all members of a group, whichever protocol they use, sorted by member ID. */
   private List<Member> membersOf(GroupDescribed group) {
     Map<String, Member> all = new TreeMap<>();
     for (ListedMember each : group.members()) {
@@ -215,14 +215,14 @@ public final class DescribeGroupsRequests {
               .setTargetAssignment(held));
     }
     for (ClassicMembership.Assigned each : group.classicMembers()) {
-      all.get(each.member().id())
+      requireMember(all, each.member().id())
           .setMemberType(CLASSIC)
           .setInstanceId(ClassicMemberIds.instanceOf(each.member().id()))
           .setClientId(each.member().clientId())
           .setClientHost("/" + each.member().host());
     }
     for (DescribedConsumer each : group.consumers()) {
-      all.get(each.member().id())
+      requireMember(all, each.member().id())
           .setMemberType(CONSUMER)
           .setInstanceId(each.member().instanceId().isEmpty() ? null : each.member().instanceId())
           .setClientId(each.member().clientId())
@@ -235,7 +235,13 @@ public final class DescribeGroupsRequests {
     return List.copyOf(all.values());
   }
 
-  private Assignment assignment(List<PartitionId> partitions) {
+  private static Member requireMember(Map<String, Member> membersById, String memberId) {
+Member member = membersById.get(memberId);
+if (member == null) { throw new IllegalStateException("the coordinator has described member '%s' without listing it".formatted(memberId)); }
+return member; }
+
+/** Converts partitions to Kafka's assignment, omitting those of deleted topics. */
+private Assignment assignment(List<PartitionId> partitions) {
     List<TopicPartitions> topics = new ArrayList<>();
     for (var each : TopicResolver.numbersByTopic(partitions).entrySet()) {
       TopicImage topic = broker.image().topicsById().get(each.getKey());

@@ -82,6 +82,11 @@ public final class FindCoordinatorRequests {
     return find(caller, any.access(), TopicName.TRANSACTIONS, any::partitionOf);
   }
 
+  /**
+   * Checks the client's permission, and returns the address of the node that leads the key's partition of an internal topic.
+   *
+   * @param partitionOf returns the key's partition, given the topic's partition count
+   */
   private Coordinator find(
       Caller caller,
       RequiredPermission access,
@@ -99,11 +104,9 @@ public final class FindCoordinatorRequests {
       return failed(Errors.COORDINATOR_NOT_AVAILABLE, internalTopic + " is being created");
     }
     int partition = partitionOf.applyAsInt(topic.partitions());
-    PartitionState state = image.partition(new PartitionId(topic.id(), partition));
+    PartitionState state = image.requirePartition(new PartitionId(topic.id(), partition));
     RegisteredBroker leader = image.brokers().get(state.leader());
-    return leader == null || leader.kafkaAddress().isEmpty()
-        ? failed(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment")
-        : new Coordinator()
+    if (leader == null || leader.kafkaAddress().isEmpty()) { return failed(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment"); } return new Coordinator()
             .setNodeId(leader.id())
             .setHost(TopicResolver.hostOf(leader))
             .setPort(TopicResolver.portOf(leader));

@@ -85,7 +85,7 @@ public final class GroupAdminRequests {
     SequentialRequests steps = new SequentialRequests();
     MetadataImage image = broker.image();
     for (PartitionId partition : image.partitionsOf(TopicName.GROUPS)) {
-      if (image.partition(partition).leader() == brokerId) {
+      if (image.requirePartition(partition).leader() == brokerId) {
         steps.add(
             () -> list(partition.partition(), "", found),
             isComplete -> {
@@ -98,6 +98,7 @@ public final class GroupAdminRequests {
     return steps.then(() -> new ListGroupsResponse(response));
   }
 
+  /** Lists the groups in one partition of the groups' internal topic, page by page. The result is false if the coordinator has returned an error, so that the list is incomplete. */
   private CompletableFuture<Boolean> list(
       int partition, String after, Consumer<ListedGroup> found) {
     return groups
@@ -108,9 +109,8 @@ public final class GroupAdminRequests {
                 return CompletableFuture.completedFuture(false);
               }
               page.groups().forEach(found);
-              return page.more()
-                  ? list(partition, page.groups().get(page.groups().size() - 1).id(), found)
-                  : CompletableFuture.completedFuture(true);
+              if (!page.more()) { return CompletableFuture.completedFuture(true); }
+return list(partition, page.groups().get(page.groups().size() - 1).id(), found);
             });
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.group;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
 import io.tidemark.internal.kafka.common.ResponseCountdown;
@@ -44,7 +45,7 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
  * this node.
  */
 public final class GroupOffsetRequests {
-  /** As in Kafka's {@code offset.metadata.max.bytes}. */
+  /** The maximum length of the metadata that is committed with an offset, as in Kafka's {@code offset.metadata.max.bytes}. */
   static final int MAX_METADATA_LENGTH = 4_096;
 
   /** The first OffsetCommit version that supports the member epoch errors of KIP-848. */
@@ -132,6 +133,7 @@ public final class GroupOffsetRequests {
     }
   }
 
+  /** Adds the committed offsets of the requested partitions to the response, or all the group's offsets if the client has requested them all. */
   private void put(
       OffsetFetchRequestGroup group,
       List<CommittedOffset> offsets,
@@ -186,13 +188,11 @@ public final class GroupOffsetRequests {
     }
   }
 
-  /** Reports a missing offset as -1. An error instead would make Kafka Streams shut down. */
-  private static OffsetFetchResponsePartitions partition(int index, CommittedOffset offset) {
+  /** Builds one partition's entry in an OffsetFetch response. A missing offset is reported as -1, because an error would make Kafka Streams shut down. */
+  private static OffsetFetchResponsePartitions partition(int index, @Nullable CommittedOffset offset) {
     OffsetFetchResponsePartitions partition =
         new OffsetFetchResponsePartitions().setPartitionIndex(index).setMetadata("");
-    return offset == null
-        ? partition.setCommittedOffset(-1)
-        : partition
+    if (offset == null) { return partition.setCommittedOffset(-1); } return partition
             .setCommittedOffset(offset.offset())
             .setCommittedLeaderEpoch(offset.leaderEpoch())
             .setMetadata(offset.metadata());

@@ -30,6 +30,7 @@ import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
  * this node, where they take effect only if the transaction commits.
  */
 public final class TxnOffsetCommitRequests {
+  /** The first TxnOffsetCommit version that supports the error TRANSACTION_ABORTABLE (KIP-890). */
   private static final int ABORTABLE_VERSION = 4;
 
   /** From this version on, the broker adds the group's partition to the transaction (KIP-890). */
@@ -69,7 +70,8 @@ public final class TxnOffsetCommitRequests {
                     id, each.committedOffset(), each.committedLeaderEpoch(), metadata),
                 result)
             != null) {
-          continue;
+          // The request repeats this entry, and the response already has it.
+continue;
         }
         topicResponse.partitions().add(result);
       }
@@ -84,6 +86,7 @@ public final class TxnOffsetCommitRequests {
         });
   }
 
+  /** Sends the offsets to the group coordinator, and passes the resulting Kafka error code to the callback. */
   private void commit(
       TxnOffsetCommitRequest request,
       List<CommittedOffset> offsets,

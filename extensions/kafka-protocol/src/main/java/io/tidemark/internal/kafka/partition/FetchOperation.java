@@ -35,13 +35,13 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class FetchOperation {
   /**
-   * Overrides a higher limit of the client, because a response may stay on the heap until it is
+   * The node's size limit for a response. It overrides a higher limit of the client, because a response may stay on the heap until it is
    * sent.
    */
   private static final int MAX_RESPONSE_BYTES =
       (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
 
-  /** This size is allowed even when memory is scarce, because a socket accepts it in one write. */
+  /** The response size that is allowed even when memory is scarce, because a socket accepts it in one write. */
   private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
   private static final int MAX_WAIT_MS = 30_000;
@@ -59,15 +59,14 @@ final class FetchOperation {
   private final IsolationLevel isolation;
   private final List<PartitionFetch> fetches;
   private final ClientMemoryLimiter memory;
-  private final long deadline;
+  private final Runnable sendResponse; private final long deadline;
 
   /**
    * The number of pending steps. A callback can add a step while the previous one is still running.
    */
   private final AtomicInteger pendingSteps = new AtomicInteger();
 
-  private Runnable done;
-  private Runnable nextStep;
+  private Runnable nextStep = () -> {};
   private int next;
   private int fetchedBytes;
   private int maxBytes;
@@ -79,35 +78,32 @@ final class FetchOperation {
       Caller caller,
       org.apache.kafka.common.requests.FetchRequest request,
       List<PartitionFetch> fetches,
-      ClientMemoryLimiter memory) {
+      ClientMemoryLimiter memory, Runnable sendResponse) {
     this.broker = broker;
     this.caller = caller;
     this.request = request.data();
     this.version = request.version();
     this.isolation = isolationOf(this.request.isolationLevel());
     this.fetches = fetches;
-    this.memory = memory;
+    this.memory = memory; this.sendResponse = sendResponse;
     this.maxBytes = Math.max(1, Math.min(request.maxBytes(), MAX_RESPONSE_BYTES));
     int waitMs = request.minBytes() <= 0 ? 0 : Math.min(request.maxWait(), MAX_WAIT_MS);
     this.deadline = System.nanoTime() + Duration.ofMillis(waitMs).toNanos();
   }
 
   /**
+   * Starts reading the partitions. The response is sent once enough records are collected or the wait is over.
+   *
    * @param failed whether a partition already has an error, in which case the fetch does not wait
    *     for more records
    */
-  void run(boolean failed, Runnable answer) {
-    done =
-        () -> {
-          setReservedBytes(0);
-          answer.run();
-        };
+  void run(boolean failed) {
     fitIntoMemory();
     mustRespondNow = failed;
     if (fetches.size() == 1 && !failed) {
       // With a single partition, the replica can wait for the minimum number of bytes itself.
       next = 1;
-      then(() -> read(fetches.get(0), leftMs(), request.minBytes(), done));
+      then(() -> read(fetches.get(0), leftMs(), request.minBytes(), this::complete));
     } else {
       then(this::readNext);
     }
@@ -126,7 +122,10 @@ final class FetchOperation {
     }
   }
 
-  private int leftMs() {
+  /** Releases the reserved memory, and sends the response. */
+private void complete() { setReservedBytes(0); sendResponse.run(); }
+
+private int leftMs() {
     return (int) Math.max(0, Duration.ofNanos(deadline - System.nanoTime()).toMillis());
   }
 
@@ -135,27 +134,30 @@ final class FetchOperation {
     reservedBytes = bytes;
   }
 
+  /** Lowers the response's size limit to the available memory. If none is left, a fetch that already has records does not wait for more. */
   private void fitIntoMemory() {
     long room = memory.roomForAnswers();
     maxBytes = (int) Math.min(maxBytes, Math.max(MIN_RESPONSE_BYTES, room));
     mustRespondNow |= fetchedBytes > 0 && room <= 0;
   }
 
+  /** Reads the next partition. When all have been read or the response is full, responds or waits for more records. */
   private void readNext() {
     fitIntoMemory();
     if (next < fetches.size() && fetchedBytes < maxBytes) {
       PartitionFetch fetch = fetches.get(next++);
-      read(fetch, 0, 0, () -> then(this::readNext));
+      read(fetch, /* maxWaitMs= */ 0, /* minBytes= */ 0, () -> then(this::readNext));
     } else if (mustRespondNow
         || fetchedBytes >= request.minBytes()
         || fetchedBytes >= maxBytes
         || leftMs() == 0) {
-      done.run();
+      complete();
     } else {
       awaitMore();
     }
   }
 
+  /** Waits until a partition has new records and reads it again, or responds at the deadline. */
   private void awaitMore() {
     Map<PartitionId, Long> beyond = new HashMap<>();
     for (PartitionFetch fetch : fetches) {
@@ -173,18 +175,19 @@ final class FetchOperation {
             then(
                 () -> {
                   if (ready.isEmpty()) {
-                    done.run();
+                    complete();
                   } else {
                     readAgain(ready.get());
                   }
                 }));
   }
 
+  /** Reads a partition again from the requested offset, replacing the records of the earlier read. */
   private void readAgain(PartitionId ready) {
     for (PartitionFetch fetch : fetches) {
       if (fetch.id().equals(ready)) {
         fetchedBytes -= fetch.response().records().sizeInBytes();
-        read(fetch, 0, 0, () -> then(this::readNext));
+        read(fetch, /* maxWaitMs= */ 0, /* minBytes= */ 0, () -> then(this::readNext));
         return;
       }
     }
@@ -194,6 +197,7 @@ final class FetchOperation {
     read(fetch, fetch.asked().fetchOffset(), maxWaitMs, minBytes, then);
   }
 
+  /** Reads one partition from its local replica, adds the records to the response if they fit, and then runs the callback. */
   private void read(PartitionFetch fetch, long from, int maxWaitMs, int minBytes, Runnable then) {
     int largest = Math.min(maxBytes - fetchedBytes, fetch.asked().partitionMaxBytes());
     // A read that may wait reserves no memory, so that idle consumers cannot starve busy ones.
@@ -244,9 +248,7 @@ final class FetchOperation {
    */
   private static long afterEmptyBatches(FetchResponse fetched, long from) {
     List<RecordBatch> batches = RecordBatches.list(fetched.records());
-    return batches.isEmpty() || batches.stream().anyMatch(it -> it.recordCount() > 0)
-        ? from
-        : batches.get(batches.size() - 1).nextOffset();
+    if (batches.isEmpty() || batches.stream().anyMatch(it -> it.recordCount() > 0)) { return from; } return batches.get(batches.size() - 1).nextOffset();
   }
 
   /**

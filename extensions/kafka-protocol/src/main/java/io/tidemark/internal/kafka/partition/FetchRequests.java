@@ -28,6 +28,7 @@ import org.apache.kafka.common.requests.FetchRequest;
  */
 public final class FetchRequests {
 
+  /** The first Fetch version whose response can include the addresses of new leaders (KIP-951). */
   private static final int ADDRESSES_VERSION = 16;
 
   private final BrokerApi broker;
@@ -72,7 +73,7 @@ public final class FetchRequests {
         }
       }
     }
-    new FetchOperation(broker, caller, request, fetches, memory).run(failed, done);
+    new FetchOperation(broker, caller, request, fetches, memory, done).run(failed);
   }
 
   /**

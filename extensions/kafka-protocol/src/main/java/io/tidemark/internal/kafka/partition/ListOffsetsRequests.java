@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.partition;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.ResponseCountdown;
@@ -82,6 +83,7 @@ public final class ListOffsetsRequests {
     }
   }
 
+  /** Looks up one offset in the local replica. Kafka's MAX_TIMESTAMP needs a search, and every other query needs a single request. */
   private void ask(
       Caller caller,
       Function<Long, io.tidemark.internal.protocol.replica.ListOffsetsRequest> at,
@@ -94,10 +96,8 @@ public final class ListOffsetsRequests {
     }
   }
 
-  /**
-   * Returns null for unsupported queries, such as those for the upload progress of tiered storage.
-   */
-  private static Position positionOf(long timestamp) {
+  /** Translates a request's timestamp, whose negative values select special offsets, to the position to look up. Returns null for unsupported queries, such as those for the upload progress of tiered storage. */
+  private static @Nullable Position positionOf(long timestamp) {
     if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
       return Position.AT_TIME;
     }

@@ -24,6 +24,8 @@ record MaxTimestampSearch(
   }
 
   /**
+   * Halves the range in which the highest timestamp can lie, until the record is found or a lookup fails.
+   *
    * @param best the result with the highest timestamp so far
    * @param limit an upper bound on the timestamps in the partition
    */

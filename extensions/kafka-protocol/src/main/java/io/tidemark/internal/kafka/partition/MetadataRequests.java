@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.partition;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -37,7 +38,7 @@ import org.apache.kafka.common.requests.MetadataResponse;
 
 /**
  * Handles Kafka's Metadata request, with which clients discover the brokers, topics and partition
- * leaders. It answers from this node's copy of the cluster metadata. If automatic topic creation is
+ * leaders. It responds from this node's copy of the cluster metadata. If automatic topic creation is
  * enabled, it asks the controller to create a missing topic, and returns an error that makes the
  * client retry.
  */
@@ -78,13 +79,7 @@ public final class MetadataRequests {
         }
         if (name != null && !name.isEmpty() && !may(caller, Operation.DESCRIBE, name)) {
           response.topics().add(denied(asked));
-        } else {
-          response
-              .topics()
-              .add(
-                  topic == null
-                      ? missing(asked, mayCreate, caller, image)
-                      : describe(topic, image));
+        } else if (topic == null) { response.topics().add(missing(asked, mayCreate, caller, image)); } else { response.topics().add(describe(topic, image));
         }
       }
     }
@@ -133,7 +128,7 @@ public final class MetadataRequests {
             .setTopicId(TopicResolver.idOf(topic))
             .setIsInternal(TopicName.isInternal(topic.name()));
     for (int i = 0; i < topic.partitions(); i++) {
-      PartitionState state = image.partition(new PartitionId(topic.id(), i));
+      PartitionState state = image.requirePartition(new PartitionId(topic.id(), i));
       described
           .partitions()
           .add(
@@ -149,6 +144,7 @@ public final class MetadataRequests {
     return described;
   }
 
+  /** Returns the IDs of the replicas that are marked offline, or whose brokers are fenced or unregistered. */
   public static List<Integer> offline(PartitionState state, MetadataImage image) {
     return state.replicas().stream()
         .filter(id -> state.offline().contains(id) || isFenced(id, image))
@@ -160,13 +156,15 @@ public final class MetadataRequests {
     return broker == null || broker.fenced();
   }
 
-  private static Errors errorOf(RegisteredBroker leader) {
+  /** Returns the partition's error if it has no leader, or if its leader has no listener for Kafka clients. */
+  private static Errors errorOf(@Nullable RegisteredBroker leader) {
     if (leader == null) {
       return Errors.LEADER_NOT_AVAILABLE;
     }
     return leader.kafkaAddress().isEmpty() ? Errors.LISTENER_NOT_FOUND : Errors.NONE;
   }
 
+  /** Builds the error entry for a topic that does not exist, and starts creating the topic if that is allowed. */
   private MetadataResponseTopic missing(
       MetadataRequestTopic asked, boolean mayCreate, Caller caller, MetadataImage image) {
     MetadataResponseTopic topic =

@@ -67,11 +67,7 @@ public final class OffsetsForLeaderEpochRequests {
     }
   }
 
-  /**
-   * Confirms the replica's leadership first, because a deposed leader could report a truncation
-   * that never happened. A request for the latest offset serves as the check, since only a current
-   * leader answers it.
-   */
+  /** Sends the request to the local replica after confirming its leadership, because a deposed leader could report a truncation that never happened. A request for the latest offset serves as the check, since it succeeds only on a current leader. */
   private void askConfirmedLeader(
       Caller caller,
       OffsetsForLeaderEpochRequest request,

@@ -23,7 +23,7 @@ record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData respon
   /** The first Fetch version that reports the current leader and diverging epochs (KIP-595). */
   private static final int LEADER_VERSION = 12;
 
-  /** Puts what a replica has answered into the response. */
+  /** Fills in this partition's response entry from the replica's response, with the fields that the client's Fetch version supports. */
   void put(FetchResponse fetched, short version) {
     response
         .setErrorCode(KafkaErrors.codeOf(fetched.error()))

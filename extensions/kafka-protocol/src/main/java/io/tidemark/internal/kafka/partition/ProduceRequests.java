@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.partition;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
@@ -51,6 +52,7 @@ public final class ProduceRequests {
   /** The first Produce version whose errors name the current leader (KIP-951). */
   private static final int LEADER_VERSION = 10;
 
+  /** The first Produce version that supports the error TRANSACTION_ABORTABLE (KIP-890). */
   private static final int ABORTABLE_VERSION = 11;
 
   /**
@@ -148,9 +150,16 @@ public final class ProduceRequests {
         });
   }
 
+  /**
+   * One partition's batch, and the entry for its result in the response.
+   *
+   * @param partition the partition, or null if it does not exist
+   * @param error the reason to reject the batch without sending it to the leader, or NONE
+   */
   private record Write(
-      PartitionId partition, ByteBuffer batch, Errors error, PartitionProduceResponse response) {}
+      @Nullable PartitionId partition, ByteBuffer batch, Errors error, PartitionProduceResponse response) {}
 
+  /** Sends each valid batch to its partition's leader, fills in the response, and runs the callback when all results have arrived. */
   private void produce(
       ProduceRequest request, Caller caller, ProduceResponseData response, Runnable done) {
     MetadataImage image = broker.image();
@@ -175,7 +184,8 @@ public final class ProduceRequests {
         DECOMPRESSED_BYTES
             + writes.stream().mapToLong(it -> MAX_RATIO * it.batch().remaining()).sum();
     for (Write write : writes) {
-      if (write.error() != Errors.NONE || allowance <= 0) {
+      PartitionId partitionId = write.partition();
+if (partitionId == null || write.error() != Errors.NONE || allowance <= 0) {
         // Batches beyond the decompression allowance get a timeout, so that the client retries them
         // in a request with fewer batches.
         Errors error = write.error() == Errors.NONE ? Errors.REQUEST_TIMED_OUT : write.error();
@@ -188,7 +198,7 @@ public final class ProduceRequests {
               caller,
               request.acks() == 0 ? FIRST_PAUSE_MS : 0,
               new io.tidemark.internal.protocol.replica.ProduceRequest(
-                  write.partition(),
+                  partitionId,
                   -1,
                   acksOf(request, write.batch()),
                   write.batch(),
@@ -199,11 +209,11 @@ public final class ProduceRequests {
                   // Name the partition, because Kafka's producers show only this message.
                   write
                       .response()
-                      .setErrorMessage(image.nameOf(write.partition()) + ": " + written.message())
+                      .setErrorMessage(image.nameOf(partitionId) + ": " + written.message())
                       .setRecordErrors(
                           RecordErrors.of(
                               write.batch(),
-                              image.topicsById().get(write.partition().topicId()).config()));
+                              image.requireTopic(partitionId.topicId()).config()));
                 }
                 answers.answered();
               });
@@ -229,7 +239,8 @@ public final class ProduceRequests {
           if (pauseMs > 0
               && written.error() == ErrorCode.REQUEST_TIMED_OUT
               && write.transaction() == null) {
-            broker.await(
+            // A wait for no partitions serves as a timer.
+broker.await(
                 Map.of(),
                 IsolationLevel.READ_UNCOMMITTED,
                 Duration.ofMillis(pauseMs),
@@ -240,21 +251,21 @@ public final class ProduceRequests {
         });
   }
 
+  /** Checks the request's acks and transactional ID, and returns the error for all its partitions, or NONE. */
   private static Errors refusal(ProduceRequest request) {
     if (request.acks() < -1 || request.acks() > 1) {
       return Errors.INVALID_REQUIRED_ACKS;
     }
     String id = request.transactionalId();
-    return id == null || id.isEmpty() || TransactionCoordinatorGateway.isValid(id)
-        ? Errors.NONE
-        : Errors.INVALID_REQUEST;
+    boolean isValidId = id == null || id.isEmpty() || TransactionCoordinatorGateway.isValid(id);
+return isValidId ? Errors.NONE : Errors.INVALID_REQUEST;
   }
 
   /**
    * Returns the batch's transactional producer, or null if the batch is not part of a transaction.
    * This method only reads the header, and leaves validation to the leader.
    */
-  private static TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
+  private static @Nullable TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
     String id = request.transactionalId();
     int at = batch.position();
     if (id == null

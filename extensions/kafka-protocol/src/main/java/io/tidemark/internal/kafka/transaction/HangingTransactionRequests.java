@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.transaction;
 
+import static java.util.Objects.requireNonNull;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -109,7 +110,7 @@ public final class HangingTransactionRequests {
   }
 
   /**
-   * Reports the last timestamp as -1, because the log keeps none per producer. Kafka's tool then
+   * Converts a producer's state for a DescribeProducers response. The last timestamp is reported as -1, because the log keeps none per producer. Kafka's tool then
    * checks every open transaction with its coordinator, however recent it is.
    */
   private static ProducerState stateOf(ActiveProducer producer) {
@@ -135,21 +136,20 @@ public final class HangingTransactionRequests {
     }
     Map<Long, Map<TopicPartition, Errors>> errors = new HashMap<>();
     List<TxnMarkerEntry> markers = request.markers();
-    markers.forEach(it -> errors.put(it.producerId(), new ConcurrentHashMap<>()));
+    
+markers.forEach(it -> errors.put(it.producerId(), new ConcurrentHashMap<>()));
     ResponseCountdown answers =
         new ResponseCountdown(
             markers.stream().mapToInt(it -> it.partitions().size()).sum(),
             () -> answer.accept(new WriteTxnMarkersResponse(errors)));
-    for (TxnMarkerEntry marker : markers) {
+    for (TxnMarkerEntry marker : markers) { Map<TopicPartition, Errors> producerErrors = requireNonNull(errors.get(marker.producerId()), "every marker's producer has an entry");
       for (TopicPartition partition : marker.partitions()) {
         abort(
             caller,
             marker,
             partition,
             error -> {
-              errors
-                  .get(marker.producerId())
-                  .put(partition, Errors.forCode(KafkaErrors.codeOf(error)));
+              producerErrors.put(partition, Errors.forCode(KafkaErrors.codeOf(error)));
               answers.answered();
             });
       }
@@ -173,8 +173,7 @@ public final class HangingTransactionRequests {
         new WriteMarkerRequest(
             id,
             new TransactionMarker(
-                entry.producerId(), entry.producerEpoch(), false, entry.coordinatorEpoch()),
-            true);
+                entry.producerId(), entry.producerEpoch(), /* commit= */ false, entry.coordinatorEpoch()), /* legacy= */ true);
     // The client is already authorized, so write with the application's permissions, but keep the
     // client's name for the audit log.
     broker.ask(

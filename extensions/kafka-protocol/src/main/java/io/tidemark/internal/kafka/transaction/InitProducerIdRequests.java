@@ -25,6 +25,7 @@ import org.apache.kafka.common.requests.InitProducerIdResponse;
  * transactional ID.
  */
 public final class InitProducerIdRequests {
+  /** The first InitProducerId version that supports the error PRODUCER_FENCED (KIP-588). */
   private static final int FENCED_VERSION = 4;
 
   private final BrokerApi broker;
@@ -64,7 +65,7 @@ public final class InitProducerIdRequests {
     }
     var producer =
         new TransactionalProducer(
-            data.transactionalId(), data.producerId(), data.producerEpoch(), false);
+            data.transactionalId(), data.producerId(), data.producerEpoch(), /* legacy= */ false);
     // Kafka's request does not identify the producer instance, so a retry counts as a new instance
     // and fences the previous attempt.
     var init =

@@ -47,7 +47,7 @@ public final class TransactionListingRequests {
   private final BrokerApi broker;
   private final TransactionCoordinatorGateway coordinators;
 
-  /** Has one daemon thread, which exits when it is idle, so the pool needs no shutdown. */
+  /** Filters the listed transactions outside the network thread. It has one daemon thread, which exits when it is idle, so the pool needs no shutdown. */
   private final ForkJoinPool filtering = new ForkJoinPool(1);
 
   public TransactionListingRequests(int brokerId, BrokerApi broker) {
@@ -80,6 +80,7 @@ public final class TransactionListingRequests {
     }
   }
 
+  /** Fills in a transaction's entry in the response, omitting the topics that the client may not describe. */
   private void put(
       Description found, Caller caller, DescribeTransactionsResponseData.TransactionState result) {
     result
@@ -142,6 +143,7 @@ public final class TransactionListingRequests {
     }
   }
 
+  /** Adds one coordinator's matching transactions to the response. If that coordinator has returned an error, tells the client to retry. */
   private static void put(
       TransactionResponse found,
       Predicate<Description> predicate,
@@ -161,11 +163,12 @@ public final class TransactionListingRequests {
     }
   }
 
+  /** Returns the partitions of the internal transaction topic that this node leads. */
   private int[] ledPartitions() {
     MetadataImage image = broker.image();
     TopicImage topic = image.topicsByName().get(TopicName.TRANSACTIONS);
-    return IntStream.range(0, topic == null ? 0 : topic.partitions())
-        .filter(it -> image.partition(new PartitionId(topic.id(), it)).leader() == brokerId)
+    if (topic == null) { return new int[0]; } return IntStream.range(0, topic.partitions())
+        .filter(it -> image.requirePartition(new PartitionId(topic.id(), it)).leader() == brokerId)
         .toArray();
   }
 

@@ -47,6 +47,7 @@ public final class TransactionRequests {
   /** The last AddPartitionsToTxn version that clients send. Only Kafka's brokers use later ones. */
   public static final short LAST_CLIENT_VERSION = 3;
 
+  /** The first version of all three requests that supports the error PRODUCER_FENCED (KIP-588). */
   private static final int FENCED_VERSION = 2;
 
   /** The first EndTxn version that increments the producer epoch after each transaction. */
@@ -60,7 +61,7 @@ public final class TransactionRequests {
     this.coordinators = new TransactionCoordinatorGateway(broker);
   }
 
-  /** Adds all partitions or none. */
+  /** Adds the requested partitions to the producer's transaction. If any partition is unknown or the client may not write to it, none is added. */
   public void addPartitions(
       AddPartitionsToTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     AddPartitionsToTxnRequestData data = request.data();
@@ -103,11 +104,11 @@ public final class TransactionRequests {
         new TransactionalProducer(
             data.v3AndBelowTransactionalId(),
             data.v3AndBelowProducerId(),
-            data.v3AndBelowProducerEpoch(),
-            true);
+            data.v3AndBelowProducerEpoch(), /* legacy= */ true);
     add(caller, producer, partitions, error -> reply.accept(codeOf(error, request)));
   }
 
+  /** Adds the partition that stores a consumer group's offsets to the producer's transaction. */
   public void addOffsets(
       AddOffsetsToTxnRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     AddOffsetsToTxnRequestData data = request.data();
@@ -127,7 +128,7 @@ public final class TransactionRequests {
       add(
           caller,
           new TransactionalProducer(
-              data.transactionalId(), data.producerId(), data.producerEpoch(), true),
+              data.transactionalId(), data.producerId(), data.producerEpoch(), /* legacy= */ true),
           List.of(
               new PartitionId(
                   groups.id(), GroupRequestRules.partitionOf(data.groupId(), groups.partitions()))),
@@ -147,7 +148,7 @@ public final class TransactionRequests {
     if (broker.allows(caller, producer.access())) {
       coordinators.ask(
           Caller.APPLICATION,
-          new AddPartitions(producer, partitions, false),
+          new AddPartitions(producer, partitions, /* verifyOnly= */ false),
           added -> reply.accept(added.error()));
     } else {
       reply.accept(producer.access().denied());

@@ -1,5 +1,6 @@
 package org.apache.kafka.common.utils.internals;
 
+import org.jspecify.annotations.Nullable;
 import java.util.AbstractCollection;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,11 +26,14 @@ import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection.Elem
  */
 public class ImplicitLinkedHashMultiCollection<E extends Element> extends AbstractCollection<E> {
   private final List<E> entries = new ArrayList<>();
-  private volatile Map<Integer, List<E>> byHash;
+  /** The entries by hash code, or null if the next lookup has to build this index. */
+  private volatile @Nullable Map<Integer, List<E>> byHash;
 
   public ImplicitLinkedHashMultiCollection() {}
 
   /**
+   * Creates an empty collection.
+   *
    * @param declaredSize ignored, so that a client cannot cause a huge allocation by declaring a
    *     large size
    */
@@ -69,8 +73,8 @@ public class ImplicitLinkedHashMultiCollection<E extends Element> extends Abstra
         .filter(it -> it.elementKeysAreEqual(key));
   }
 
-  /** The first entry with the same key; null for none. */
-  public final E find(E key) {
+  /** Returns the first entry with the same key, or null if there is none. */
+  public final @Nullable E find(E key) {
     return withKey(key).findFirst().orElse(null);
   }
 
