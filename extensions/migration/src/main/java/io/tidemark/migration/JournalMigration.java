@@ -101,7 +101,7 @@ public final class JournalMigration {
       this.accepted = accepted;
     }
 
-    /** Keeps the caller's order, so that messages list the names in that order. */
+    /** Copies the names in the caller's order, so that messages list the names in that order. */
     private static Set<String> copyOf(Set<String> names) {
       return new LinkedHashSet<>(names);
     }
@@ -321,14 +321,21 @@ public final class JournalMigration {
     return finish(Duration.ZERO);
   }
 
+  /** Finishes like {@link #finish()}, but only if the source stays unchanged for at least the given time. */
   CompletionStage<Progress> finish(Duration quiet) {
     return step(it -> it.finish(quiet));
   }
 
+  /** Returns whether the source provides only the named entities and tags, and no durable states. */
   synchronized boolean isPartial() {
     return openRunner().isPartial();
   }
 
+  /**
+   * Runs an operation in the background, never concurrently with another, and returns the progress afterwards.
+   *
+   * @param work runs the operation, and returns the names of the projections that have caught up
+   */
   private CompletionStage<Progress> step(Function<MigrationRunner, List<String>> work) {
     return onOwnThread(
         () -> {
@@ -339,6 +346,7 @@ public final class JournalMigration {
         });
   }
 
+  /** Returns the runner. The first call creates it, which connects to both journals and blocks. */
   private MigrationRunner openRunner() {
     if (runner == null) {
       runner = new MigrationRunner(system, plan, it -> listener.accept(progressOf(it, List.of())));

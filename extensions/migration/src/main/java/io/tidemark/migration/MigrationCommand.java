@@ -93,6 +93,7 @@ public final class MigrationCommand {
     System.exit(run(List.of(args), ConfigFactory.load(), System.out));
   }
 
+  /** Runs the command, and returns its exit code. */
   static int run(List<String> args, Config config, PrintStream out) {
     if (args.equals(List.of("serve"))) {
       ForeignStages.detach(start(config).getWhenTerminated()).toCompletableFuture().join();
@@ -138,6 +139,7 @@ public final class MigrationCommand {
     return code;
   }
 
+  /** Runs the migration with the command line's options, and returns the summary for the user. */
   private String migrate(ActorSystem<?> system, Plugins from, Plugins to) throws IOException {
     Set<String> ids = new HashSet<>();
     for (String file : valuesOf("@")) {
@@ -172,17 +174,16 @@ public final class MigrationCommand {
     Tidemark.get(system).whenReady().toCompletableFuture().join();
     out.printf("Copying %s to %s%n", from.journal(), to.journal());
     Progress all = signal.isPresent() ? follow(migration, signal.get()) : finish(migration);
-    return "Done: %s entities with %s events, %s snapshots and %s durable states are equal. This run has copied %s events.%n"
+    String summary = "Done: %s entities with %s events, %s snapshots and %s durable states are equal. This run has copied %s events.%n"
             .formatted(
                 all.entities(), all.events(), all.snapshots(), all.states(), all.copiedEvents())
-        + (migration.isPartial()
-            ? "This source gives no durable states, and only the tags %s.%n"
+        ; if (migration.isPartial()) { summary += "This source gives no durable states, and only the tags %s.%n"
                 .formatted(valuesOf("--tag="))
-            : "")
-        + "Projections that have handled all their events: %s. Any other one may lack some."
+            ; } return summary + "Projections that have handled all their events: %s. Any other one may lack some."
             .formatted(all.projections());
   }
 
+  /** Copies in rounds until the signal file appears, and then finishes the migration. If the source is not ready for that, copying continues until the file appears again. */
   private Progress follow(JournalMigration migration, Path signal) throws IOException {
     while (true) {
       long start = System.nanoTime();
@@ -227,11 +228,13 @@ public final class MigrationCommand {
     return system;
   }
 
+  /** Parses a journal's short name or its three comma-separated plugin IDs. Returns null for anything else. */
   private static @Nullable Plugins pluginsOf(String argument) {
     String[] ids = argument.split(",", -1);
     return ids.length == 3 ? new Plugins(ids[0], ids[1], ids[2]) : NAMES.get(argument);
   }
 
+  /** Returns the names of the event classes to which the journal's settings bind an event adapter. */
   private static Set<String> adapted(Config config, Plugins plugins) {
     String path = plugins.journal() + ".event-adapter-bindings";
     return config.hasPath(path) ? config.getObject(path).keySet() : Set.of();
@@ -260,6 +263,7 @@ public final class MigrationCommand {
         .withoutPath(plugins.journal() + ".event-adapter-bindings");
   }
 
+  /** Prints the progress, at most once every five seconds. */
   private void show(Progress progress) {
     if (System.nanoTime() - shownAt > PAUSE_NANOS) {
       shownAt = System.nanoTime();

@@ -28,6 +28,8 @@ final class ConcurrentWriterDetector {
   private Map<String, EntityFingerprint> seen;
 
   /**
+   * Reads the target's fingerprints as the baseline for the first check.
+   *
    * @param ids the entities to watch; empty for all
    */
   ConcurrentWriterDetector(StoredJournal target, Optional<Set<String>> ids) {
@@ -41,6 +43,7 @@ final class ConcurrentWriterDetector {
     written.addAll(entities);
   }
 
+  /** Throws if an entity that was not being copied has changed in the target since the last check. */
   void requireUnchanged() {
     Map<String, EntityFingerprint> now = versions();
     List<String> changed =

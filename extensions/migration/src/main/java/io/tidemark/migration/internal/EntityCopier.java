@@ -46,7 +46,11 @@ final class EntityCopier {
   private final Map<String, Long> highest = new ConcurrentHashMap<>();
 
   /**
-   * @param mayRemove whether the target has only copies, so that a removal loses nothing
+   * Creates the copier for one round.
+   *
+   * @param mayRemove whether the target contains only copies, so that removing data from it loses nothing
+   * @param fingerprints the source's entities at the start of the round
+   * @param copied receives the number of events in each batch that has been written
    */
   EntityCopier(
       RecoveryVerifier verifier,
@@ -65,7 +69,7 @@ final class EntityCopier {
    * Copies an entity's snapshot, durable state and deletions, and notes which events are still
    * missing.
    *
-   * @param deletedTo the target is known to have no events up to this number
+   * @param deletedTo the target is known to have no events up to this sequence number
    * @param onRemoval runs before the entity is removed from the target because the source's history
    *     no longer continues the copy
    */
@@ -104,30 +108,26 @@ final class EntityCopier {
     }
   }
 
+  /** Returns whether the source's history continues the events that the target already has, judging by the target's last event. */
   private boolean continuesEvents(String id, long stored) {
-    return stored == 0
-        || stored <= endOf(id)
-            && source
-                .events(id, stored, stored)
-                .first()
-                .map(
-                    last ->
-                        target
-                            .events(id, stored, stored)
-                            .first()
-                            .filter(it -> comparison.isSameEvent(last, it))
-                            .isPresent())
-                .orElse(true);
+    if (stored == 0) { return true; }
+if (stored > endOf(id)) { return false; }
+Optional<EntityEvent> sourceEvent = source.events(id, stored, stored).first();
+if (sourceEvent.isEmpty()) {
+// The source has deleted this event, so there is nothing to compare.
+return true; }
+Optional<EntityEvent> targetEvent = target.events(id, stored, stored).first();
+return targetEvent.isPresent() && comparison.isSameEvent(sourceEvent.get(), targetEvent.get());
   }
 
+  /** Returns whether the target's durable state is absent, equal to the source's, or older than it. */
   private boolean continuesState(String id, Optional<State> state, Optional<State> old) {
-    return old.isEmpty()
-        || comparison.isSameState(id, state, old)
-        || state.isPresent()
+    if (old.isEmpty() || comparison.isSameState(id, state, old)) { return true; } return state.isPresent()
             && state.get().revision() > old.get().revision()
             && state.get().timestamp() >= old.get().timestamp();
   }
 
+  /** Makes the source's latest snapshot the target's latest too. Throws if that would require removing a snapshot that may not be a copy. */
   private void copySnapshot(String id) {
     Optional<Snapshot> wanted = source.latestSnapshot(id);
     Optional<Snapshot> old = target.latestSnapshot(id);
@@ -170,16 +170,19 @@ final class EntityCopier {
     batch.flush();
   }
 
+  /** Returns the entity's highest sequence number in the source at the start of this round. */
   private long endOf(String id) {
     return fingerprints.getOrDefault(id, EntityFingerprint.NONE).highest();
   }
 
+  /** Buffers events, and appends them to the target when their count or size reaches the limit. */
   private final class Batch {
 
     private final List<EntityEvent> events = new ArrayList<>();
     private final Map<String, Long> before = new HashMap<>();
     private long bytes;
 
+    /** Reads the entity's missing events up to this sequence number from the source, and adds them. */
     void addUpTo(String id, long last) {
       long stored = highest.getOrDefault(id, last);
       if (stored < last) {

@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import akka.persistence.query.PersistenceQuery;
 import akka.persistence.query.javadsl.CurrentPersistenceIdsQuery;
@@ -57,7 +58,7 @@ public record MigrationPlan(
     }
 
     /** Opens the journal for direct access, or returns null if its storage format is unknown. */
-    StoredJournal open(ActorSystem<?> system, String sourceName) {
+    @Nullable StoredJournal open(ActorSystem<?> system, String sourceName) {
       Config config = system.settings().config();
       for (String plugin : List.of(journal, snapshotStore)) {
         if (!config.hasPath(plugin + ".class")) {
@@ -77,13 +78,12 @@ public record MigrationPlan(
           && snapshotStore.equals(block + ".snapshot")) {
         return new R2dbcJournal(system, block);
       }
-      return is.test(journal + ".dao", ".DefaultJournalDao")
+      if (is.test(journal + ".dao", ".DefaultJournalDao")
               && is.test(snapshotStore + ".dao", ".DefaultSnapshotDao")
-          ? new JdbcJournal(system, journal, snapshotStore)
-          : null;
+          ) { return new JdbcJournal(system, journal, snapshotStore); } return null;
     }
 
-    /** The entities that the query plugin lists. JDBC leaves out those without undeleted events. */
+    /** Returns the persistence IDs that the query plugin lists. JDBC omits entities whose events have all been deleted. */
     Set<String> listedIds(ActorSystem<?> system) {
       Set<String> all = new HashSet<>();
       ForeignStages.detach(
@@ -97,7 +97,7 @@ public record MigrationPlan(
     }
 
     /**
-     * Lists the persistence IDs, blocking. The list may be incomplete except for Tidemark, JDBC and
+     * Lists the journal's persistence IDs, and blocks until all have been read. The list may be incomplete except for Tidemark, JDBC and
      * R2DBC.
      */
     public Set<String> allIds(ActorSystem<?> system) {
@@ -113,11 +113,10 @@ public record MigrationPlan(
     }
   }
 
+  /** Opens the source journal. If its storage format is unknown, the user must have named the entities to copy. */
   StoredJournal openSource(ActorSystem<?> system) {
     StoredJournal known = from.open(system, "");
-    return known != null
-        ? known
-        : openGeneric(
+    if (known != null) { return known; } return openGeneric(
             system,
             from,
             ids.orElseThrow(
@@ -127,6 +126,7 @@ public record MigrationPlan(
                         from.journal())));
   }
 
+  /** Opens the target journal. Throws if a JDBC source's tags would lose their order across entities there, unless the user has accepted that. */
   StoredJournal openTarget(ActorSystem<?> system, StoredJournal source) {
     StoredJournal known = to.open(system, source.name());
     if (known == null) {
@@ -150,7 +150,7 @@ public record MigrationPlan(
   private StoredJournal openGeneric(ActorSystem<?> system, Side side, Set<String> entities) {
     return new GenericPluginJournal(
         side.journal(),
-        new PersistencePluginClient(system, side.journal(), side.snapshotStore(), null),
+        new PersistencePluginClient(system, side.journal(), side.snapshotStore(), /* stateStoreId= */ null),
         new PayloadSerialization(system),
         entities,
         () -> EventTagIndex.read(system, side.query(), tags).toCompletableFuture().join());

@@ -63,8 +63,14 @@ public final class MigrationRunner {
       long events,
       long copiedEvents,
       long snapshots,
-      long states) {}
+      long states) { static final Counts ZERO = new Counts(/* entities= */ 0, /* allEntities= */ 0, /* events= */ 0, /* copiedEvents= */ 0, /* snapshots= */ 0, /* states= */ 0); }
 
+  /**
+   * An entity that was found to be equal in both journals.
+   *
+   * @param version the entity's fingerprint in the source when it was verified
+   * @param lacksSnapshot whether the entity has deleted events that no snapshot covers
+   */
   private record Equal(
       EntityFingerprint version,
       long events,
@@ -78,6 +84,7 @@ public final class MigrationRunner {
   private final StoredJournal target;
   private final RecoveryVerifier verifier;
   private final ConcurrentWriterDetector writerDetector;
+  /** Whether the target was empty at the start, or contained only copies from an earlier run. */
   private final boolean hadOnlyCopies;
 
   /** The persistence IDs to verify, including those found only in the target. */
@@ -92,8 +99,9 @@ public final class MigrationRunner {
   private final Map<String, Proven> proven = new ConcurrentHashMap<>();
 
   private final AtomicLong copied = new AtomicLong();
-  private Counts counts = new Counts(0, 0, 0, 0, 0, 0);
+  private Counts counts = Counts.ZERO;
 
+  /** Opens both journals, and checks the prerequisites of the migration. */
   public MigrationRunner(ActorSystem<?> system, MigrationPlan plan, Consumer<Counts> listener) {
     this.plan = plan;
     this.listener = listener;
@@ -105,7 +113,8 @@ public final class MigrationRunner {
         tables.checkRowSizes();
       }
       if (source instanceof TidemarkJournal && !plan.expected().projections().isEmpty()) {
-        source.versions();
+        // This scan also finds the outboxes, which the next check treats as projections.
+source.versions();
       }
       plan.expected().requireOffsets(projections().keySet());
       target = plan.openTarget(system, source);
@@ -145,7 +154,7 @@ public final class MigrationRunner {
     return counts;
   }
 
-  /** Returns whether the source gives only the named entities and tags, and no durable states. */
+  /** Returns whether the source provides only the named entities and tags, and no durable states. */
   public boolean isPartial() {
     return source instanceof GenericPluginJournal;
   }
@@ -158,7 +167,7 @@ public final class MigrationRunner {
           source.name());
     }
     try {
-      round(sourceFingerprints(), false);
+      round(sourceFingerprints(), /* isLastRound= */ false);
     } finally {
       disconnect();
     }
@@ -183,13 +192,13 @@ public final class MigrationRunner {
         verified.clear();
         proven.clear();
       }
-      round(before, true);
+      round(before, /* isLastRound= */ true);
       waited.join();
       List<String> projections = new ArrayList<>();
       List<String> behind = new ArrayList<>();
       Map<String, Boolean> found = projections();
       plan.expected().requireOffsets(found.keySet());
-      found.forEach((name, isAtEnd) -> (isAtEnd ? projections : behind).add(name));
+      found.forEach((name, isAtEnd) -> { if (isAtEnd) { projections.add(name); } else { behind.add(name); } });
       writerDetector.requireUnchanged();
       requireUnchanged(before);
       behind.removeAll(plan.ignoredProjections());
@@ -215,10 +224,7 @@ public final class MigrationRunner {
     }
   }
 
-  /**
-   * Lets the projections continue in a replicated journal. After a partial migration, or one that
-   * has finished before, the target's end may lie behind the application's own events.
-   */
+  /** Stores offsets that let the projections continue after the copied events, if the target is a replicated journal. This is skipped if only some entities were migrated, or if the migration has finished before, because the projections could then skip events that the application has written to the target. */
   private void carryOverProjections(List<String> atEnd) {
     if (!(target instanceof TidemarkJournal own) || plan.ids().isPresent() || own.hasFinished()) {
       return;
@@ -236,12 +242,14 @@ public final class MigrationRunner {
     own.projectionOffsets().carryOver(names, portable);
   }
 
+  /** Throws if the source has changed since these fingerprints were read, or if an entity is still unverified. */
   private void requireUnchanged(Map<String, EntityFingerprint> before) {
     if (!sourceFingerprints().equals(before) || !verified.keySet().equals(known)) {
       throw tooEarly("The source has changed during the check. Stop the application on all nodes");
     }
   }
 
+  /** Returns, by name, whether each projection with offsets in the source has processed all its events. */
   private Map<String, Boolean> projections() {
     if (source instanceof TidemarkJournal own) {
       return own.projections(id -> plan.ids().map(it -> it.contains(id)).orElse(true));
@@ -258,6 +266,7 @@ public final class MigrationRunner {
     target.disconnect();
   }
 
+  /** Reads the fingerprints of the entities to migrate. Throws if there are none, which suggests wrong settings. */
   private Map<String, EntityFingerprint> sourceFingerprints() {
     Map<String, EntityFingerprint> all = source.versions();
     plan.ids().ifPresent(all.keySet()::retainAll);
@@ -268,6 +277,7 @@ public final class MigrationRunner {
     return all;
   }
 
+  /** Copies and verifies the entities that are new, or have changed since they were last verified. */
   private void round(Map<String, EntityFingerprint> fingerprints, boolean isLast) {
     known.addAll(fingerprints.keySet());
     // When all entities are migrated, also consider those that exist only in the target. If the
@@ -286,7 +296,8 @@ public final class MigrationRunner {
       // If an earlier migration has closed these tables, they would reject the copied rows too.
       target.setClosed(false);
     } else if (hadOnlyCopies && !isInUse && plan.ids().isEmpty()) {
-      target.setClosed(true);
+      // An application that is started too early must not write to the incomplete copy.
+target.setClosed(true);
     }
     List<String> changed =
         known.stream()
@@ -330,12 +341,10 @@ public final class MigrationRunner {
         failures,
         id -> {
           EntityFingerprint version = fingerprints.getOrDefault(id, EntityFingerprint.NONE);
-          proven.put(
-              id,
-              verifier.events(
-                  id, version, Objects.requireNonNullElse(proven.remove(id), Proven.NOTHING)));
+          Proven earlier = Objects.requireNonNullElse(proven.remove(id), Proven.NOTHING);
+Proven checkedEvents = verifier.events(id, version, earlier); proven.put(id, checkedEvents);
           try {
-            verifySnapshotAndState(id, version);
+            verifySnapshotAndState(id, version, checkedEvents);
           } catch (JournalException e) {
             // The application may have replaced a snapshot or state meanwhile. The next round
             // copies it.
@@ -360,10 +369,11 @@ public final class MigrationRunner {
     }
     plan.expected()
         .requireSnapshots(
-            verified.keySet().stream().filter(id -> verified.get(id).lacksSnapshot()));
+            verified.entrySet().stream().filter(entry -> entry.getValue().lacksSnapshot()).map(Map.Entry::getKey));
   }
 
-  private void verifySnapshotAndState(String id, EntityFingerprint version) {
+  /** Completes the verification of an entity whose events are equal, by comparing its highest sequence number, latest snapshot and durable state. */
+  private void verifySnapshotAndState(String id, EntityFingerprint version, Proven checkedEvents) {
     verifier.highest(id, version);
     Optional<Snapshot> snapshot = verifier.snapshot(id);
     Optional<State> state = verifier.state(id);
@@ -373,12 +383,13 @@ public final class MigrationRunner {
     Equal result =
         new Equal(
             version,
-            proven.get(id).count(),
+            checkedEvents.count(),
             snapshot.isPresent(),
             state.flatMap(State::value).isPresent(),
-            proven.get(id).deletedTo() > snapshot.map(Snapshot::sequenceNr).orElse(0L));
+            checkedEvents.deletedTo() > snapshot.map(Snapshot::sequenceNr).orElse(0L));
     if (version == EntityFingerprint.NONE) {
-      known.remove(id);
+      // Neither journal has data of this entity, so it does not count.
+known.remove(id);
       proven.remove(id);
     } else {
       verified.put(id, result);
@@ -387,6 +398,7 @@ public final class MigrationRunner {
     }
   }
 
+  /** Adds a verified entity to the counts if {@code sign} is 1, or subtracts it if {@code sign} is -1. */
   private synchronized void count(Equal entity, int sign) {
     counts =
         new Counts(

@@ -37,7 +37,7 @@ record RecoveryVerifier(
    *     result
    */
   record Proven(long deletedTo, long last, long count, long stamp) {
-    static final Proven NOTHING = new Proven(0, 0, 0, 0);
+    static final Proven NOTHING = new Proven(/* deletedTo= */ 0, /* lastSequenceNr= */ 0, /* count= */ 0, /* editHash= */ 0);
   }
 
   /**
@@ -59,7 +59,10 @@ record RecoveryVerifier(
     require(id, "the count of recovered events", wanted.count, found.count);
     Proven stored = storedEvents(id, from, to);
     require(id, "the checksum of recovered events", wanted.hash, found.hash);
-    long count = stored.count() + (continues ? earlier.count() - 1 : 0);
+    long count = stored.count();
+if (continues) {
+// The last event of the earlier check was read again, and must count only once.
+count += earlier.count() - 1; }
     if (version.events() != EntityFingerprint.UNKNOWN) {
       require(id, "the count of stored events", version.events(), count);
     }
@@ -69,6 +72,7 @@ record RecoveryVerifier(
     return new Proven(deletedTo, stored.last(), count, stamp);
   }
 
+  /** Returns a hash that changes if either journal shows an edit of the events up to this sequence number. */
   private long stamp(String id, long to) {
     return EntityFingerprint.mix(source.stamp(id, to)) + target.stamp(id, to);
   }
@@ -98,15 +102,17 @@ record RecoveryVerifier(
             id, "the target has more events after sequence number " + last);
       }
     }
-    return new Proven(0, last, count, 0);
+    return new Proven(/* deletedTo= */ 0, last, count, /* editHash= */ 0);
   }
 
+  /** Verifies that both journals' plugins report the highest sequence number that the fingerprint has. */
   void highest(String id, EntityFingerprint version) {
     long wanted = source.plugins().highest(id);
     require(id, "the highest sequence number", wanted, target.plugins().highest(id));
     require(id, "the highest checked sequence number", wanted, version.highest());
   }
 
+  /** Verifies that the entity's latest snapshot is the same in both journals, and returns the source's. */
   Optional<Snapshot> snapshot(String id) {
     require(id, "the recovered snapshot", snapshotIn(source, id), snapshotIn(target, id));
     Optional<Snapshot> stored = source.latestSnapshot(id);
@@ -116,6 +122,7 @@ record RecoveryVerifier(
     return stored;
   }
 
+  /** Verifies that the entity's durable state is the same in both journals, and returns the source's. */
   Optional<State> state(String id) {
     require(id, "the recovered durable state", stateIn(source, id), stateIn(target, id));
     Optional<State> stored = source.state(id);
@@ -125,6 +132,7 @@ record RecoveryVerifier(
     return stored;
   }
 
+  /** Replays events through the journal's plugin, and returns their count and checksum. */
   private Digest replay(StoredJournal journal, String id, long from, long to) {
     Digest digest = new Digest(payloads, id);
     journal
@@ -143,6 +151,7 @@ record RecoveryVerifier(
     return digest;
   }
 
+  /** Loads the latest snapshot through the plugin, and describes it in a form that serves both for comparing and for an error message. */
   private String snapshotIn(StoredJournal journal, String id) {
     return journal
         .plugins()
@@ -158,6 +167,7 @@ record RecoveryVerifier(
         .orElse("missing");
   }
 
+  /** Loads the durable state through the plugin, and describes it in a form that serves both for comparing and for an error message. */
   private String stateIn(StoredJournal journal, String id) {
     if (!journal.storesStateOf(id)) {
       return "missing";
@@ -165,9 +175,8 @@ record RecoveryVerifier(
     GetObjectResult<?> found = journal.plugins().state(id);
     Digest digest = new Digest(payloads, id);
     found.value().ifPresent(it -> digest.add(it, Option.empty()));
-    return found.revision() > 0 && comparison.counts(found.value())
-        ? "revision %s with checksum %x".formatted(found.revision(), digest.hash)
-        : "missing";
+    if (found.revision() <= 0 || !comparison.counts(found.value())) { return "missing"; } return "revision %s with checksum %x".formatted(found.revision(), digest.hash)
+        ;
   }
 
   private static void require(String id, String what, Object wanted, Object found) {

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  */
 public record SourceRequirements(
     Set<String> projections, boolean needsSnapshots, boolean closesSource) {
+  /** Throws if the source must reject writes after the migration, but its database does not let the migration enforce that. */
   void requireClosable(StoredJournal source) {
     if (closesSource
         && source instanceof SqlJournal it
@@ -34,6 +35,7 @@ public record SourceRequirements(
     }
   }
 
+  /** Throws if the source has no offsets for a projection that the user has named. */
   void requireOffsets(Set<String> found) {
     List<String> missing = projections.stream().filter(it -> !found.contains(it)).sorted().toList();
     if (!missing.isEmpty()) {
@@ -43,6 +45,7 @@ public record SourceRequirements(
     }
   }
 
+  /** Throws if there are entities whose deleted events no snapshot covers, unless the user has accepted that risk. */
   void requireSnapshots(Stream<String> lacking) {
     List<String> some = needsSnapshots ? lacking.limit(5).toList() : List.of();
     if (!some.isEmpty()) {

@@ -29,6 +29,8 @@ final class StoredDataComparison {
   private final Predicate<String> isVisibleTag;
 
   /**
+   * Creates a comparison that tolerates the differences between these two journals.
+   *
    * @param isVisibleTag whether the target can tell that an event has a tag
    */
   StoredDataComparison(
@@ -44,19 +46,20 @@ final class StoredDataComparison {
     this.isVisibleTag = isVisibleTag;
   }
 
+  /** Returns whether the target's event is a faithful copy of the source's. Tags are compared separately. */
   boolean isSameEvent(EntityEvent source, EntityEvent target) {
     StoredEvent wanted = source.event();
-    StoredEvent found = target.event();
+    StoredEvent found = target.event(); boolean wasTimestampRaised = ofTarget.contains(Characteristic.RISING_TIMESTAMPS) && found.timestamp() > wanted.timestamp();
     return wanted.sequenceNr() == found.sequenceNr()
         && wanted.writer().equals(found.writer())
         && wanted.adapterManifest().equals(found.adapterManifest())
         && (isSameTime(wanted.timestamp(), found.timestamp())
-            || ofTarget.contains(Characteristic.RISING_TIMESTAMPS)
-                && found.timestamp() > wanted.timestamp())
+            || wasTimestampRaised)
         && isSame(source.id(), wanted.payload(), found.payload())
         && both(wanted.metadata(), found.metadata(), (a, b) -> isSame(source.id(), a, b));
   }
 
+  /** Returns the event's sorted tags, without those that cannot be read back from the target. */
   List<String> tagsOf(EntityEvent event) {
     return event.event().tags().stream().filter(isVisibleTag).sorted().toList();
   }
@@ -83,7 +86,7 @@ final class StoredDataComparison {
                 && both(wanted.value(), found.value(), (a, b) -> isSame(id, a, b)));
   }
 
-  /** Returns whether both journals can store a durable state with this value. */
+  /** Returns whether both journals can store a durable state with this value. An empty value is a deleted state, which some journals do not keep. */
   boolean counts(Optional<?> value) {
     return hasDeletedStates || value.isPresent();
   }

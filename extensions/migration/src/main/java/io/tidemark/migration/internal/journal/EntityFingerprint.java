@@ -20,7 +20,8 @@ import java.util.Optional;
  */
 public record EntityFingerprint(long highest, long events, long hash, long snapshotAndStateHash) {
   public static final long UNKNOWN = -1;
-  public static final EntityFingerprint NONE = new EntityFingerprint(0, 0, 0, 0);
+  /** The fingerprint of an entity that has no stored data. */
+  public static final EntityFingerprint NONE = new EntityFingerprint(/* highestSequenceNr= */ 0, /* eventCount= */ 0, /* hash= */ 0, /* snapshotAndStateHash= */ 0);
 
   /**
    * Returns a copy that includes a snapshot's sequence number or a state's revision, and its
@@ -37,7 +38,7 @@ public record EntityFingerprint(long highest, long events, long hash, long snaps
   }
 
   /**
-   * Returns whether the fingerprint describes this snapshot and state. One that was written later
+   * Returns whether the fingerprint describes this snapshot and state. A snapshot or state that was written after the fingerprint was taken
    * could be deleted again without the next fingerprint showing any change.
    */
   public boolean has(Optional<Snapshot> snapshot, Optional<State> state) {
@@ -51,8 +52,9 @@ public record EntityFingerprint(long highest, long events, long hash, long snaps
                 .snapshotAndStateHash;
   }
 
+  /** Scrambles a value's bits, so that hashes can be combined by adding them. */
   public static long mix(long value) {
     long product = (value + 1) * 0x9E3779B97F4A7C15L;
-    return product ^ product >>> 29;
+    return product ^ (product >>> 29);
   }
 }

@@ -29,6 +29,8 @@ public final class EventTagIndex {
   private EventTagIndex() {}
 
   /**
+   * Builds the index by querying the events of each tag.
+   *
    * @param query the ID of the journal's query plugin
    */
   public static CompletionStage<EventTagIndex> read(

@@ -59,6 +59,7 @@ public final class GenericPluginJournal implements StoredJournal {
     readTags();
   }
 
+  /** Rebuilds the tag index, so that it includes the events that were written since it was last built. */
   public void readTags() {
     tags = tagQueries.get();
   }
@@ -151,7 +152,7 @@ public final class GenericPluginJournal implements StoredJournal {
 
   @Override
   public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
-    return () -> null;
+    return ResultCursor.empty();
   }
 
   @Override
@@ -187,8 +188,7 @@ public final class GenericPluginJournal implements StoredJournal {
               stored.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(stored.tags())),
               stored.sequenceNr(),
               one.id(),
-              stored.adapterManifest(),
-              false,
+              stored.adapterManifest(), /* deleted= */ false,
               ActorRef.noSender(),
               stored.writer(),
               stored.timestamp(),
@@ -197,13 +197,13 @@ public final class GenericPluginJournal implements StoredJournal {
   }
 
   /**
-   * Akka's API can raise the highest sequence number only by writing an event, so this method may
+   * Deletes the events up to a sequence number. Akka's API can raise the highest sequence number only by writing an event, so this method may
    * write an untagged placeholder first. The verification later confirms that it was deleted.
    */
   @Override
   public void deleteTo(String id, long number) {
     if (highest(id) < number) {
-      plugins.write(PersistentRepr.apply("", number, id, "", false, ActorRef.noSender(), ""));
+      plugins.write(PersistentRepr.apply(/* payload= */ "", number, id, /* manifest= */ "", /* deleted= */ false, ActorRef.noSender(), /* writerUuid= */ ""));
     }
     plugins.delete(id, number);
   }

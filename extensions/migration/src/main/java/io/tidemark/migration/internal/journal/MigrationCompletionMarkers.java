@@ -33,6 +33,11 @@ record MigrationCompletionMarkers(
   private static final long SOME_ENTITIES = 1;
   private static final long ALL_ENTITIES = 2;
 
+  /**
+   * Appends a marker to each partition, unless the partition's marker already covers as much.
+   *
+   * @param hasAllEntities whether the migration covered all entities, rather than only named ones
+   */
   void add(boolean hasAllEntities) {
     long number = hasAllEntities ? ALL_ENTITIES : SOME_ENTITIES;
     var marker = List.of(new Entry(number, Entry.KEEP_NONE, ByteBuffer.allocate(0)));
@@ -45,11 +50,13 @@ record MigrationCompletionMarkers(
                     system, streams.run(partition, new Append(key(), ANY, ANY, ANY, marker))));
   }
 
+  /** Returns whether a migration of all entities finished before this offset of the partition. */
   boolean movedAllBefore(int partition, long offset) {
     StreamHead marker = markerIn(partition);
     return marker.number() == ALL_ENTITIES && marker.offset() < offset;
   }
 
+  /** Returns whether no partition has a marker for this source journal. */
   boolean isEmpty() {
     return partitions().allMatch(it -> markerIn(it).offset() < 0);
   }

@@ -36,20 +36,21 @@ public final class OutboxOffsets {
   private final Map<StreamId, PartitionOffset> lastEvents = new HashMap<>();
   private final Set<String> outboxes = new HashSet<>();
 
+  /** Updates the known outboxes and the entities' last event positions from one record of the journal's topic. */
   void note(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
     StreamId stream = StreamId.parse(record.key());
-    boolean isRemoved = record.value() == null;
+    ByteBuffer bytes = record.value();
     if (stream == null) {
       String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
-      if (isRemoved) {
+      if (bytes == null) {
         outboxes.remove(key);
       } else if (key.startsWith(OUTBOX)) {
         outboxes.add(key);
       }
-    } else if (isRemoved) {
+    } else if (bytes == null) {
       lastEvents.remove(stream);
     } else if (stream.kind() == StreamId.Kind.EVENTS) {
-      JournalRecord value = JournalRecord.fieldsOf(record.value());
+      JournalRecord value = JournalRecord.fieldsOf(bytes);
       if (value instanceof JournalRecord.Events
           || value instanceof JournalRecord.LargeValueCommit) {
         lastEvents.put(stream, new PartitionOffset(record.partition(), record.offset()));

@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
@@ -54,12 +55,12 @@ public final class PersistencePluginClient {
 
   private final ActorSystem<?> system;
   private final String journalId;
-  private final String snapshotStoreId;
-  private final String stateStoreId;
+  private final @Nullable String snapshotStoreId;
+  private final @Nullable String stateStoreId;
 
-  /** Takes the plugin IDs, with null for a store that this journal does not have. */
+  /** Creates a client for the plugins with these IDs. The ID is null for a store that the journal does not have. */
   public PersistencePluginClient(
-      ActorSystem<?> system, String journalId, String snapshotStoreId, String stateStoreId) {
+      ActorSystem<?> system, String journalId, @Nullable String snapshotStoreId, @Nullable String stateStoreId) {
     this.system = system;
     this.journalId = journalId;
     this.snapshotStoreId = snapshotStoreId;
@@ -72,11 +73,12 @@ public final class PersistencePluginClient {
     return config.hasPath(path) && !config.getObject(path).isEmpty();
   }
 
+  /** Reads the entity's highest sequence number, by requesting a replay of no events. */
   public long highest(String id) {
-    return replay(id, 1, 0, 0, event -> {});
+    return replay(id, /* fromSequenceNr= */ 1, /* toSequenceNr= */ 0, /* maxEvents= */ 0, event -> {});
   }
 
-  /** Returns the highest sequence number. Some plugins return 0 if that is below {@code from}. */
+  /** Replays the entity's events to the receiver, and returns its highest sequence number. Some plugins return 0 if that is below {@code from}. */
   public long replay(String id, long from, long to, long max, Consumer<PersistentRepr> receiver) {
     return call(
             id,
@@ -87,7 +89,7 @@ public final class PersistencePluginClient {
         .highestSequenceNr();
   }
 
-  /** Returns when the plugin has stored the event. */
+  /** Writes an event, and blocks until the plugin has stored it. */
   void write(PersistentRepr event) {
     var writes =
         CollectionConverters.asScala(List.<PersistentEnvelope>of(AtomicWrite.apply(event)))
@@ -129,7 +131,8 @@ public final class PersistencePluginClient {
         none -> {});
   }
 
-  public GetObjectResult<?> state(String id) {
+  /** Loads the entity's durable state. The journal must have a durable state store. */
+  public GetObjectResult<?> state(String id) { if (stateStoreId == null) { throw new IllegalStateException("the journal " + journalId + " has no durable state store"); }
     // The plugin's getObject counts as a recovery, which Tidemark's journal rejects while a
     // migration has closed it. Read the state directly instead.
     if (system
@@ -162,6 +165,12 @@ public final class PersistencePluginClient {
     return Persistence.get(system).snapshotStoreFor(snapshotStoreId, ConfigFactory.empty());
   }
 
+  /**
+   * Sends a request to a plugin from a temporary actor, and blocks until the final reply arrives.
+   *
+   * @param request builds the request, given the actor that receives the replies
+   * @param receiver receives the events that are replayed before the final reply
+   */
   private <T> T call(
       String id,
       ActorRef plugin,
@@ -178,6 +187,7 @@ public final class PersistencePluginClient {
     return finalReplyType.cast(await(id, plugin.path().name(), result));
   }
 
+  /** Waits for a plugin's result, and wraps a failure in an exception that names the entity and the plugin. */
   private <T> T await(String id, String plugin, CompletableFuture<T> result) {
     try {
       return BlockingAwait.await(system, result);

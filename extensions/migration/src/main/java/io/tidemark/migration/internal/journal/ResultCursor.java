@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -13,13 +14,13 @@ import java.util.function.Supplier;
  * a journal that is being migrated. It must be closed, because it can hold a database connection.
  */
 public interface ResultCursor<T> extends AutoCloseable {
-  /** Returns null at the end, and from then on. */
-  T next();
+  /** Returns the next element, or null once the result is exhausted. */
+  @Nullable T next();
 
   @Override
   default void close() {}
 
-  /** Reads the rest, and closes the cursor. */
+  /** Passes each remaining element to the action, and closes the cursor. */
   default void forEach(Consumer<T> action) {
     try {
       for (T element = next(); element != null; element = next()) {
@@ -30,6 +31,7 @@ public interface ResultCursor<T> extends AutoCloseable {
     }
   }
 
+  /** Reads the remaining elements into a list, and closes the cursor. */
   default List<T> toList() {
     List<T> all = new ArrayList<>();
     forEach(all::add);
@@ -45,10 +47,13 @@ public interface ResultCursor<T> extends AutoCloseable {
     }
   }
 
-  static <T> ResultCursor<T> of(Supplier<T> elements, Runnable onClose) {
+  static <T> ResultCursor<T> empty() { return () -> null; }
+
+/** Returns a cursor over the supplied elements. The supplier ends the result by returning null. */
+static <T> ResultCursor<T> of(Supplier<@Nullable T> elements, Runnable onClose) {
     return new ResultCursor<>() {
       @Override
-      public T next() {
+      public @Nullable T next() {
         return elements.get();
       }
 
@@ -64,8 +69,7 @@ public interface ResultCursor<T> extends AutoCloseable {
     Deque<T> rest = new ArrayDeque<>();
     return of(
         () -> {
-          List<T> page;
-          while (rest.isEmpty() && (page = pages.next()) != null) {
+          while (rest.isEmpty()) { List<T> page = pages.next(); if (page == null) { return null; }
             rest.addAll(page);
           }
           return rest.poll();

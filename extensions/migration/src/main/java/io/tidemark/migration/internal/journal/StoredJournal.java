@@ -38,7 +38,7 @@ public interface StoredJournal {
   /** Returns a name that distinguishes this journal from other possible sources. */
   String name();
 
-  /** The plugins that an application reads this journal with. */
+  /** Returns a client for the plugins through which an application reads this journal. */
   PersistencePluginClient plugins();
 
   /**
@@ -72,7 +72,7 @@ public interface StoredJournal {
     return ids.isEmpty();
   }
 
-  /** Returns whether a copy of these entities could undo what the application has done here. */
+  /** Returns whether copying these entities into this journal could undo the application's writes or deletions. */
   default boolean isInUse(List<String> ids) {
     return false;
   }
@@ -88,6 +88,7 @@ public interface StoredJournal {
   /** Makes the journal reject or accept the application's writes, if it supports that. */
   default void setClosed(boolean isClosed) {}
 
+  /** Returns the entity's highest sequence number, including deleted events, or 0 if it never had an event. */
   long highest(String id);
 
   /** Returns an entity's undeleted events between two inclusive sequence numbers. */
@@ -108,9 +109,10 @@ public interface StoredJournal {
 
   Optional<Snapshot> latestSnapshot(String id);
 
-  /** Returns whether the journal has a place for a durable state of this entity. */
+  /** Returns whether the journal can store a durable state for this entity. */
   boolean storesStateOf(String id);
 
+  /** Reads the entity's durable state. A deleted state has no value, and some journals do not return it at all. */
   Optional<State> state(String id);
 
   /**
@@ -128,6 +130,7 @@ public interface StoredJournal {
 
   void save(String id, Snapshot snapshot);
 
+  /** Replaces the entity's durable state, keeping the given revision and timestamp. */
   void put(String id, State state);
 
   /** Removes all snapshots of an entity. Allowed only if {@link #hasOnlyCopies}. */
@@ -139,6 +142,6 @@ public interface StoredJournal {
    */
   void remove(String id);
 
-  /** Closes connections. The next call opens new ones. */
+  /** Closes the journal's database connections, if it has any. A later operation opens new connections. */
   default void disconnect() {}
 }

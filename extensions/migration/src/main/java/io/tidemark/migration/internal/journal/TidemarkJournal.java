@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.journal;
 
+import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
@@ -52,6 +53,7 @@ import java.util.stream.IntStream;
  * #inOrder}.
  */
 public final class TidemarkJournal implements StoredJournal {
+  /** The key of the record with which a migration closes a partition to the application's writes. */
   private static final ByteBuffer CLOSED =
       StandardCharsets.UTF_8.encode(JournalState.HOLDS + MigrationJournalPartitions.HOLD);
   private static final int PAGE_BYTES = 32 << 10;
@@ -64,7 +66,7 @@ public final class TidemarkJournal implements StoredJournal {
   private final MigrationCompletionMarkers completionMarkers;
 
   /**
-   * Stored in copied records in place of the writing node's ID. It is negative, unlike any node ID.
+   * A hash of the source journal's name, which is stored in copied records in place of the writing node's ID. It is negative, unlike any node ID.
    */
   private final int origin;
 
@@ -76,6 +78,11 @@ public final class TidemarkJournal implements StoredJournal {
   private OutboxOffsets outboxes = new OutboxOffsets();
   private boolean hasCopies;
 
+  /**
+   * Opens the journal, and blocks until its client has started.
+   *
+   * @param sourceName the name of the migration's source if this journal is the target, and otherwise empty
+   */
   public TidemarkJournal(
       ActorSystem<?> system, String journalId, String snapshotStoreId, String sourceName) {
     this.stores = JournalStores.of(system, journalId);
@@ -98,9 +105,8 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public Set<Characteristic> traits() {
-    return ends.length == 1
-        ? Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES, Characteristic.ORDERED)
-        : Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES);
+    if (ends.length == 1) { return Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES, Characteristic.ORDERED)
+        ; } return Set.of(Characteristic.TIMESTAMPS, Characteristic.DELETED_STATES);
   }
 
   @Override
@@ -113,7 +119,7 @@ public final class TidemarkJournal implements StoredJournal {
     return plugins;
   }
 
-  /** Scans the topic directly, because no query lists the entities that have only a snapshot. */
+  /** Computes the entities' fingerprints by scanning the whole topic, because no query lists the entities that have only a snapshot. */
   @Override
   public Map<String, EntityFingerprint> versions() {
     Map<String, EntityFingerprint> all = new HashMap<>();
@@ -144,6 +150,7 @@ public final class TidemarkJournal implements StoredJournal {
     return new TidemarkProjections(stores.system(), streams);
   }
 
+  /** Updates the fingerprints and the other results of a scan from one record of the journal's topic. */
   private void note(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, Map<String, EntityFingerprint> all) {
     outboxes.note(record);
@@ -151,7 +158,7 @@ public final class TidemarkJournal implements StoredJournal {
       closedAt.put(record.partition(), record.value() == null ? -1 : record.offset());
     }
     StreamId stream = StreamId.parse(record.key());
-    // The offsets of projections are no entities, and TidemarkProjections carries them over.
+    // The offsets of projections are not entities, and TidemarkProjections carries them over.
     if (stream == null || stream.persistenceId().startsWith(ProjectionStore.PREFIX)) {
       return;
     }
@@ -164,7 +171,7 @@ public final class TidemarkJournal implements StoredJournal {
     }
     long highest =
         stream.kind() == StreamId.Kind.EVENTS
-            ? StreamLinkHeader.in(record.headers()).number()
+            ? StreamLinkHeader.requireIn(record.headers()).number()
             : all.getOrDefault(id, EntityFingerprint.NONE).highest();
     all.put(
         id,
@@ -188,7 +195,7 @@ public final class TidemarkJournal implements StoredJournal {
     }
   }
 
-  /** Always true, because records in the log cannot be changed in place. */
+  /** Returns true, because records in the log cannot be changed in place. */
   @Override
   public boolean showsEdits() {
     return true;
@@ -199,10 +206,10 @@ public final class TidemarkJournal implements StoredJournal {
     return writtenByOthers.contains(id);
   }
 
-  /** Requires at least one marked copy, because snapshots do not record who wrote them. */
+  /** Returns whether the journal is empty, or the last scan found only this migration's copies. At least one record must be marked as a copy, because snapshots do not record who wrote them. */
   @Override
   public boolean hasOnlyCopies(Set<String> ids) {
-    return ids.isEmpty() || hasCopies && writtenByOthers.isEmpty();
+    return ids.isEmpty() || (hasCopies && writtenByOthers.isEmpty());
   }
 
   @Override
@@ -260,7 +267,7 @@ public final class TidemarkJournal implements StoredJournal {
     return ResultCursor.flatten(() -> replay.hasNext() ? of(id, await(it -> replay.next())) : null);
   }
 
-  /** Merges the partitions by their events' timestamps. */
+  /** Returns the events up to the end of the last scan, merging the partitions by timestamp. */
   @Override
   public ResultCursor<EntityEvent> inOrder(Map<String, Long> after) {
     record Next(EntityEvent first, ResultCursor<EntityEvent> rest) {}
@@ -288,6 +295,7 @@ public final class TidemarkJournal implements StoredJournal {
         () -> open.forEach(ResultCursor::close));
   }
 
+  /** Decodes the events in a record. Returns none if it is another kind of record, or its entity was purged afterwards. */
   private List<EntityEvent> eventsIn(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
     StreamId stream = StreamId.parse(record.key());
     if (stream == null
@@ -295,7 +303,7 @@ public final class TidemarkJournal implements StoredJournal {
         || record.offset() <= purgedAt.getOrDefault(stream.persistenceId(), -1L)) {
       return List.of();
     }
-    JournalRecord value = JournalRecord.decode(record.value());
+    JournalRecord value = JournalRecord.decode(requireNonNull(record.value(), "the scan has recorded every tombstone as a purge"));
     if (value instanceof JournalRecord.LargeValueCommit large) {
       value =
           await(journalStores -> LargeValueStore.load(journalStores.streams(), stream, large))
@@ -322,6 +330,7 @@ public final class TidemarkJournal implements StoredJournal {
                     exists -> journalStores.client().reader(stores.journal().topic(), partition)));
   }
 
+  /** Reads a partition's records from its start to the given offset. Closing the cursor stops the reader. */
   private ResultCursor<ConsumerRecord<ByteBuffer, ByteBuffer>> records(
       PartitionReader reader, long end) {
     var pages =
@@ -337,10 +346,7 @@ public final class TidemarkJournal implements StoredJournal {
     return ResultCursor.flatten(
         ResultCursor.of(
             () -> {
-              var page =
-                  hasEnded[0]
-                      ? null
-                      : await(it -> ForeignStages.detachInline(pages.pull())).orElse(null);
+              if (hasEnded[0]) { return null; } var page = await(it -> ForeignStages.detachInline(pages.pull())).orElse(null);
               hasEnded[0] = page == null;
               return page;
             },
@@ -366,7 +372,7 @@ public final class TidemarkJournal implements StoredJournal {
     return await(journalStores -> journalStores.states().get(id));
   }
 
-  /** Pipelines the appends, which is safe because a partition runs a node's commands in order. */
+  /** Appends the events, marked as copies. The appends are pipelined, which is safe because a partition runs a node's commands in order. */
   @Override
   public void append(List<EntityEvent> events, Map<String, Long> highest) {
 

@@ -53,7 +53,7 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
     return result;
   }
 
-  /** Returns the pause flags and the offsets of other sources that this journal alone holds. */
+  /** Returns the projection records that stay valid in another journal: pause flags, and the offsets of projections that read something other than this journal. If this is the default journal, the result is empty, because its records remain in use where they are. */
   public Map<ProjectionRecordId, ProjectionRecord> portableRecords() {
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>();
     for (StoredProjection stored : storedElsewhere()) {
@@ -67,7 +67,7 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
     return records;
   }
 
-  /** Returns the records in this journal, if it was the default journal only of an old release. */
+  /** Returns the projection records that remain in this journal from a time when it was the application's default journal. Returns none if it still is the default. */
   private List<StoredProjection> storedElsewhere() {
     boolean isDefault = JournalStores.of(system).journal().equals(journal.journal());
     return isDefault ? List.of() : await(new ProjectionStore(journal).list());
@@ -88,7 +88,7 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
     for (String name : names) {
       records.put(
           new ProjectionRecordId.Migrated(name),
-          new ProjectionRecord(everything, Phase.SAVED, false, ends, List.of()));
+          new ProjectionRecord(everything, Phase.SAVED, /* isPaused= */ false, ends, List.of()));
     }
     if (records.isEmpty()) {
       return;
@@ -99,6 +99,7 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
         (id, record) -> await(offsets.call(it -> it.takeOver(id, old -> choose(id, old, record)))));
   }
 
+  /** Returns the stored record if a projection instance already uses it, and otherwise the record from the source journal. */
   private static ProjectionRecord choose(
       ProjectionRecordId id, ProjectionRecord stored, ProjectionRecord carried) {
     boolean isInUse = !(id instanceof ProjectionRecordId.Migrated) && stored.phase() != Phase.NEW;
@@ -108,7 +109,7 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
   private Position endOf(int partition) {
     ScanRequest noRecords = ScanRequest.check(LogPosition.START);
     return new Position(
-        partition, await(journal.scan(OperationKind.READ, partition, noRecords)).end(), 0);
+        partition, await(journal.scan(OperationKind.READ, partition, noRecords)).end(), /* emitted= */ 0);
   }
 
   private <T> T await(CompletionStage<T> stage) {

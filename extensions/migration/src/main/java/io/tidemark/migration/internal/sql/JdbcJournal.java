@@ -1,5 +1,7 @@
 package io.tidemark.migration.internal.sql;
 
+import io.tidemark.internal.entityjournal.SerializedPayload;
+import java.nio.ByteBuffer;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
@@ -59,17 +61,17 @@ public final class JdbcJournal extends SqlJournal {
             system, journalId, snapshots.exists() ? snapshotStoreId : null, STATE_STORE);
   }
 
+  /** Returns whether the plugin exists, and its settings contain a database URL. */
   public boolean hasDatabase(String plugin) {
     return config.hasPath(plugin + ".class") && databaseOf(plugin).isPresent();
   }
 
+  /** Returns the database that a plugin's Slick settings name, or nothing if they have no URL. */
   private Optional<SqlDatabase> databaseOf(String plugin) {
-    String path =
-        config.hasPath(plugin + ".use-shared-db")
-            ? "akka-persistence-jdbc.shared-databases."
+    String path; if (config.hasPath(plugin + ".use-shared-db")) { path = "akka-persistence-jdbc.shared-databases."
                 + config.getString(plugin + ".use-shared-db")
                 + ".db"
-            : plugin + ".slick.db";
+            ; } else { path = plugin + ".slick.db"; }
     Config db = config.getConfig(path);
     Map<String, String> properties = new HashMap<>();
     if (db.hasPath("properties")) {
@@ -113,6 +115,7 @@ public final class JdbcJournal extends SqlJournal {
         columns);
   }
 
+  /** Finds the table of a plugin that the application may not use. If the plugin has no database URL, the table counts as missing, unless there are signs that it is in use: then this method throws, so that its data is not silently left behind. */
   private PluginTable optionalTable(String plugin, String key) {
     Optional<SqlDatabase> own = databaseOf(plugin);
     PluginTable table = table(own.orElse(journal.database()), plugin + ".tables." + key);
@@ -126,7 +129,7 @@ public final class JdbcJournal extends SqlJournal {
           "The table %s is in use, but the settings of %s lack its database. Set slick.db.url there",
           table.name(), plugin);
     }
-    return new PluginTable(table.database(), table.name(), table.columns(), false, true);
+    return new PluginTable(table.database(), table.name(), table.columns(), /* exists= */ false, /* detectsEdits= */ true);
   }
 
   /**
@@ -193,9 +196,8 @@ public final class JdbcJournal extends SqlJournal {
   String eventStamp() {
     String ofTags =
         tags.sql("select sum(%s) from {table} t where t.{eventId}".formatted(tags.stamp("t")));
-    return showsEdits()
-        ? "%s + coalesce((%s = e.{ordering}), 0)".formatted(super.eventStamp(), ofTags)
-        : "0";
+    if (!showsEdits()) { return "0"; } return "%s + coalesce((%s = e.{ordering}), 0)".formatted(super.eventStamp(), ofTags)
+        ;
   }
 
   @Override
@@ -203,7 +205,7 @@ public final class JdbcJournal extends SqlJournal {
     return super.showsEdits() && tags.showsEdits();
   }
 
-  /** The join returns one row per tag, so consecutive rows of the same event are merged. */
+  /** Selects the matching events together with their tags. The join returns one row per tag, so consecutive rows of the same event are merged. */
   @Override
   ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters) {
     ResultCursor<EntityEvent> rows =
@@ -215,7 +217,7 @@ public final class JdbcJournal extends SqlJournal {
     EntityEvent[] ahead = {rows.next()};
     return ResultCursor.of(
         () -> {
-          EntityEvent first = ahead[0];
+          EntityEvent first = ahead[0]; if (first == null) { return null; }
           List<String> all = new ArrayList<>();
           while (ahead[0] != null
               && ahead[0].number() == first.number()
@@ -223,7 +225,7 @@ public final class JdbcJournal extends SqlJournal {
             all.addAll(ahead[0].event().tags());
             ahead[0] = rows.next();
           }
-          return first == null ? null : first.withTags(all);
+          return first.withTags(all);
         },
         rows::close);
   }
@@ -259,8 +261,10 @@ public final class JdbcJournal extends SqlJournal {
 
   @Override
   Update deletionMarker(String id, long number) {
-    return journal.update(
-        INSERT, row(id, number, 0L, "", "", 0, "", new byte[0], Optional.empty(), true));
+    long timestamp = 0; String writer = ""; String adapterManifest = "";
+var emptyPayload = new SerializedPayload(0, "", ByteBuffer.allocate(0));
+Optional<SerializedPayload> metadata = Optional.empty(); boolean isDeleted = true;
+return journal.update(INSERT, row(id, number, timestamp, writer, adapterManifest, emptyPayload, metadata, isDeleted));
   }
 
   @Override

@@ -70,13 +70,12 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
   }
 
   private static String tableOf(Config config, String store, String setting, String standard) {
-    return config.hasPath(store + "." + setting) && config.hasPath(store + ".schema")
-        ? PluginTable.qualified(
+    if (!config.hasPath(store + "." + setting) || !config.hasPath(store + ".schema")) { return standard; } return PluginTable.qualified(
             config.getString(store + ".schema"), config.getString(store + "." + setting))
-        : standard;
+        ;
   }
 
-  /** The last offset of each tag. */
+  /** Reads the last offset of each tag, among both events and durable states. */
   private Map<String, Long> ends() {
     Map<String, Long> ends = new HashMap<>();
     SqlDatabase.RowReader<Map.Entry<String, Long>> reader =
@@ -96,6 +95,7 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
     return ends;
   }
 
+  /** Returns whether a projection's instances have reached the last offset of every tag that they might read. */
   private boolean isAtEnd(List<Stored> instances, Map<String, Long> ends) {
     Set<String> known = families(ends.keySet());
     Map<String, Long> handled = new HashMap<>();
@@ -118,6 +118,7 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
                     || handled.getOrDefault(tagEnd.getKey(), 0L) >= tagEnd.getValue());
   }
 
+  /** Returns the tags of the event or durable state at this offset. */
   private List<String> tagsAt(long offset) {
     List<String> all =
         tags.select(
@@ -136,6 +137,7 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
     return names.stream().map(JdbcProjectionOffsets::familyOf).collect(Collectors.toSet());
   }
 
+  /** Replaces the numbers in a tag with a placeholder, so that "carts-1" and "carts-2" have the same pattern. */
   private static String familyOf(String tag) {
     return tag.replaceAll("\\d+", "#");
   }

@@ -32,6 +32,7 @@ public record PluginTable(
 
   private static final Pattern KEY = Pattern.compile("\\{(\\w+)}");
 
+  /** Looks up whether the table exists in the database, and whether it has row versions. */
   static PluginTable find(SqlDatabase database, String name, Map<String, String> columns) {
     boolean exists = database.has(name);
     return new PluginTable(
@@ -61,9 +62,10 @@ public record PluginTable(
                         : columns.get(placeholder.group(1))));
   }
 
+  /** Runs a query template on this table. A missing table yields no rows. */
   <T> ResultCursor<T> select(
       String template, SqlDatabase.RowReader<T> reader, Object... parameters) {
-    return exists ? database.select(sql(template), reader, parameters) : () -> null;
+    return exists ? database.select(sql(template), reader, parameters) : ResultCursor.empty();
   }
 
   /**
@@ -73,6 +75,7 @@ public record PluginTable(
     return select(template, row -> row.getLong(1), parameters).first().orElse(0L);
   }
 
+  /** Builds an update from a template, without running it. Throws if the table does not exist. */
   SqlDatabase.Update update(String template, Object... parameters) {
     if (!exists) {
       throw MigrationErrors.ofSettings(
@@ -82,10 +85,12 @@ public record PluginTable(
     return SqlDatabase.Update.of(sql(template), parameters);
   }
 
+  /** Builds the statement that deletes all rows of an entity. */
   SqlDatabase.Update removal(String id) {
     return update("delete from {table} where {persistenceId} = ?", id);
   }
 
+  /** Throws if the table has a row that is too large for the heap; see {@link SqlDatabase#checkRowSizes}. */
   void checkRowSizes() {
     if (exists) {
       database.checkRowSizes(name);
@@ -98,6 +103,7 @@ public record PluginTable(
     }
   }
 
+  /** Returns whether the migration can add the constraint that rejects writes, which requires owning a PostgreSQL table. */
   public boolean canClose() {
     return database.isInCatalog(
         "pg_class where oid = to_regclass(?) and relkind in ('r', 'p') and pg_has_role(relowner, 'usage')",

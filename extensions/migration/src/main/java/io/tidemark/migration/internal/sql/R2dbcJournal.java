@@ -65,6 +65,8 @@ public final class R2dbcJournal extends SqlJournal {
   private final PersistencePluginClient plugins;
 
   /**
+   * Connects to the plugins' databases, and looks up their tables.
+   *
    * @param block the path of the settings that the plugins share
    */
   public R2dbcJournal(ActorSystem<?> system, String block) {
@@ -88,6 +90,7 @@ public final class R2dbcJournal extends SqlJournal {
     return connect(path, addressOf(root.getConfig(path)));
   }
 
+  /** Translates the settings of an R2DBC connection factory to a JDBC URL and its properties. */
   static SqlDatabase.Address addressOf(Config factory) {
     Map<String, String> properties = new HashMap<>();
     if (factory.getBoolean("ssl.enabled")) {
@@ -142,6 +145,7 @@ public final class R2dbcJournal extends SqlJournal {
     return config.hasPath(key) ? config.getString(key) : fallback;
   }
 
+  /** Returns a durable state setting that has a value per entity type, such as {@code custom-table}. */
   private Map<String, Object> byType(String key) {
     return config.hasPath("state." + key) ? config.getObject("state." + key).unwrapped() : Map.of();
   }
@@ -193,14 +197,9 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   private R2dbcProjectionOffsets projectionOffsets() {
-    boolean isKnown = root.hasPath(OFFSETS + ".use-connection-factory");
-    SqlDatabase offsets =
-        isKnown
-            ? databaseOf(root.getString(OFFSETS + ".use-connection-factory"))
-            : journal.database();
-    Config store =
-        isKnown ? root.getConfig(OFFSETS + ".offset-store") : R2dbcProjectionOffsets.DEFAULTS;
-    return new R2dbcProjectionOffsets(offsets, store);
+    if (!root.hasPath(OFFSETS + ".use-connection-factory")) { return new R2dbcProjectionOffsets(journal.database(), R2dbcProjectionOffsets.DEFAULTS); }
+SqlDatabase database = databaseOf(root.getString(OFFSETS + ".use-connection-factory"));
+return new R2dbcProjectionOffsets(database, root.getConfig(OFFSETS + ".offset-store"));
   }
 
   @Override
@@ -309,6 +308,7 @@ public final class R2dbcJournal extends SqlJournal {
     return config.hasPath(key) && !config.getString(key).equalsIgnoreCase("bytea");
   }
 
+  /** Returns the SQL expression that binds a payload's bytes, converting them if the plugin uses a JSON column. */
   private String bytesIn(String plugin) {
     return hasJson(plugin) ? "convert_from(?, 'UTF8')::jsonb" : "?";
   }

@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.sql;
 
+import org.jspecify.annotations.Nullable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.entityjournal.StreamId;
@@ -49,10 +50,10 @@ final class R2dbcProjectionOffsets {
    * An entity's latest event or revision. The time is null if all its events are deleted, which may
    * have happened before the projection began.
    */
-  private record LastChange(String id, int slice, long number, Timestamp time) {
+  private record LastChange(String id, int slice, long number, @Nullable Timestamp time) {
+    /** Returns whether a projection instance may lack an offset for this change without being behind, because the change precedes its time window or the events are deleted. */
     boolean isBefore(Window retained) {
-      return time == null
-          || retained.minSlice() <= slice
+      if (time == null) { return true; } return retained.minSlice() <= slice
               && slice <= retained.maxSlice()
               && time.toInstant().isBefore(retained.start());
     }
@@ -80,7 +81,7 @@ final class R2dbcProjectionOffsets {
         .read();
   }
 
-  /** An application can disable a table with an empty name, and then has no rows in the default. */
+  /** Returns the qualified name of a configured table. If the application has disabled the table with an empty name, returns the default table, in which the application then has no rows. */
   private String tableOf(String setting) {
     String name = store.getString(setting);
     return PluginTable.qualified(
@@ -101,6 +102,12 @@ final class R2dbcProjectionOffsets {
     return result;
   }
 
+  /**
+   * Returns whether a projection has processed the last change of each entity in one table. Only entity types for which it has offsets are considered.
+   *
+   * @param number the column with the sequence number or revision
+   * @param condition an SQL FILTER clause that selects the rows whose timestamps count, or empty for all
+   */
   private boolean isAtEnd(String name, PluginTable changes, String number, String condition) {
     Map<String, Long> handled = new HashMap<>();
     offsets
@@ -135,9 +142,9 @@ final class R2dbcProjectionOffsets {
             types)) {
       for (LastChange change = all.next(); change != null; change = all.next()) {
         Long known = handled.get(change.id());
-        if (known == null
-            ? windows.stream().noneMatch(change::isBefore)
-            : known < change.number()) {
+        boolean isBehind;
+if (known == null) { isBehind = windows.stream().noneMatch(change::isBefore); } else { isBehind = known < change.number(); }
+if (isBehind) {
           return false;
         }
       }

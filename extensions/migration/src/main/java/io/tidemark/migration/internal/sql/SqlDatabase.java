@@ -1,5 +1,7 @@
 package io.tidemark.migration.internal.sql;
 
+import static java.util.concurrent.TimeUnit.HOURS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.migration.internal.journal.MigrationErrors;
@@ -30,7 +32,7 @@ final class SqlDatabase {
   /** The maximum size of the rows in one fetch. A driver needs several times as much heap. */
   private static final long FETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
-  private static final int TIMEOUT_MS = 3_600_000;
+  private static final int TIMEOUT_MS = (int) HOURS.toMillis(1);
 
   /** The SQL states for a missing table: of PostgreSQL, of the standard, and of H2. */
   private static final Set<String> NO_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
@@ -52,12 +54,16 @@ final class SqlDatabase {
     T run() throws SQLException;
   }
 
-  private final String setting;
+  private interface SqlAction { void run() throws SQLException; }
+
+private final String setting;
   private final Address address;
   private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
   private final AtomicLong largestRowBytes = new AtomicLong(1);
 
   /**
+   * Creates an empty pool, which connects when the first statement runs.
+   *
    * @param setting the configuration path of the address. Error messages show it instead of the
    *     URL, which may contain a password
    */
@@ -98,7 +104,11 @@ final class SqlDatabase {
     return isInCatalog("pg_attribute where attrelid = to_regclass(?) and attname = 'xmin'", table);
   }
 
-  /** Returns whether PostgreSQL's catalog has such a row; false in other databases. */
+  /**
+   * Returns whether PostgreSQL's system catalog has a matching row. Returns false in other databases.
+   *
+   * @param rows the part of the query after FROM
+   */
   boolean isInCatalog(String rows, Object... parameters) {
     Connection connection = borrow();
     return runAndCommit(connection, () -> connection.getMetaData().getDatabaseProductName())
@@ -136,6 +146,7 @@ final class SqlDatabase {
     largestRowBytes.accumulateAndGet(largest, Math::max);
   }
 
+  /** Runs a query and streams its rows. The cursor occupies a connection until it is closed. */
   <T> ResultCursor<T> select(String sql, RowReader<T> reader, Object... parameters) {
     Connection connection = borrow();
     ResultSet rows =
@@ -149,26 +160,22 @@ final class SqlDatabase {
               return statement.executeQuery();
             });
     return ResultCursor.of(
-        () -> runOrClose(connection, () -> rows.next() ? reader.read(rows) : null),
+        () -> readNextRow(connection, rows, reader),
         () -> {
           if (!runOrClose(connection, connection::isClosed)) {
-            runAndCommit(
-                connection,
-                () -> {
-                  rows.getStatement().close();
-                  return null;
-                });
+            executeAndCommit(connection, () -> rows.getStatement().close());
           }
         });
   }
 
-  /** Runs the updates in one transaction. */
+  /** Returns the next row, or null at the end of the result. A failure closes the connection. */
+private <T> @Nullable T readNextRow(Connection connection, ResultSet rows, RowReader<T> reader) {
+try { return rows.next() ? reader.read(rows) : null; } catch (SQLException e) { throw closeAfterFailure(connection, e); } }
+
+/** Runs the updates in one transaction. */
   void update(Update... updates) {
     Connection connection = borrow();
-    runAndCommit(
-        connection,
-        () -> {
-          for (Update update : updates) {
+    executeAndCommit(connection, () -> { for (Update update : updates) {
             try (PreparedStatement statement = connection.prepareStatement(update.sql())) {
               for (Object[] row : update.rows()) {
                 bind(statement, row);
@@ -177,10 +184,10 @@ final class SqlDatabase {
               statement.executeBatch();
             }
           }
-          return null;
-        });
+          });
   }
 
+  /** Closes the idle connections. Later statements open new connections. */
   void disconnect() {
     for (Connection connection = idle.poll(); connection != null; connection = idle.poll()) {
       close(connection);
@@ -193,6 +200,7 @@ final class SqlDatabase {
     }
   }
 
+  /** Takes an idle connection from the pool, or opens a new connection if there is none. */
   private Connection borrow() {
     Connection known = idle.poll();
     if (known != null) {
@@ -224,20 +232,26 @@ final class SqlDatabase {
         connection,
         () -> {
           T result = call.run();
-          connection.commit();
-          idle.push(connection);
+          commitAndRelease(connection);
           return result;
         });
   }
 
-  private <T> T runOrClose(Connection connection, Call<T> call) {
+  /** Runs an action without a result, commits the transaction, and returns the connection to the pool. */
+private void executeAndCommit(Connection connection, SqlAction action) {
+try { action.run(); commitAndRelease(connection); } catch (SQLException e) { throw closeAfterFailure(connection, e); } }
+
+private void commitAndRelease(Connection connection) throws SQLException { connection.commit(); idle.push(connection); }
+
+/** Runs the call, and closes the connection if the database reports an error. */
+private <T> T runOrClose(Connection connection, Call<T> call) {
     try {
       return call.run();
     } catch (SQLException e) {
-      close(connection);
-      throw failure(e);
-    }
-  }
+      throw closeAfterFailure(connection, e); } }
+
+/** Closes a connection that must not be reused, and returns the exception to throw. */
+private JournalException closeAfterFailure(Connection connection, SQLException cause) { close(connection); return failure(cause); }
 
   private JournalException failure(SQLException cause) {
     // Prefer the nested exception, because a batch's own message would leak an event's content.

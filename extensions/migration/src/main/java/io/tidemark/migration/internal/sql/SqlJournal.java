@@ -1,5 +1,6 @@
 package io.tidemark.migration.internal.sql;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
@@ -62,17 +63,17 @@ public abstract class SqlJournal implements StoredJournal {
   abstract ResultCursor<EntityEvent> eventsWhere(String condition, Object... parameters);
 
   /**
-   * Inserts the row that preserves the highest deleted sequence number. Replays and queries ignore
-   * it.
+   * Builds the statement that inserts the row that preserves the highest deleted sequence number. Replays and queries ignore that row.
    */
   abstract Update deletionMarker(String id, long number);
 
-  /** Whether each projection with offsets in this database has handled all its events, by name. */
+  /** Returns, by name, whether each projection with offsets in this database has processed all its events. */
   public abstract Map<String, Boolean> projections();
 
   /** Returns the projections' pause flags, and the offsets that are not positions in a journal. */
   public abstract Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords();
 
+  /** Returns the connection pool for an address, which all tables in that database share. */
   SqlDatabase connect(String setting, SqlDatabase.Address address) {
     return databases.computeIfAbsent(address, it -> new SqlDatabase(setting, it));
   }
@@ -226,7 +227,7 @@ public abstract class SqlJournal implements StoredJournal {
         .sorted()
         .findFirst()
         .map(it -> eventsWhere("{ordering} >= ? order by {ordering}, {sequenceNumber}", it))
-        .orElse(() -> null);
+        .orElseGet(ResultCursor::empty);
   }
 
   @Override
@@ -293,7 +294,7 @@ public abstract class SqlJournal implements StoredJournal {
     databases.values().forEach(SqlDatabase::disconnect);
   }
 
-  /** Reads the columns of {@link #EVENT}, and then one with tags. */
+  /** Reads an event from a row that has the columns of {@link #EVENT}, followed by a column with the tags. */
   static EntityEvent event(ResultSet row) throws SQLException {
     return new EntityEvent(
         row.getString(1),
@@ -310,16 +311,17 @@ public abstract class SqlJournal implements StoredJournal {
   /**
    * Builds a statement's parameters, expanding each payload into serializer ID, manifest and bytes.
    */
-  static Object[] row(Object... values) {
+  static Object[] row(@Nullable Object... values) {
     List<Object> all = new ArrayList<>();
     for (Object value : values) {
-      if ((value instanceof Optional<?> it ? it.orElse(null) : value)
-          instanceof SerializedPayload payload) {
+      Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
+if (content instanceof SerializedPayload payload) {
         byte[] bytes = new byte[payload.bytes().remaining()];
         payload.bytes().duplicate().get(bytes);
         Collections.addAll(all, payload.serializerId(), payload.manifest(), bytes);
       } else if (value instanceof Optional) {
-        all.addAll(Collections.nCopies(3, null));
+        // An absent payload leaves all three of its columns null.
+all.addAll(Collections.nCopies(3, null));
       } else {
         all.add(value);
       }
@@ -327,11 +329,10 @@ public abstract class SqlJournal implements StoredJournal {
     return all.toArray();
   }
 
+  /** Reads a payload from three consecutive columns: serializer ID, manifest and bytes. Returns nothing if the bytes are null. */
   private static Optional<SerializedPayload> payload(ResultSet row, int first) throws SQLException {
     byte[] bytes = row.getBytes(first + 2);
-    return bytes == null
-        ? Optional.empty()
-        : Optional.of(
+    if (bytes == null) { return Optional.empty(); } return Optional.of(
             new SerializedPayload(row.getInt(first), text(row, first + 1), ByteBuffer.wrap(bytes)));
   }
 
