@@ -93,29 +93,31 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
 
   private static List<Timer> timersOf(AccountPosting it) {
     if (it.verb() == Verb.CHARGE && it.deadlineMs() > 0) {
-      return List.of(new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), -1));
+      return List.of(new Timer(it.other(), it.then(Verb.ANNUL).payload(), it.deadlineMs(), /* atMs= */ -1));
     }
     return switch (it.verb()) {
-      case CHARGE, CHARGED, DECLINED, CANCEL -> List.of(new Timer(it.other(), null, -1, -1));
+      case CHARGE, CHARGED, DECLINED, CANCEL -> List.of(CommandRecordingMachine.timerCancellation(it.other()));
       default -> List.of();
     };
   }
 
   private static List<ExternalCallAction> callsOf(AccountPosting it) {
     if (it.verb() == Verb.CHARGE && it.isKeyless()) {
-      return List.of(new ExternalCallAction("", it.payload(), true));
+      return List.of(new ExternalCallAction(/* key= */ "", it.payload(), /* wantsResult= */ true));
     }
     return switch (it.verb()) {
       case CHARGE, ANNUL ->
           List.of(
-              new ExternalCallAction(it.other(), null, false),
+              callCancellation(it.other()),
               new ExternalCallAction(it.other(), it.payload(), it.verb() == Verb.CHARGE));
-      case CANCEL -> List.of(new ExternalCallAction(it.other(), null, false));
+      case CANCEL -> List.of(callCancellation(it.other()));
       default -> List.of();
     };
   }
 
-  @Override
+  private static ExternalCallAction callCancellation(String key) { return new ExternalCallAction(key, /* request= */ null, /* wantsResult= */ false); }
+
+@Override
   public CallClass callClassOf(Payload request) {
     ExternalCallPolicy policy =
         ExternalCallPolicy.DEFAULT.withConcurrency(2).withBackoffMs(200, 2_000);

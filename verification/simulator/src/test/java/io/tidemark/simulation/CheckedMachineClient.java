@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.simulation.model.CommandVerb;
 import static io.tidemark.simulation.engine.ClusterInvariant.QUERIES_ARE_CONSISTENT;
 import static io.tidemark.simulation.engine.ClusterInvariant.REPLIES_MATCH_LOG;
 import static io.tidemark.simulation.Simulation.MS;
@@ -30,6 +31,12 @@ import java.util.TreeMap;
  * is recent enough for its consistency level.
  */
 public final class CheckedMachineClient extends SimulatedMachineSession {
+private static final String NO_IDEMPOTENCY_KEY = "";
+
+// A verb that appears twice in one of these lists is drawn twice as often.
+private static final List<CommandVerb> TIMER_VERBS = List.of(CommandVerb.START_TIMER, CommandVerb.START_TIMER, CommandVerb.START_FAILING_TIMER);
+private static final List<CommandVerb> RARE_VERBS = List.of(CommandVerb.CANCEL_TIMER, CommandVerb.CLEAR, CommandVerb.THROW);
+private static final List<CommandVerb> RELEASE_VERBS = List.of(CommandVerb.APPEND_IN_VERSION_2, CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE, CommandVerb.APPEND, CommandVerb.CLEAR);
   /** A command, read or watch request, and its result once that has arrived. */
   public static final class Call {
     private final OperationKind kind;
@@ -55,7 +62,13 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
       this.text = text;
     }
 
-    public boolean hasEnded() {
+    /** Returns this command's verb. Reads and watches have none. */
+public CommandVerb verb() { return CommandVerb.of(text); }
+
+/** Returns the unique tag by which this command appears in a state. Reads and watches have none. */
+public String tag() { return CommandRecordingMachine.tagOf(text); }
+
+public boolean hasEnded() {
       return reply != null || error != null;
     }
 
@@ -92,43 +105,69 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
     boolean floods = name == 'A' && checker.handlerNanos == TimeSlice.NANOS;
     for (int i = random.below(floods ? 10 : 3); i >= 0 && open < (floods ? 80 : 12); i--) {
       String id = "m" + random.below(MachineChecker.MACHINES);
-      String timer = " t" + random.below(2);
+      String timerKey = "t" + random.below(2);
       switch (random.below(16)) {
         case 0, 1, 2 -> read(OperationKind.READ, id);
         case 3, 4 -> read(OperationKind.READ_LOCAL, id);
-        case 5, 6, 7 -> command(id, "try", "");
-        case 8 -> command(id, "two", "");
-        case 9 ->
-            command(
-                id,
-                random.oneOf(List.of("start", "start", "faulty")),
-                timer + " " + random.below(400));
-        case 10 -> command(id, random.oneOf(List.of("cancel", "clear", "throw")), timer);
-        case 11, 13 -> command(id, "once", " k" + random.below(3) + " " + random.below(2));
-        case 12 ->
-            command(
-                id,
-                sim.mix.has(SimulationFeature.RELEASES)
-                    ? random.oneOf(List.of("new", "guarded", "add", "clear"))
-                    : "add",
-                "");
-        default -> command(id, "add", "");
+        case 5, 6, 7 -> appendOrReject(id);
+case 8 -> appendTwoEvents(id);
+case 9 -> sendCommand(id, random.oneOf(TIMER_VERBS), timerKey, random.below(400));
+case 10 -> sendCommand(id, random.oneOf(RARE_VERBS), timerKey);
+case 11, 13 -> appendOnce(id, "k" + random.below(3), random.below(2));
+case 12 -> sendCommand(id, sim.mix.has(SimulationFeature.RELEASES) ? random.oneOf(RELEASE_VERBS) : CommandVerb.APPEND);
+default -> append(id);
       }
     }
     sim.clients.after(random.below(80 * MS), "a caller's turn", () -> start(random));
   }
 
-  public Call command(String id, String verb, String arguments) {
-    Call call = new Call(OperationKind.COMMAND, id, verb + " " + name + ++numbers + arguments);
-    if (!verb.equals("once")) {
-      return submit(call, "", 0);
-    }
-    checker.keyAges.sent(call.text);
-    return submit(call, arguments.split(" ")[1], 0);
-  }
+  /** Sends a command that appends its tag to the state, and replies with the new state. */
+public Call append(String id) { return sendCommand(id, CommandVerb.APPEND); }
+
+/** Sends a command that is rejected if the state has an odd number of tags. */
+public Call appendOrReject(String id) { return sendCommand(id, CommandVerb.APPEND_OR_REJECT); }
+
+/** Sends a command that stores two events, which must become visible together. */
+public Call appendTwoEvents(String id) { return sendCommand(id, CommandVerb.APPEND_TWO_EVENTS); }
+
+/** Sends a command with an idempotency key. A later command with that key is a retry if it has the same argument, and otherwise a reuse of the key. */
+public Call appendOnce(String id, String idempotencyKey, int argument) {
+Call call = newCommand(id, CommandVerb.APPEND_ONCE, idempotencyKey, argument);
+checker.keyAges.sent(call.text);
+return submit(call, idempotencyKey, /* position= */ 0);
+}
+
+/** Sends a command that only version 2 of the code can decode. The same is true of its event. */
+public Call appendInVersion2(String id) { return sendCommand(id, CommandVerb.APPEND_IN_VERSION_2); }
+
+/** Sends a command that every version can decode. It stores an event of version 2 if that version is active, and is otherwise rejected. */
+public Call appendIfVersion2IsActive(String id) { return sendCommand(id, CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE); }
+
+/** Sends a command that starts a timer, whose delay does not depend on any wall clock. */
+public Call startTimer(String id, String timerKey, long delayMs) { return sendCommand(id, CommandVerb.START_TIMER, timerKey, delayMs); }
+
+/** Sends a command that starts a timer for a time of day: the command's timestamp plus the delay. */
+public Call startWallClockTimer(String id, String timerKey, long delayMs) { return sendCommand(id, CommandVerb.START_WALL_CLOCK_TIMER, timerKey, delayMs); }
+
+/** Sends a command that starts a timer which is due at once, but whose handler throws for the given time. */
+public Call startFailingTimer(String id, String timerKey, long failForMs) { return sendCommand(id, CommandVerb.START_FAILING_TIMER, timerKey, failForMs); }
+
+/** Sends a command that empties the state, which deletes the state machine. */
+public Call clear(String id) { return sendCommand(id, CommandVerb.CLEAR); }
+
+/** Sends a command whose handler throws an exception. */
+public Call throwInHandler(String id) { return sendCommand(id, CommandVerb.THROW); }
+
+private Call sendCommand(String id, CommandVerb verb, Object... arguments) { return submit(newCommand(id, verb, arguments), NO_IDEMPOTENCY_KEY, /* position= */ 0); }
+
+private Call newCommand(String id, CommandVerb verb, Object... arguments) {
+numbers++;
+String tag = String.valueOf(name) + numbers;
+return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
+}
 
   public Call readAt(OperationKind kind, String id, long position) {
-    return submit(new Call(kind, id, ""), "", position);
+    return submit(new Call(kind, id, ""), NO_IDEMPOTENCY_KEY, position);
   }
 
   public Call read(OperationKind kind, String id) {
@@ -145,7 +184,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
           long seenAt = call.reply == null ? position : call.position;
           sim.clients.after(MS, "a watch goes on", () -> watch(id, seenAt));
         };
-    submit(call, "", position);
+    submit(call, NO_IDEMPOTENCY_KEY, position);
   }
 
   private Call submit(Call call, String key, long position) {
@@ -163,7 +202,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
             MachineReply reply = MachineReply.decode(bytes);
             call.position = at;
             call.reply = reply.value() == null ? null : CommandRecordingMachine.text(reply.value());
-            if (call.reply != null && call.text.startsWith("add")) {
+            if (call.reply != null && CommandVerb.APPEND.isVerbOf(call.text)) {
               checkRevision(call, Long.parseLong(reply.value().type()));
             }
             ended(call, reply.value() == null ? reply.error() : null, false);
@@ -207,7 +246,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
             + (outcomeUnknown ? "unknown-" : "")
             + (error == null ? "replied" : error));
     boolean isRefused = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
-    if (call.text.startsWith("once")
+    if (CommandVerb.APPEND_ONCE.isVerbOf(call.text)
         && (isRefused || error == null)
         && !checker.history(call.id).hasUsedKey(call.id, call.text, !isRefused)) {
       throw new InvariantViolation(
@@ -227,9 +266,9 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
   private void check(Call call, MachineHistory history) {
     String state = call.reply.replace(CommandRecordingMachine.REJECTED, "");
     boolean hasEvent = call.kind == OperationKind.COMMAND && state.equals(call.reply);
-    String ownState = hasEvent ? history.stateAfter(call.text.split(" ")[1]) : null;
+    String ownState = hasEvent ? history.stateAfter(call.tag()) : null;
     boolean isRight;
-    if (hasEvent && (ownState != null || !call.text.startsWith("once"))) {
+    if (hasEvent && (ownState != null || !CommandVerb.APPEND_ONCE.isVerbOf(call.text))) {
       isRight = state.equals(ownState);
     } else {
       // The first command with an idempotency key may have run long ago.
@@ -254,7 +293,7 @@ public final class CheckedMachineClient extends SimulatedMachineSession {
 
   void checkFailedCommandsDidNotRun() {
     for (Call call : notRun) {
-      if (checker.history(call.id).stateAfter(call.text.split(" ")[1]) != null) {
+      if (checker.history(call.id).stateAfter(call.tag()) != null) {
         throw new InvariantViolation(REPLIES_MATCH_LOG, call + " has run, although its result says otherwise");
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.simulation.model.CommandRecordingMachine;
 import static io.tidemark.simulation.Simulation.MS;
 
 import java.util.HashMap;
@@ -41,12 +42,12 @@ final class IdempotencyKeyExpiryModel {
   }
 
   void sent(String command) {
-    sentAt.put(command.split(" ")[1], now());
+    sentAt.put(CommandRecordingMachine.tagOf(command), now());
   }
 
   boolean mayHaveExpired(String command) {
     sim.coverage.count("key-used-again");
-    Long at = sentAt.get(command.split(" ")[1]);
+    Long at = sentAt.get(CommandRecordingMachine.tagOf(command));
     return areShort && (at == null || now() - at >= SHORT_RETENTION_MS * MS);
   }
 }

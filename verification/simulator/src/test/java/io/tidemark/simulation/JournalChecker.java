@@ -73,7 +73,11 @@ public final class JournalChecker implements Workload {
     }
   }
 
-  public SimulatedEntities newUser(char name, int localBroker) {
+  /** Creates the entities of one application process, which read from the leader. */
+public SimulatedEntities newUser(char name) { return newUser(name, /* localBroker= */ -1); }
+
+/** Creates the entities of one application process, which read from the given broker, or from the leader if that is −1. */
+public SimulatedEntities newUser(char name, int localBroker) {
     users.add(new SimulatedEntities(sim, name, localBroker));
     return users.get(users.size() - 1);
   }
@@ -150,7 +154,7 @@ public final class JournalChecker implements Workload {
   /** Each entity recovers and writes. */
   @Override
   public void probe() {
-    SimulatedEntities last = newUser(nextName++, -1);
+    SimulatedEntities last = newUser(nextName++);
     for (String id : entitiesWithLeader()) {
       succeed(last.snapshot(id));
       succeed(last.state(id));

@@ -123,7 +123,11 @@ public final class MachineChecker implements Workload {
     callers.get(1).watch("m0", 0);
   }
 
-  public CheckedMachineClient newCaller(char name, int localBroker) {
+  /** Creates a client that reads from the leader. The tags of its commands begin with its name. */
+public CheckedMachineClient newCaller(char name) { return newCaller(name, /* localBroker= */ -1); }
+
+/** Creates a client that reads from the given broker, or from the leader if that is −1. */
+public CheckedMachineClient newCaller(char name, int localBroker) {
     callers.add(new CheckedMachineClient(sim, name, localBroker));
     return callers.get(callers.size() - 1);
   }
@@ -268,11 +272,11 @@ public final class MachineChecker implements Workload {
   /** Each machine runs a command. */
   @Override
   public void probe() {
-    CheckedMachineClient last = newCaller(nextName++, -1);
+    CheckedMachineClient last = newCaller(nextName++);
     // On disks that stay slow, each change of the leader costs about ten seconds.
     last.timeoutNanos = sim.timeout() / 2;
     for (String id : ids().filter(this::hasLeader).toList()) {
-      CheckedMachineClient.Call probe = last.command(id, "add", "");
+      CheckedMachineClient.Call probe = last.append(id);
       until(probe::hasEnded);
       if (probe.error != null) {
         throw new InvariantViolation(

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.simulation.model.CommandVerb;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMMANDS_RUN_ONCE_IN_ORDER;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -74,21 +75,21 @@ public final class MachineHistory {
     String state = CommandRecordingMachine.after(before, event);
     require(stateAfter.put(tag, state) == null, event, "has run twice");
     versions(id).add(new Version(offset, state));
-    switch (words[0]) {
-      case "start", "at", "faulty" -> timers.put(id + " " + words[2], "f" + tag);
-      case "cancel" -> timers.remove(id + " " + words[2]);
-      case "fire" -> require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
-      case "once" -> {
+    CommandVerb verb = CommandVerb.of(event);
+switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER -> timers.put(id + " " + words[2], CommandRecordingMachine.timerTagOf(tag));
+      case CANCEL_TIMER -> timers.remove(id + " " + words[2]);
+      case FIRE_TIMER -> require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
+      case APPEND_ONCE -> {
         List<String> uses = usesOfKey(id, event);
         require(uses.stream().allMatch(keyAges::mayHaveExpired), event, "repeats its key");
         uses.add(event);
       }
-      case "try" ->
+      case APPEND_OR_REJECT ->
           require(
               !CommandRecordingMachine.rejects(before), event, "saw another state than " + before);
       default -> {}
     }
-    if (!words[0].equals("fire") && !words[0].equals("half")) {
+    if (verb != CommandVerb.FIRE_TIMER && verb != CommandVerb.FIRST_OF_TWO_EVENTS) {
       int number = Integer.parseInt(tag.substring(1));
       Integer last = lastOfCaller.put(tag.charAt(0), number);
       require(last == null || last < number, event, "has run after its caller's command " + last);

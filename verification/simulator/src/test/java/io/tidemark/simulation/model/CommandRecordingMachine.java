@@ -13,8 +13,8 @@ import java.util.List;
  * lists the tags of the commands that have run, such as {@code A1,B1,A7,}, so every reply reveals
  * the history.
  *
- * <p>Other verbs start timers, throw exceptions or are rejected. To test rolling deployments, only
- * version 2 can read the verb {@code new} and the {@code !} that it leaves in the state.
+ * <p>Other verbs ({@link CommandVerb}) start timers, throw exceptions or are rejected. To test
+ * rolling deployments, only version 2 can read the verb {@code new} and the {@code !} that it leaves in the state.
  */
 public record CommandRecordingMachine(MachineSettings settings, Runnable work)
     implements MachineLogic<String> {
@@ -30,16 +30,23 @@ public record CommandRecordingMachine(MachineSettings settings, Runnable work)
     return StandardCharsets.UTF_8.decode(payload.bytes().duplicate()).toString();
   }
 
-  /** The verb "try" is rejected in about every second state. */
+  /** Returns whether this state rejects {@link CommandVerb#APPEND_OR_REJECT}. */
   public static boolean rejects(String state) {
     return state.chars().filter(it -> it == ',').count() % 2 == 1;
   }
 
-  public static String after(String state, String event) {
-    return event.startsWith("clear")
-        ? ""
-        : state + event.split(" ")[1] + (event.startsWith("new") ? MARK + "," : ",");
-  }
+  /** Returns the state that results from applying the event. */
+public static String after(String state, String event) {
+if (CommandVerb.CLEAR.isVerbOf(event)) { return ""; }
+String mark = CommandVerb.APPEND_IN_VERSION_2.isVerbOf(event) ? MARK : "";
+return state + tagOf(event) + mark + ",";
+}
+
+/** Returns the unique tag in the text of a command or event. */
+public static String tagOf(String text) { return text.split(" ")[1]; }
+
+/** Returns the tag with which a timer fires, given the tag of the command that started it. */
+public static String timerTagOf(String startTag) { return "f" + startTag; }
 
   @Override
   public String name() {
@@ -58,7 +65,7 @@ public record CommandRecordingMachine(MachineSettings settings, Runnable work)
 
   private String read(Payload payload) {
     String text = text(payload);
-    if (settings.version() < 2 && (text.startsWith("new ") || text.contains(MARK))) {
+    if (settings.version() < 2 && (CommandVerb.APPEND_IN_VERSION_2.isVerbOf(text) || text.contains(MARK))) {
       throw new UnreadablePayloadException("only version 2 can read " + text);
     }
     return text;
@@ -67,50 +74,50 @@ public record CommandRecordingMachine(MachineSettings settings, Runnable work)
   @Override
   public Decision<String> decide(String state, Payload command, Context context) {
     work.run();
-    String[] words = read(command).split(" ");
-    return switch (words[0]) {
-      case "try" -> rejects(state) ? reject(state) : persist(List.of(command), List.of());
-      case "guarded" ->
+    String text = read(command);
+String[] words = text.split(" ");
+CommandVerb verb = CommandVerb.of(text);
+return switch (verb) {
+      case APPEND_OR_REJECT -> rejects(state) ? reject(state) : persist(List.of(command), List.of());
+      case APPEND_IF_VERSION_2_IS_ACTIVE ->
           context.version() < 2
               ? reject(state)
-              : persist(List.of(payload("new " + words[1])), List.of());
-      case "add" ->
+              : persist(List.of(payload(CommandVerb.APPEND_IN_VERSION_2.format(tagOf(text)))), List.of());
+      case APPEND ->
           new Decision<>(
               List.of(command),
               List.of(),
               after -> new Payload(Long.toString(context.revision()), payload(after).bytes()));
-      case "two" -> persist(List.of(payload("half h" + words[1]), command), List.of());
-      case "start", "at", "faulty" -> persist(List.of(command), List.of(timer(words, context)));
-      case "fire" -> {
+      case APPEND_TWO_EVENTS -> persist(List.of(payload(CommandVerb.FIRST_OF_TWO_EVENTS.format("h" + tagOf(text))), command), List.of());
+      case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER -> persist(List.of(command), List.of(timer(verb, words, context)));
+      case FIRE_TIMER -> {
         long now = context.timestampMs();
         if (now >= Long.parseLong(words[3]) && now < Long.parseLong(words[4])) {
           throw new PlantedHandlerException("the timer fails for a while");
         }
         yield persist(List.of(command), List.of());
       }
-      case "cancel" -> persist(List.of(command), List.of(new Timer(words[2], null, -1, -1)));
-      case "throw" -> throw new PlantedHandlerException("as the command says");
+      case CANCEL_TIMER -> persist(List.of(command), List.of(timerCancellation(words[2])));
+      case THROW -> throw new PlantedHandlerException("as the command says");
       default -> persist(List.of(command), List.of());
     };
   }
 
-  /**
-   * The timer of "faulty" is due at once, and its command fails until the given time has passed.
-   */
-  private static Timer timer(String[] words, Context context) {
-    long ms = Long.parseLong(words[3]);
-    long now = context.timestampMs();
-    long failsMs = words[0].equals("faulty") ? ms : 0;
-    Payload later = payload("fire f%s %s %s %s".formatted(words[1], words[2], now, now + failsMs));
-    return words[0].equals("at")
-        ? new Timer(words[2], later, -1, now + ms)
-        : new Timer(words[2], later, ms - failsMs, -1);
-  }
+  /** Creates the timer that a command starts. The timer's own command carries the period during which its handler must throw, which is empty for an ordinary timer. */
+  private static Timer timer(CommandVerb verb, String[] words, Context context) {
+String key = words[2];
+long durationMs = Long.parseLong(words[3]);
+long now = context.timestampMs();
+long failForMs = verb == CommandVerb.START_FAILING_TIMER ? durationMs : 0;
+Payload fire = payload(CommandVerb.FIRE_TIMER.format(timerTagOf(words[1]), key, now, now + failForMs));
+if (verb == CommandVerb.START_WALL_CLOCK_TIMER) { return new Timer(key, fire, /* delayMs= */ -1, now + durationMs); }
+return new Timer(key, fire, durationMs - failForMs, /* atMs= */ -1);
+}
 
-  /**
-   * Ignores the commands' tags, which stand for the bytes that may differ in an application's
-   * retry.
-   */
+/** Returns the action that cancels the timer with this key. */
+public static Timer timerCancellation(String key) { return new Timer(key, /* command= */ null, /* delayMs= */ -1, /* atMs= */ -1); }
+
+  /** Compares the arguments of two commands. It ignores their tags, which stand for the bytes that may differ in an application's retry. */
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
     return argumentsOf(text(first)).equals(argumentsOf(text(second)));

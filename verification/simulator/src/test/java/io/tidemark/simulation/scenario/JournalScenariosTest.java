@@ -59,8 +59,8 @@ class JournalScenariosTest {
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     partition = sim.journal.partition(0);
-    user = sim.journal.newUser('a', -1);
-    other = sim.journal.newUser('b', -1);
+    user = sim.journal.newUser('a');
+    other = sim.journal.newUser('b');
     await(user.write(ID, 0, 3));
     await(other.write("b", 0, 1));
     pass(2_000);

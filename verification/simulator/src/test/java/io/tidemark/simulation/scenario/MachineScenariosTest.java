@@ -1,5 +1,7 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.scenario.ExpectedStates.firedTimerOf;
+import static io.tidemark.simulation.scenario.ExpectedStates.stateAfter;
 import java.nio.ByteBuffer;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -59,6 +61,13 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class MachineScenariosTest {
   private static final String ID = "m0";
+private static final String OTHER_ID = "m1";
+private static final String THIRD_ID = "m2";
+private static final String TIMER_KEY = "t";
+private static final String IDEMPOTENCY_KEY = "k";
+private static final String OTHER_IDEMPOTENCY_KEY = "l";
+private static final int ARGUMENT = 0;
+private static final int OTHER_ARGUMENT = 1;
 
   /** The record key under which a partition's log stores the idempotency keys. */
   private static final ByteBuffer IDEMPOTENCY_RECORD_KEY = ByteBuffer.wrap(new byte[] {0, 'i', 0});
@@ -66,6 +75,9 @@ class MachineScenariosTest {
   private Simulation sim;
   private CheckedMachineClient caller;
   private PartitionId partition;
+
+/** The command that the state machine {@link #ID} has already run when a test begins. */
+private Call initial;
 
   private void start(Consumer<MachineChecker> settings) {
     sim =
@@ -77,8 +89,8 @@ class MachineScenariosTest {
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     partition = sim.machines.partition(0);
-    caller = sim.machines.newCaller('a', -1);
-    await(caller.command(ID, "add", ""));
+    caller = sim.machines.newCaller('a');
+    initial = await(caller.append(ID));
     pass(2_000);
   }
 
@@ -117,11 +129,24 @@ class MachineScenariosTest {
     return (MachinesStatus) node.broker().standby(partition).status.state();
   }
 
-  private void addMany(CheckedMachineClient by, int count) {
-    for (int i = 0; i < count; i++) {
-      await(by.command(ID, "add", ""));
-    }
-  }
+  /** Runs this many commands one after the other, and returns them. */
+private List<Call> addMany(CheckedMachineClient client, int count) {
+List<Call> commands = new ArrayList<>();
+for (int i = 0; i < count; i++) { commands.add(await(client.append(ID))); }
+return commands;
+}
+
+/** Waits for a command, and checks that its reply shows exactly the earlier commands and then the command itself. */
+private void assertRunsAfter(List<Call> earlier, Call command) { assertEquals(stateAfter(earlier) + stateAfter(command), await(command).reply); }
+
+/** Waits for a command, and checks that it has run on an empty state. */
+private void assertRunsFirst(Call command) { assertRunsAfter(List.of(), command); }
+
+/** Waits until the committed state consists of exactly these commands. */
+private void awaitCommitted(Call... commands) {
+String expected = stateAfter(commands);
+sim.machines.until(() -> committed().equals(expected));
+}
 
   /** The replicas go on, but their standbys get no more than the answer to their last fetch. */
   private void holdStandbysBack() {
@@ -178,15 +203,16 @@ class MachineScenariosTest {
   void
       a_read_position_beyond_the_log_end_does_not_block_and_a_session_id_beyond_it_is_rejected_as_expired() {
     start();
-    for (OperationKind kind :
+    long beyondLogEnd = 1_000;
+for (OperationKind kind :
         List.of(OperationKind.READ, OperationKind.READ_LOCAL, OperationKind.WATCH)) {
-      assertEquals(committed(), await(caller.readAt(kind, ID, 1_000)).reply, kind.name());
+      assertEquals(committed(), await(caller.readAt(kind, ID, beyondLogEnd)).reply, kind.name());
     }
 
     List<ReplicaResponse> answers = new ArrayList<>();
     SessionRequest lost =
         new RunCommands(
-            partition, 1_000, 1, 0, 0, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
+            partition, /* session= */ beyondLogEnd, /* secret= */ 1, /* firstSequence= */ 0, /* acknowledgedBelow= */ 0, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
     sim.askReplica(0, leader().id, lost, answers::add);
     sim.machines.until(() -> !answers.isEmpty());
     assertEquals(ErrorCode.SESSION_EXPIRED, answers.get(0).error());
@@ -196,14 +222,14 @@ class MachineScenariosTest {
   void m01_a_command_runs_once_when_its_reply_is_lost_and_the_leader_crashes() {
     start();
     loseReplies();
-    Call call = caller.command(ID, "add", "");
-    sim.machines.until(() -> committed().equals("a1,a2,"));
+    Call call = caller.append(ID);
+    awaitCommitted(initial, call);
 
     leader().crash();
     dropHeld();
 
-    assertEquals("a1,a2,", await(call).reply);
-    assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
+    assertRunsAfter(List.of(initial), call);
+    assertRunsAfter(List.of(initial, call), caller.append(ID));
   }
 
   @Test
@@ -211,19 +237,19 @@ class MachineScenariosTest {
       m02_retried_commands_get_their_stored_replies_after_a_snapshot_compaction_and_a_rolling_restart() {
     start();
     loseReplies();
-    Call first = caller.command(ID, "add", "");
-    Call second = caller.command(ID, "add", "");
-    sim.machines.until(() -> committed().equals("a1,a2,a3,"));
+    Call first = caller.append(ID);
+    Call second = caller.append(ID);
+    awaitCommitted(initial, first, second);
     caller.pausedUntil = Long.MAX_VALUE;
     dropHeld();
-    addMany(sim.machines.newCaller('b', -1), 10);
+    addMany(sim.machines.newCaller('b'), 10);
     assertThat(statusOn(leader()).snapshots()).isGreaterThan(0);
 
     cleanAndRestartAll();
     caller.pausedUntil = 0;
 
-    assertEquals("a1,a2,", await(first).reply);
-    assertEquals("a1,a2,a3,", await(second).reply);
+    assertRunsAfter(List.of(initial), first);
+    assertRunsAfter(List.of(initial, first), second);
   }
 
   @Test
@@ -237,7 +263,7 @@ class MachineScenariosTest {
     sim.network.hold(ProduceRequest.class::isInstance);
     List<Call> calls = new ArrayList<>();
     while (calls.size() < 3) {
-      calls.add(caller.command(ID, "add", ""));
+      calls.add(caller.append(ID));
       sim.machines.until(() -> sim.network.held.size() == calls.size());
     }
     // The followers miss the first append, so the second one finds too few in sync.
@@ -254,7 +280,7 @@ class MachineScenariosTest {
     pass(200);
     sim.network.release();
 
-    assertEquals("a1,a2,a3,a4,", await(calls.get(2)).reply);
+    assertRunsAfter(List.of(initial, calls.get(0), calls.get(1)), calls.get(2));
   }
 
   @Test
@@ -263,21 +289,21 @@ class MachineScenariosTest {
     SimulatedNode old = leader();
     CheckedMachineClient reader = sim.machines.newCaller('r', old.id);
     await(reader.read(OperationKind.READ, ID));
-    await(caller.command(ID, "throw", ""));
+    await(caller.throwInHandler(ID));
     old.pausedUntil = sim.now + 3_000 * MS;
     sim.network.isolate(old.id, 5_000 * MS);
     caller.pausedUntil = old.pausedUntil - MS;
     reader.pausedUntil = caller.pausedUntil;
     sim.machines.until(() -> leader() != old);
-    await(sim.machines.newCaller('b', -1).command(ID, "add", ""));
+    Call onNewLeader = await(sim.machines.newCaller('b').append(ID));
     sim.machines.until(() -> sim.now >= caller.pausedUntil);
 
     // The old leader's state would reject this command, and the true one does not.
-    Call command = caller.command(ID, "try", "");
+    Call command = caller.appendOrReject(ID);
     Call read = reader.read(OperationKind.READ, ID);
 
-    assertEquals("a1,b1,a3,", await(command).reply);
-    assertThat(await(read).reply).startsWith("a1,b1,");
+    assertRunsAfter(List.of(initial, onNewLeader), command);
+    assertThat(await(read).reply).startsWith(stateAfter(initial, onNewLeader));
     pass(6_000);
   }
 
@@ -289,13 +315,13 @@ class MachineScenariosTest {
     CheckedMachineClient reader = sim.machines.newCaller('r', follower().id);
     await(reader.read(OperationKind.READ, ID));
     holdStandbysBack();
-    addMany(caller, 3);
+    List<Call> unapplied = addMany(caller, 3);
 
     Call read = reader.read(OperationKind.READ, ID);
     pass(100);
     sim.network.release();
 
-    assertEquals("a1,a2,a3,a4,", await(read).reply);
+    assertEquals(stateAfter(initial) + stateAfter(unapplied), await(read).reply);
   }
 
   
@@ -309,8 +335,8 @@ class MachineScenariosTest {
     SimulatedNode old = leader();
 
     old.crash();
-    Call call = sim.machines.newCaller('b', -1).command(ID, "add", "");
-    Call retried = caller.command(ID, "add", "");
+    Call call = sim.machines.newCaller('b').append(ID);
+    Call retried = caller.append(ID);
     pass(3_000);
     sim.network.release();
     old.start();
@@ -324,15 +350,15 @@ class MachineScenariosTest {
   void
       a_query_that_waits_for_a_passivated_state_machine_to_load_never_sees_a_partly_applied_command() {
     start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
-    await(caller.command("m1", "add", ""));
-    await(caller.command(ID, "add", ""));
-    CheckedMachineClient reader = sim.machines.newCaller('r', -1);
+    await(caller.append(OTHER_ID));
+    await(caller.append(ID));
+    CheckedMachineClient reader = sim.machines.newCaller('r');
     await(reader.read(OperationKind.READ_LOCAL, ID));
     sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
     // The first command passivates the state machine while the second command is uncommitted.
-    caller.command("m2", "add", "");
+    caller.append(THIRD_ID);
     pass(20);
-    Call both = caller.command(ID, "two", "");
+    Call both = caller.appendTwoEvents(ID);
     pass(20);
     sim.network.held.remove(0).run();
     pass(20);
@@ -350,15 +376,15 @@ class MachineScenariosTest {
       m04_a_rejected_command_retried_after_a_later_command_and_a_failover_gets_the_original_rejection() {
     start();
     loseReplies();
-    Call rejected = caller.command(ID, "try", "");
-    Call next = caller.command(ID, "add", "");
-    sim.machines.until(() -> committed().equals("a1,a3,"));
+    Call rejected = caller.appendOrReject(ID);
+    Call next = caller.append(ID);
+    awaitCommitted(initial, next);
 
     leader().crash();
     dropHeld();
 
-    assertEquals(CommandRecordingMachine.REJECTED + "a1,", await(rejected).reply);
-    assertEquals("a1,a3,", await(next).reply);
+    assertEquals(CommandRecordingMachine.REJECTED + stateAfter(initial), await(rejected).reply);
+    assertRunsAfter(List.of(initial), next);
   }
 
   @Test
@@ -366,14 +392,14 @@ class MachineScenariosTest {
       m05_a_retry_after_session_expiry_fails_with_an_unknown_outcome_and_does_not_run_the_command_again() {
     start(machines -> machines.sessionNanos = 2_000 * MS);
     loseReplies();
-    Call call = caller.command(ID, "add", "");
-    sim.machines.until(() -> committed().equals("a1,a2,"));
+    Call call = caller.append(ID);
+    awaitCommitted(initial, call);
     caller.pausedUntil = sim.now + 3_000 * MS;
     dropHeld();
 
     assertEquals(ErrorCode.SESSION_EXPIRED, await(call).error);
     assertTrue(call.outcomeUnknown);
-    assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
+    assertRunsAfter(List.of(initial, call), caller.append(ID));
   }
 
   @Test
@@ -383,7 +409,7 @@ class MachineScenariosTest {
     pass(3_000);
     assertEquals(0, leader().broker().standby(partition).status.sessions());
 
-    assertEquals("a1,a2,", await(caller.command(ID, "add", "")).reply);
+    assertRunsAfter(List.of(initial), caller.append(ID));
   }
 
   private static boolean hasChunk(Object message) {
@@ -399,7 +425,7 @@ class MachineScenariosTest {
     start(machines -> machines.settings = machines.settings.withSnapshots(400, 6));
     sim.network.hold(MachineScenariosTest::hasChunk);
     while (sim.network.held.isEmpty()) {
-      caller.command(ID, "add", "");
+      caller.append(ID);
       pass(100);
     }
     SimulatedNode old = leader();
@@ -427,7 +453,7 @@ class MachineScenariosTest {
     empty.remove(partition);
     empty.start();
     for (int i = 0; i < 100; i++) {
-      caller.command(ID, "two", "");
+      caller.appendTwoEvents(ID);
       reader.read(OperationKind.READ_LOCAL, ID);
       sim.nodes()
           .forEach(it -> sim.askReplica(0, it.id, new CompactRequest(partition, -1), any -> {}));
@@ -443,7 +469,7 @@ class MachineScenariosTest {
     start();
     SimulatedNode away = follower();
     sim.network.isolate(away.id, 15_000 * MS);
-    await(caller.command(ID, "clear", ""));
+    await(caller.clear(ID));
     for (int i = 0; i < 3; i++) {
       clean(leader());
     }
@@ -457,29 +483,29 @@ class MachineScenariosTest {
   void m08_a_timer_that_is_due_during_a_failover_fires_once_and_never_early() {
     start();
     long started = sim.now;
-    await(caller.command(ID, "start", " t 500"));
+    Call timer = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 500));
     pass(450);
 
     leader().crash();
-    sim.machines.until(() -> committed().endsWith("fa2,"));
+    sim.machines.until(() -> committed().endsWith(firedTimerOf(timer)));
 
     assertThat(sim.now - started).isGreaterThanOrEqualTo(500 * MS);
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
     cleanAndRestartAll();
-    assertEquals("a1,a2,fa2,", committed());
+    assertEquals(stateAfter(initial, timer) + firedTimerOf(timer), committed());
   }
 
   @Test
   void a_timer_recreates_its_deleted_state_machine_although_the_memory_budget_is_exhausted() {
     start();
-    await(caller.command(ID, "start", " t 500"));
-    await(caller.command(ID, "clear", ""));
+    Call timer = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 500));
+    await(caller.clear(ID));
     var others = leader().broker().standby(partition).host.memory(MemoryCategory.TIMERS);
     others.set(1L << 50);
 
     pass(1_000);
 
-    assertEquals("fa2,", committed());
+    assertEquals(firedTimerOf(timer), committed());
     others.close();
   }
 
@@ -487,21 +513,23 @@ class MachineScenariosTest {
   @Tag("long")
   void timers_of_passivated_state_machines_fire_after_compaction_and_a_rolling_restart() {
     start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
-    for (int i = 0; i < 40; i++) {
-      await(caller.command("m" + i % 2, "at", " t%s 30000".formatted(i % 30)));
-    }
+    List<Call> timers = new ArrayList<>();
+// Each state machine gets 15 timer keys, so the last ten timers replace earlier ones.
+for (int i = 0; i < 40; i++) {
+String id = i % 2 == 0 ? ID : OTHER_ID;
+timers.add(await(caller.startWallClockTimer(id, TIMER_KEY + (i % 30), /* delayMs= */ 30_000)));
+}
     cleanAndRestartAll();
     sim.machines.until(() -> statusOn(leader()).timers() == 30);
 
     pass(30_000);
 
     assertEquals(0, statusOn(leader()).timers());
-    assertEquals(15, committed().chars().filter(it -> it == 'f').count());
+    assertThat(timers).filteredOn(timer -> hasFired(timer)).hasSize(15);
   }
 
-  private boolean hasFired() {
-    return committed().contains("fa2,");
-  }
+  /** Returns whether the timer that this command started has fired in the state machine {@link #ID}. */
+private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(timer)); }
 
   private void restartAll() {
     sim.nodes().forEach(SimulatedNode::crash);
@@ -515,8 +543,8 @@ class MachineScenariosTest {
       boolean allRestart) {
     start();
     long started = sim.now;
-    await(caller.command(ID, "start", " t 12000"));
-    while (!hasFired()) {
+    Call timer = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 12_000));
+    while (!hasFired(timer)) {
       assertThat(sim.now - started)
           .as("the delay starts again")
           .isLessThan((allRestart ? 36_000 : 16_000) * MS);
@@ -534,12 +562,12 @@ class MachineScenariosTest {
   void
       a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
     start();
-    await(caller.command(ID, "faulty", " t 25000"));
+    Call timer = await(caller.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 25_000));
     pass(10_000);
     sim.machines.until(() -> statusOn(leader()).parked() == 1);
     assertEquals(4, statusOn(leader()).oldestParked().attempts());
     cleanAndRestartAll();
-    sim.machines.until(this::hasFired);
+    sim.machines.until(() -> hasFired(timer));
     pass(1_000);
     assertEquals(0, statusOn(leader()).parked());
   }
@@ -547,29 +575,29 @@ class MachineScenariosTest {
   @Test
   void a_failing_timer_is_no_longer_retried_after_its_state_machine_replaces_it() {
     start();
-    await(caller.command(ID, "faulty", " t 2000"));
+    Call failing = await(caller.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 2_000));
     sim.machines.until(() -> statusOn(leader()).parked() == 1);
-    await(caller.command(ID, "start", " t 5000"));
+    Call replacement = await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 5_000));
     pass(4_000);
     assertEquals(0, statusOn(leader()).parked());
-    assertEquals("a1,a2,a3,", committed());
+    assertEquals(stateAfter(initial, failing, replacement), committed());
   }
 
   /** Each node in turn has the wrong clock: so the leader has it, and the controller. */
   private void oneClockIsWrong(long days) {
     start();
-    await(caller.command(ID, "at", " far 3600000"));
-    String paid = await(caller.command(ID, "once", " k 0")).reply;
+    await(caller.startWallClockTimer(ID, /* timerKey= */ "far", /* delayMs= */ 3_600_000));
+    String paid = await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply;
     for (SimulatedNode node : sim.nodes()) {
       sim.clocks.set(node, days * SimulatedWallClocks.DAY_MS, 14_000 * MS);
       pass(6_000);
       restartAll();
-      String soon = await(caller.command("m1", "at", " soon 1000")).reply;
+      String soon = await(caller.startWallClockTimer(OTHER_ID, /* timerKey= */ "soon", /* delayMs= */ 1_000)).reply;
       pass(1_500);
-      assertNotEquals(soon, sim.machines.history("m1").stateOf("m1"));
+      assertNotEquals(soon, sim.machines.history(OTHER_ID).stateOf(OTHER_ID));
       pass(4_000);
     }
-    assertEquals(paid, await(caller.command(ID, "once", " k 0")).reply);
+    assertEquals(paid, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
     assertEquals(paid, committed());
   }
 
@@ -588,37 +616,37 @@ class MachineScenariosTest {
   void
       reusing_an_idempotency_key_for_a_different_command_is_rejected_before_the_commit_and_after_restarts() {
     start();
-    Call first = caller.command(ID, "once", " k 0");
+    Call first = caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT);
     assertEquals(
-        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
     cleanAndRestartAll();
     assertEquals(
-        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
-    assertEquals(first.reply, await(caller.command(ID, "once", " k 0")).reply);
+        ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
+    assertEquals(first.reply, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
   }
 
   @Test
   void
       idempotency_keys_with_colliding_hashes_keep_their_own_replies_after_compaction_and_restarts() {
     start(machines -> machines.settings = machines.settings.withKeyHashBits(0));
-    String first = await(caller.command(ID, "once", " k 0")).reply;
-    String second = await(caller.command(ID, "once", " l 0")).reply;
+    String first = await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply;
+    String second = await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply;
     cleanAndRestartAll();
-    assertEquals(first, await(caller.command(ID, "once", " k 0")).reply);
-    assertEquals(second, await(caller.command(ID, "once", " l 0")).reply);
+    assertEquals(first, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT)).reply);
+    assertEquals(second, await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply);
   }
 
   @Test
   @Tag("long")
   void idempotency_keys_are_removed_from_the_log_only_after_they_expire() {
     start(MachineChecker::expireKeysSoon);
-    await(caller.command(ID, "once", " k 0"));
+    await(caller.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT));
     pass(1_800);
-    String young = await(caller.command(ID, "once", " l 0")).reply;
+    String young = await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply;
     assertEquals(2, keysInLog());
     pass(700);
-    assertEquals(young, await(caller.command(ID, "once", " l 0")).reply);
-    assertEquals(null, await(caller.command(ID, "once", " k 1")).error);
+    assertEquals(young, await(caller.appendOnce(ID, OTHER_IDEMPOTENCY_KEY, ARGUMENT)).reply);
+    assertEquals(null, await(caller.appendOnce(ID, IDEMPOTENCY_KEY, OTHER_ARGUMENT)).error);
     pass(4_000);
     clean(leader());
     assertEquals(0, keysInLog());
@@ -655,11 +683,11 @@ class MachineScenariosTest {
     List<SimulatedNode> others = sim.nodes().stream().filter(it -> it != old).toList();
     others.forEach(this::upgrade);
     sim.machines.until(() -> leader() != old);
-    await(caller.command(ID, "new", ""));
+    Call inVersion2 = await(caller.appendInVersion2(ID));
     pass(1_000);
     assertThat(statusOn(old).problems().get(ID)).contains("only version 2");
     assertEquals(
-        "a1,a2!,",
+        stateAfter(initial, inVersion2),
         await(sim.machines.newCaller('r', old.id).read(OperationKind.READ_LOCAL, ID)).reply);
 
     // The controller prefers the other follower, and has no choice when that hands over, too.
@@ -669,17 +697,15 @@ class MachineScenariosTest {
     assertNotEquals(old, leader());
     sim.machines.until(() -> !first.isUp() || state().isr().size() == 2);
     pass(5_000);
-    sim.clients.askController(
-        new ControllerRequest.AlterPartitionReassignment(MachineChecker.TOPIC, 0, List.of(old.id)),
-        any -> {});
+    reassign(List.of(old.id));
     sim.machines.until(() -> state().leader() == old.id);
     pass(1_000);
 
-    Call failed = await(caller.command(ID, "add", ""));
+    Call failed = await(caller.append(ID));
     assertEquals(ErrorCode.MACHINE_UNAVAILABLE, failed.error);
-    assertEquals("a4,", await(caller.command("m1", "add", "")).reply);
+    assertRunsFirst(caller.append(OTHER_ID));
     upgrade(old);
-    assertEquals("a1,a2!,a5,", await(caller.command(ID, "add", "")).reply);
+    assertRunsAfter(List.of(initial, inVersion2), caller.append(ID));
   }
 
   private SimulatedNode replica(int index) {
@@ -703,10 +729,10 @@ class MachineScenariosTest {
     upgrade(replica(2));
     int epoch = state().leaderEpoch();
 
-    Call newer = caller.command(ID, "new", "");
-    caller.command(ID, "clear", "");
+    Call newer = caller.appendInVersion2(ID);
+    caller.clear(ID);
 
-    assertEquals("a1,a2!,", await(newer).reply);
+    assertRunsAfter(List.of(initial), newer);
     assertEquals(replica(2), leader());
     assertEquals(epoch + 1, state().leaderEpoch());
     assertLeaderStays();
@@ -717,14 +743,14 @@ class MachineScenariosTest {
     start();
     int epoch = state().leaderEpoch();
     long began = sim.now;
-    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
+    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.appendInVersion2(ID)).error);
     assertThat(sim.now - began).isLessThan(200 * MS);
 
     follower().crash();
-    await(caller.command(ID, "new", ""));
+    await(caller.appendInVersion2(ID));
     began = sim.now;
 
-    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
+    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.appendInVersion2(ID)).error);
     assertThat(sim.now - began).isLessThan(200 * MS);
     assertEquals(epoch, state().leaderEpoch());
   }
@@ -734,22 +760,22 @@ class MachineScenariosTest {
   void
       a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
     start(machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
-    await(caller.command("m1", "add", ""));
+    await(caller.append(OTHER_ID));
     upgrade(replica(1));
     upgrade(replica(2));
-    await(caller.command(ID, "new", ""));
-    // Until the old node has stored the commit. Otherwise the event is news after its restart.
+    Call inVersion2 = await(caller.appendInVersion2(ID));
+// Let the old node store its high watermark, or it would treat the event as new after its restart.
     pass(6_000);
     // The state machine is passivated before the new event, so the restart does not decode it.
     restart(replica(0));
     sim.machines.until(() -> leader() == replica(0));
     assertEquals(0, statusOn(replica(0)).unavailable());
 
-    Call read = sim.machines.newCaller('r', -1).read(OperationKind.READ, ID);
+    Call read = sim.machines.newCaller('r').read(OperationKind.READ, ID);
 
-    assertEquals("a1,a3!,a4,", await(caller.command(ID, "add", "")).reply);
-    assertThat(await(read).reply).startsWith("a1,a3!,");
-    await(caller.command("m1", "add", ""));
+    assertRunsAfter(List.of(initial, inVersion2), caller.append(ID));
+    assertThat(await(read).reply).startsWith(stateAfter(initial, inVersion2));
+    await(caller.append(OTHER_ID));
     assertLeaderStays();
     assertEquals(1, statusOn(replica(0)).unavailable());
     sim.nodes().forEach(this::upgrade);
@@ -764,19 +790,19 @@ class MachineScenariosTest {
     rollBack(replica(0));
     assertNotEquals(replica(0), leader());
     assertLeaderStays();
-    await(caller.command(ID, "guarded", ""));
+    Call inVersion2 = await(caller.appendIfVersion2IsActive(ID));
 
     rollBack(replica(1));
     rollBack(replica(2));
     sim.machines.until(() -> leader() == replica(0));
 
-    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, await(caller.command(ID, "clear", "")).error);
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, await(caller.clear(ID)).error);
     assertEquals(
-        CommandRecordingMachine.REJECTED, await(caller.command("m1", "guarded", "")).reply);
-    assertEquals("a5,", await(caller.command("m1", "add", "")).reply);
+        CommandRecordingMachine.REJECTED, await(caller.appendIfVersion2IsActive(OTHER_ID)).reply);
+    assertRunsFirst(caller.append(OTHER_ID));
     assertLeaderStays();
     upgrade(replica(2));
-    assertEquals("a1,a2!,a6,", await(caller.command(ID, "add", "")).reply);
+    assertRunsAfter(List.of(initial, inVersion2), caller.append(ID));
     sim.nodes().forEach(this::upgrade);
   }
 
@@ -785,17 +811,18 @@ class MachineScenariosTest {
       the_active_code_version_rises_only_when_all_replicas_are_upgraded_and_survives_compaction_and_crashes() {
     start();
     sim.nodes().subList(0, 2).forEach(this::upgrade);
-    assertThat(await(caller.command(ID, "guarded", "")).reply)
+    assertThat(await(caller.appendIfVersion2IsActive(ID)).reply)
         .startsWith(CommandRecordingMachine.REJECTED);
 
     upgrade(sim.node(3));
-    assertEquals("a1,a3!,", await(caller.command(ID, "guarded", "")).reply);
+    Call inVersion2 = caller.appendIfVersion2IsActive(ID);
+assertRunsAfter(List.of(initial), inVersion2);
 
     sim.nodes().forEach(this::clean);
     follower().crash();
     leader().crash();
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(SimulatedNode::start);
-    assertEquals("a1,a3!,a4!,", await(caller.command(ID, "guarded", "")).reply);
+    assertRunsAfter(List.of(initial, inVersion2), caller.appendIfVersion2IsActive(ID));
   }
 
   @Test
@@ -804,7 +831,7 @@ class MachineScenariosTest {
     SimulatedNode preferred = sim.node(state().replicas().get(0));
     preferred.crash();
     sim.machines.until(() -> state().leader() >= 0 && leader() != preferred);
-    await(caller.command(ID, "add", ""));
+    await(caller.append(ID));
 
     holdStandbysBack();
     preferred.start();
@@ -837,7 +864,7 @@ class MachineScenariosTest {
     pass(5_000);
 
     assertEquals(old, leader());
-    assertEquals("a1,a2,", await(caller.command(ID, "add", "")).reply);
+    assertRunsAfter(List.of(initial), caller.append(ID));
     sim.network.release();
     sim.machines.until(() -> state().replicas().equals(List.of(successor.id)));
   }
@@ -873,7 +900,7 @@ class MachineScenariosTest {
   @Test
   void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
     start();
-    await(caller.command(ID, "at", " t 10300"));
+    Call timer = await(caller.startWallClockTimer(ID, TIMER_KEY, /* delayMs= */ 10_300));
     long due = sim.now + 10_300 * MS;
     pass(2_000);
     List<SimulatedStandby> all =
@@ -883,7 +910,7 @@ class MachineScenariosTest {
     pass(5_000);
     all.forEach(it -> assertThat(it.ticks).as(it.ticks + " ticks").isLessThanOrEqualTo(6));
 
-    sim.machines.until(() -> committed().endsWith("fa2,"));
+    sim.machines.until(() -> committed().endsWith(firedTimerOf(timer)));
     assertThat(sim.now - due).isLessThan(100 * MS);
   }
 
@@ -892,7 +919,7 @@ class MachineScenariosTest {
     start(machines -> machines.settings = MachineSettings.DEFAULT);
     int before = leader().log(partition).batches().size();
 
-    await(caller.command(ID, "start", " t 1"));
+    await(caller.startTimer(ID, TIMER_KEY, /* delayMs= */ 1));
     assertEquals(before + 1, leader().log(partition).batches().size());
     pass(1_000);
     await(caller.read(OperationKind.READ, ID));
@@ -914,7 +941,7 @@ class MachineScenariosTest {
   void compaction_renews_the_checkpoints_of_leaders_and_followers() {
     startWithoutPeriodicCheckpoints();
     sim.nodes().forEach(this::checkpointOn);
-    await(caller.command(ID, "clear", ""));
+    await(caller.clear(ID));
     for (int i = 0; i < 3; i++) {
       sim.nodes().forEach(this::clean);
       pass(4_000);
@@ -1010,7 +1037,7 @@ class MachineScenariosTest {
   void a_checkpoint_does_not_hide_unreadable_state_machines_after_a_rollback() {
     startWithVersion2();
     SimulatedNode node = follower();
-    await(caller.command(ID, "new", ""));
+    await(caller.appendInVersion2(ID));
     pass(500);
     checkpointOn(node);
     sim.machines.versions.put(node.id, 1);
@@ -1028,7 +1055,7 @@ class MachineScenariosTest {
     sim.machines.checkpointBytes = Long.MAX_VALUE;
     restart(node);
     checkpointOn(node);
-    await(caller.command(ID, "new", ""));
+    await(caller.appendInVersion2(ID));
     pass(500);
 
     restartAndRequireUnreadable(node);

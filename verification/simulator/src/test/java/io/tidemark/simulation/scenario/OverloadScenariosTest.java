@@ -1,5 +1,6 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.scenario.ExpectedStates.stateAfter;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -53,7 +54,7 @@ class OverloadScenariosTest {
   void start() {
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
-    caller = sim.machines.newCaller('a', -1);
+    caller = sim.machines.newCaller('a');
     await(burst(1));
     pass(2_000);
     sim.machines.handlerNanos = 1_000 * MS / CAPACITY;
@@ -74,7 +75,7 @@ class OverloadScenariosTest {
   }
 
   private Call call(OperationKind kind) {
-    return kind == OperationKind.COMMAND ? caller.command(ID, "clear", "") : caller.read(kind, ID);
+    return kind == OperationKind.COMMAND ? caller.clear(ID) : caller.read(kind, ID);
   }
 
   private List<Call> burst(int count) {
@@ -140,8 +141,8 @@ class OverloadScenariosTest {
     caller.timeoutNanos = 10_000 * MS;
     List<Call> burst = burst(8 * CAPACITY);
     pass(500);
-    CheckedMachineClient other = sim.machines.newCaller('b', -1);
-    List<Call> others = List.of(other.read(OperationKind.READ, ID), other.command(ID, "add", ""));
+    CheckedMachineClient other = sim.machines.newCaller('b');
+    List<Call> others = List.of(other.read(OperationKind.READ, ID), other.append(ID));
 
     assertEquals(2, count(others, it -> it.reply != null && it.tookNanos < 300 * MS));
     assertEquals(0, count(burst, it -> it.reply == null));
@@ -151,12 +152,12 @@ class OverloadScenariosTest {
   void a_command_that_times_out_in_the_queue_is_skipped_and_the_next_command_runs() {
     burst(CAPACITY);
     caller.timeoutNanos = 300 * MS;
-    Call late = caller.command(ID, "add", "");
+    Call late = caller.append(ID);
     caller.timeoutNanos = 30_000 * MS;
-    Call next = await(List.of(caller.command(ID, "add", ""))).get(0);
+    Call next = await(List.of(caller.append(ID))).get(0);
 
     assertNotNull(late.error);
-    assertEquals("a%s,".formatted(CAPACITY + 3), next.reply);
+    assertEquals(stateAfter(next), next.reply);
   }
 
   @Test

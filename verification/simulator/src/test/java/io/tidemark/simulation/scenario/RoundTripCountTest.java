@@ -1,5 +1,6 @@
 package io.tidemark.simulation.scenario;
 
+import io.tidemark.simulation.model.CommandVerb;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -84,7 +85,7 @@ class RoundTripCountTest {
           };
       // The state rejects it, so the log stays small. The reply is committed like any other.
       ByteBuffer body =
-          new MachineCall("m0", "", CommandRecordingMachine.payload("guarded x")).encode();
+          new MachineCall("m0", /* idempotencyKey= */ "", CommandRecordingMachine.payload(CommandVerb.APPEND_IF_VERSION_2_IS_ACTIVE.format(/* tag= */ "x"))).encode();
       core.submit(new SessionOperation(kind, count -> 0, body, 0, 30_000 * MS, callback), sim.now);
       flush();
     }
@@ -156,7 +157,7 @@ class RoundTripCountTest {
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     partition = sim.machines.partition(0);
-    sim.machines.until(sim.machines.newCaller('a', -1).command("m0", "add", "")::hasEnded);
+    sim.machines.until(sim.machines.newCaller('a').append("m0")::hasEnded);
     pass(2_000);
     leader = sim.invariants.image().partition(partition).leader();
   }
@@ -172,7 +173,7 @@ class RoundTripCountTest {
     latencies.clear();
     sim.network.hold(
         it -> {
-          appends += it instanceof ProduceRequest ? 1 : 0;
+          if (it instanceof ProduceRequest) { appends++; }
           return false;
         });
     pass(millis);
@@ -279,8 +280,7 @@ class RoundTripCountTest {
 
     timeOfPairs(new Caller(leader % 3 + 1), OperationKind.READ_LOCAL);
 
-    long questions = sent.stream().filter(ConfirmEpochRequest.class::isInstance).count();
-    assertThat(questions).as(questions + " questions").isEqualTo(0);
+    assertThat(sent).noneMatch(ConfirmEpochRequest.class::isInstance);
   }
 
   private long timeOfPairs(Caller caller, OperationKind kind) {
