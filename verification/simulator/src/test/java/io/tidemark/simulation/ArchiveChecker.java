@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
 import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -286,7 +288,7 @@ public final class ArchiveChecker implements Workload {
   /** Runs have few objects, so two are enough for a merge. The store may fail at any call. */
   private void merge(PartitionId id, ArchiveListing listing, LogRange oldest, LogRange newest) {
     PartitionFolder folder =
-        new PartitionFolder(sim.backups.catalog(true).store(), folderOf(id).path());
+        new PartitionFolder(sim.backups.catalog(/* faulty= */ true).store(), folderOf(id).path());
     try {
       new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE).run(
           oldest,
@@ -321,12 +323,11 @@ public final class ArchiveChecker implements Workload {
         long offset = sim.random.below(leader.log.state().localStartOffset() + 1);
         if (leader.log.state().hasRemotePart()) {
           int any = sim.random.oneOf(sim.invariants.partition(id).state().replicas());
-          sim.askReplica(
-              0, any, FetchRequest.reader(id, -1, offset, 0, 300), it -> readBack(id, offset, it));
+          sim.askReplica(CLIENT_ENDPOINT, any, FetchRequest.reader(id, ANY_LEADER_EPOCH, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 300), it -> readBack(id, offset, it));
           var search =
               new ListOffsetsRequest(
-                  id, -1, ListOffsetsRequest.Position.AT_TIME, sim.random.below(sim.now / MS + 1));
-          sim.askReplica(0, leader.node.id, search, it -> {});
+                  id, ANY_LEADER_EPOCH, ListOffsetsRequest.Position.AT_TIME, sim.random.below(sim.now / MS + 1));
+          sim.askReplica(CLIENT_ENDPOINT, leader.node.id, search, it -> {});
         }
       }
     }

@@ -83,7 +83,7 @@ public final class BackupChecker implements Workload {
     // outlast that.
     long retentionMs = sim.mix.has(SimulationFeature.TRANSFERS) ? 6_000 : 1_500;
     return new BackupSettings(
-        sim.mix.has(SimulationFeature.BACKUP), 300, retentionMs, 5_000, 40, 50, newClusterAddress);
+        sim.mix.has(SimulationFeature.BACKUP), /* intervalMs= */ 300, retentionMs, /* overdueMs= */ 5_000, /* holdMs= */ 40, /* uploadIntervalMs= */ 50, newClusterAddress);
   }
 
   /**
@@ -182,7 +182,7 @@ public final class BackupChecker implements Workload {
 
   /** The backups of this cluster that the store has now. */
   public List<Backup> kept() {
-    return catalog(false).list(sim.invariants.image().clusterId());
+    return catalog(/* faulty= */ false).list(sim.invariants.image().clusterId());
   }
 
   public Moment momentOf(Backup backup) {
@@ -197,7 +197,7 @@ public final class BackupChecker implements Workload {
     List<Backup> kept = kept();
     for (Backup backup : kept) {
       if (!written.containsKey(backup)) {
-        BackupManifest manifest = catalog(false).read(backup);
+        BackupManifest manifest = catalog(/* faulty= */ false).read(backup);
         // A backup without partitions pauses no leader, so no moment was recorded for it.
         List<Moment> moments =
             manifest.partitions().isEmpty()

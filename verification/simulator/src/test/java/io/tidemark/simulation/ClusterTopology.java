@@ -47,7 +47,8 @@ public record ClusterTopology(
   /** The names of plain topics begin with this. */
   static final String RECORDS = "records";
 
-  private static final int HOST = "host".length();
+  private static final String UNLIMITED_RETENTION = "unlimited";
+private static final int HOST = "host".length();
 
   record TopicSpec(
       String name,
@@ -57,15 +58,8 @@ public record ClusterTopology(
       boolean unclean,
       String retentionTime,
       Map<String, String> compaction) {
-    TopicSpec(
-        String name,
-        int partitions,
-        int replicas,
-        int minInsync,
-        boolean unclean,
-        String retentionTime) {
-      this(name, partitions, replicas, minInsync, unclean, retentionTime, Map.of());
-    }
+    /** Describes a topic that keeps all its records, and allows no unclean elections. */
+static TopicSpec keepingAll(String name, int partitions, int replicas, int minInsync) { return new TopicSpec(name, partitions, replicas, minInsync, /* unclean= */ false, UNLIMITED_RETENTION, Map.of()); }
 
     /** Returns the topic's settings sorted by name, so that every replay prints the same text. */
     Map<String, String> configs() {
@@ -102,7 +96,7 @@ public record ClusterTopology(
     boolean heals = mix.has(SimulationFeature.OPERATIONS);
     List<TopicSpec> topics = topics(mix, heals ? 3 : nodes, random);
     if (mix.has(SimulationFeature.ENDLESS)) {
-      return withDefaults(nodes, 1, 2).with(topics);
+      return withDefaults(nodes, /* partitions= */ 1, /* minInsync= */ 2).with(topics);
     }
     boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
@@ -114,10 +108,9 @@ public record ClusterTopology(
     return new ClusterTopology(
         heals ? NodeLifecycleFaults.NODES : nodes,
         heals ? 3 : voters,
-        random.happens(0.5),
-        topics,
+        /* eachCommit= */ random.happens(0.5), topics, /* throttleBytes= */
         mix.has(SimulationFeature.ODD) && random.happens(0.2) ? 2_000 : 0,
-        random.happens(0.5) ? 1 : 8,
+        /* catchUps= */ random.happens(0.5) ? 1 : 8,
         new ReplicaSettings(
             fetchBytes,
             /* fetchMaxWaitMs= */ 80,
@@ -127,7 +120,7 @@ public record ClusterTopology(
             /* retryBackoffMs= */ 20,
             pendingBytes,
             RETENTION_CHECK_MS,
-            lagMs % 2 == 0 ? 60 : lagMs * 2,
+            /* slowFollowerTimeMaxMs= */ lagMs % 2 == 0 ? 60 : lagMs * 2,
             /* flushTimeMaxMs= */ 400),
         new QuorumSettings(
             /* electionTimeoutMs= */ 120,
@@ -136,8 +129,8 @@ public record ClusterTopology(
             /* fetchMaxWaitMs= */ 80,
             /* retryBackoffMs= */ 20,
             /* helloIntervalMs= */ 80,
-            random.happens(0.4) && !heals ? 1 : 1 << 16,
-            random.happens(0.6) ? 500 + random.below(4_000) : 4 << 20,
+            /* fetchMaxBytes= */ random.happens(0.4) && !heals ? 1 : 1 << 16,
+            /* snapshotIntervalBytes= */ random.happens(0.6) ? 500 + random.below(4_000) : 4 << 20,
             /* singleNodeBootstrapDelayMs= */ 0),
         new ControllerSettings(
             Duration.ofMillis(900),
@@ -162,9 +155,7 @@ public record ClusterTopology(
     return new ClusterTopology(
         nodes,
         nodes == 5 && random.happens(0.2) ? 5 : Math.min(3, nodes),
-        true,
-        List.of(),
-        0,
+        /* eachCommit= */ true, /* topics= */ List.of(), /* throttleBytes= */ 0,
         usual.catchUps(),
         usual.replication(),
         new QuorumSettings(
@@ -183,14 +174,7 @@ public record ClusterTopology(
   /** A topic of three replicas, and one whose partitions have a single replica on each node. */
   static ClusterTopology withDefaults(int nodes, int partitions, int minInsync) {
     return new ClusterTopology(
-        nodes,
-        3,
-        true,
-        List.of(
-            new TopicSpec("topic0", partitions, 3, minInsync, false, "unlimited"),
-            new TopicSpec("single", nodes, 1, 1, false, "unlimited")),
-        0,
-        8,
+        nodes, /* voters= */ 3, /* eachCommit= */ true, List.of(TopicSpec.keepingAll("topic0", partitions, /* replicas= */ 3, minInsync), TopicSpec.keepingAll("single", /* partitions= */ nodes, /* replicas= */ 1, /* minInsync= */ 1)), /* throttleBytes= */ 0, /* catchUps= */ 8,
         ReplicaSettings.DEFAULT,
         QuorumSettings.DEFAULT,
         ControllerSettings.DEFAULT);
@@ -221,13 +205,13 @@ public record ClusterTopology(
   private static TopicSpec withStandbys(String name, WorkloadAndFaultMix mix, SeededRandom random) {
     int partitions = mix.has(SimulationFeature.SCRIPTED) || random.happens(0.7) ? 1 : 2;
     return new TopicSpec(
-        name, partitions, 3, 2, false, "unlimited", Map.of(TopicConfig.DELETE_RETENTION, "0"));
+        name, partitions, /* replicas= */ 3, /* minInsync= */ 2, /* unclean= */ false, UNLIMITED_RETENTION, Map.of(TopicConfig.DELETE_RETENTION, "0"));
   }
 
   private static TopicSpec topic(
       String name, WorkloadAndFaultMix mix, int nodes, SeededRandom random) {
     if (mix.has(SimulationFeature.SCRIPTED)) {
-      return new TopicSpec(name, 3, 3, 2, false, "unlimited");
+      return TopicSpec.keepingAll(name, /* partitions= */ 3, /* replicas= */ 3, /* minInsync= */ 2);
     }
     int replicas = random.happens(0.15) ? 2 : Math.min(nodes, 3 + random.below(5) / 4);
     boolean unclean =
@@ -236,7 +220,7 @@ public record ClusterTopology(
                 && random.happens(mix.has(SimulationFeature.COMPACTION) ? 0.4 : 0.25);
     int minInsync = unclean && random.happens(0.7) ? 1 : 1 + random.below(Math.min(3, replicas));
     String retention =
-        mix.has(SimulationFeature.ODD) && random.happens(0.2) ? "700 ms" : "unlimited";
+        mix.has(SimulationFeature.ODD) && random.happens(0.2) ? "700 ms" : UNLIMITED_RETENTION;
     return new TopicSpec(
         name,
         name.equals(TransactionChecker.TOPIC) ? 2 : 1 + random.below(2),
@@ -285,7 +269,7 @@ public record ClusterTopology(
   }
 
   boolean hasRetention() {
-    return topics.stream().anyMatch(topic -> !topic.retentionTime().equals("unlimited"));
+    return topics.stream().anyMatch(topic -> !topic.retentionTime().equals(UNLIMITED_RETENTION));
   }
 
   public static String address(int id) {

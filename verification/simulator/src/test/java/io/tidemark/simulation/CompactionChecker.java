@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_ALTERS_NO_RECORD;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_FINISHES;
 import static io.tidemark.simulation.engine.ClusterInvariant.COMPACTION_KEEPS_LATEST_VALUES;
@@ -89,10 +91,9 @@ public final class CompactionChecker implements Workload {
   private void requestPasses() {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (!ids.isEmpty()) {
-      sim.askReplica(
-          0,
+      sim.askReplica(CLIENT_ENDPOINT,
           sim.random.oneOf(sim.nodes()).id,
-          new CompactRequest(sim.random.oneOf(ids), -1),
+          new CompactRequest(sim.random.oneOf(ids), ANY_LEADER_EPOCH),
           it -> sim.coverage.count("compact-" + it.error()));
     }
     if (!sim.faults.isHealed()) {

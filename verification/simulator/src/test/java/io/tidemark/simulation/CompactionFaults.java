@@ -1,5 +1,7 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
@@ -44,7 +46,7 @@ final class CompactionFaults {
           copied = id;
           duringCopy =
               () -> {
-                faults.crash(leader, false, salt);
+                faults.crash(leader, /* losesPower= */ false, salt);
                 faults.restartAfter(leader, 2_000 * MS);
               };
         });
@@ -63,7 +65,7 @@ final class CompactionFaults {
                   sim.clients.after(
                       ms * MS,
                       "a pass during a copy",
-                      () -> sim.askReplica(0, leader.id, new CompactRequest(id, -1), answer -> {}));
+                      () -> sim.askReplica(CLIENT_ENDPOINT, leader.id, new CompactRequest(id, ANY_LEADER_EPOCH), answer -> {}));
                 }
               };
         });
@@ -110,7 +112,7 @@ final class CompactionFaults {
         () -> {
           SimulatedReplica replica = sim.replicaAt(leader.id, id);
           if (replica != null && !faults.isHealed()) {
-            replica.asked(new CompactRequest(id, -1), answer -> {});
+            replica.asked(new CompactRequest(id, ANY_LEADER_EPOCH), answer -> {});
             then.accept(id, leader);
           }
         });

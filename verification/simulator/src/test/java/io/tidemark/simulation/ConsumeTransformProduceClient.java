@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.TRANSACTIONS_END;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -95,14 +96,11 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
                 GROUP,
                 instance.toString(),
                 List.of(TransactionChecker.TOPIC),
-                250,
-                1_000,
-                300,
-                1_000));
+                /* heartbeatIntervalMs= */ 250, /* sessionTimeoutMs= */ 1_000, /* drainTimeoutMs= */ 300, /* commitTimeoutMs= */ 1_000));
     this.core =
         new TransactionCore(
             new TransactionRequest.InitProducer(
-                new TransactionalProducer(id, -1, (short) -1, legacy),
+                new TransactionalProducer(id, /* producerId= */ -1, /* epoch= */ (short) -1, legacy),
                 isProbe ? PROBE_TIMEOUT_MS : TIMEOUT_MS,
                 instance,
                 "a copier"),
@@ -186,7 +184,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     var request =
         new CoordinatorRequest(
             sim.transactions.first(TopicName.TRANSACTIONS),
-            new TransactionRequest.AddPartitions(producer, all, false));
+            new TransactionRequest.AddPartitions(producer, all, /* verifyOnly= */ false));
     int coordinator = Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS));
     CompletableFuture<ErrorCode> result = new CompletableFuture<>();
     clients.after(timeout.toNanos(), "copier gives up", () -> result.complete(null));
@@ -211,7 +209,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   }
 
   private void askReplica(int broker, ReplicaRequest<?> request, Consumer<Response> answer) {
-    ask(counted -> sim.askReplica(0, broker, request, counted::accept), answer);
+    ask(counted -> sim.askReplica(CLIENT_ENDPOINT, broker, request, counted::accept), answer);
   }
 
   private void ask(Consumer<Consumer<Response>> sending, Consumer<Response> answer) {

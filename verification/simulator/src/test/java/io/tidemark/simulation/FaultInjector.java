@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
@@ -39,7 +40,7 @@ final class FaultInjector {
       case LOSE_POWER_EVERYWHERE -> {
         for (SimulatedNode node : sim.nodes()) {
           if (node.isUp()) {
-            crash(node, true);
+            crash(node, /* losesPower= */ true);
           }
         }
       }
@@ -96,8 +97,8 @@ final class FaultInjector {
 
   private boolean injectFault(Kind kind, SimulatedNode node) {
     switch (kind) {
-      case CRASH, CRASH_LEADER -> crash(node, false);
-      case LOSE_POWER -> crash(node, true);
+      case CRASH, CRASH_LEADER -> crash(node, /* losesPower= */ false);
+      case LOSE_POWER -> crash(node, /* losesPower= */ true);
       case LOSE_CONFIRMED_WRITES -> {
         return faults.lostWrites.inject(node, salt);
       }
@@ -105,7 +106,7 @@ final class FaultInjector {
         if (!faults.voters().mayWipe(node)) {
           return false;
         }
-        faults.crash(node, true, salt);
+        faults.crash(node, /* losesPower= */ true, salt);
         node.wipe();
         faults.restartAfter(node, downtime());
       }
@@ -114,7 +115,7 @@ final class FaultInjector {
         if (stored.isEmpty()) {
           return false;
         }
-        faults.crash(node, false, salt);
+        faults.crash(node, /* losesPower= */ false, salt);
         node.remove(salt.oneOf(stored));
         faults.restartAfter(node, downtime());
       }
@@ -178,7 +179,7 @@ final class FaultInjector {
     node.damage(partition);
     SimulatedReplica replica = node.broker().replica(partition);
     if (replica == null || replica.isStopped() || salt.happens(0.4)) {
-      crash(node, false);
+      crash(node, /* losesPower= */ false);
     } else if (salt.happens(0.5)) {
       node.broker().damageFound(replica);
     } else {
@@ -215,7 +216,7 @@ final class FaultInjector {
         nanos - salt.below(3 * MS),
         VirtualTimeScheduler.Kind.FAULT,
         "crash",
-        () -> crash(leader, false));
+        () -> crash(leader, /* losesPower= */ false));
     return true;
   }
 
@@ -286,8 +287,8 @@ final class FaultInjector {
     long nanos = duration();
     sim.network.isolate(node.id, nanos);
     if (salt.happens(0.3)) {
-      sim.network.disconnect(node.id, 0, nanos);
-      sim.network.disconnect(0, node.id, nanos);
+      sim.network.disconnect(node.id, CLIENT_ENDPOINT, nanos);
+      sim.network.disconnect(CLIENT_ENDPOINT, node.id, nanos);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.metadata.BrokerFixtures;
@@ -135,8 +136,7 @@ public final class FaultScheduler {
 
   ClusterTopology.TopicSpec newTopic(SeededRandom salt) {
     int replicas = 1 + salt.below(3);
-    return new ClusterTopology.TopicSpec(
-        UNUSED_TOPIC + created++, 1, replicas, 1 + salt.below(replicas), false, "unlimited");
+    return ClusterTopology.TopicSpec.keepingAll(UNUSED_TOPIC + created++, /* partitions= */ 1, replicas, /* minInsync= */ 1 + salt.below(replicas));
   }
 
   /**
@@ -308,19 +308,10 @@ public final class FaultScheduler {
     RegisterBroker request =
         BrokerFixtures.registration(
             broker,
-            random.uuid(),
-            random.uuid(),
-            null,
-            ClusterTopology.address(broker),
-            0,
-            "",
-            1 << 20,
-            false,
-            List.of());
+            /* incarnation= */ random.uuid(), /* directoryId= */ random.uuid(), /* clusterId= */ null, ClusterTopology.address(broker), /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* clean= */ false, /* lost= */ List.of());
     SimulatedNode node = sim.node(to);
     if (node.quorum() != null && node.quorum().isActive()) {
-      sim.network.send(
-          0,
+      sim.network.send(CLIENT_ENDPOINT,
           to,
           request,
           () -> {

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Acks;
@@ -36,6 +37,11 @@ import java.util.UUID;
 final class InvalidRequestClient {
   private static final long FIRST_PRODUCER = 1L << 40;
   private static final int UNKNOWN_BROKER = 99;
+private static final long NO_PRODUCER_ID = -1;
+private static final int SMALL_VALUE_BYTES = 8;
+
+/** Exceeds the maximum message size of the simulation's plain topics. */
+private static final int OVERSIZED_VALUE_BYTES = 3_000;
 
   private final Simulation sim;
   private final SimulatedClients clients;
@@ -72,25 +78,14 @@ final class InvalidRequestClient {
     int broker = 1 + random.below(sim.shape.nodes());
     ControllerRequest request =
         switch (random.below(8)) {
-          case 0 -> new CreateTopic(id, "no name?", 1, 1, Map.of());
-          case 1 -> new CreateTopic(id, "strange", 1, 1, Map.of("colour", "blue"));
-          case 2 -> new CreateTopic(id, "wide", 1, UNKNOWN_BROKER, Map.of());
-          case 3 -> new CreateTopic(id, exists ? known : "", 1, 1, Map.of());
-          case 4 -> new Heartbeat(UNKNOWN_BROKER, 1, 1, false, List.of(), ClockReading.NONE);
-          case 5 ->
-              BrokerFixtures.registration(
-                  broker,
-                  id,
-                  id,
-                  null,
-                  ClusterTopology.address(broker),
-                  -1,
-                  "",
-                  1 << 20,
-                  false,
-                  List.of());
-          case 6 -> new Heartbeat(broker, random.below(3), 0, false, List.of(), ClockReading.NONE);
-          default -> alteration(brokers);
+          case 0 -> createTopic(id, "no name?", /* replicas= */ 1, Map.of());
+case 1 -> createTopic(id, "strange", /* replicas= */ 1, Map.of("colour", "blue"));
+case 2 -> createTopic(id, "wide", /* replicas= */ 99, Map.of());
+case 3 -> createTopic(id, exists ? known : "", /* replicas= */ 1, Map.of());
+case 4 -> heartbeat(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* metadataOffset= */ 1);
+case 5 -> registrationWithInvalidPort(broker, id);
+case 6 -> heartbeat(broker, /* brokerEpoch= */ random.below(3), /* metadataOffset= */ 0);
+default -> alteration(brokers);
         };
     if (request instanceof RegisterBroker && random.happens(0.5)) {
       impersonate(broker, brokers);
@@ -98,7 +93,13 @@ final class InvalidRequestClient {
     toController(request);
   }
 
-  /** Tries to register another data directory under the ID of a running broker. */
+  private static CreateTopic createTopic(UUID id, String name, int replicas, Map<String, String> configs) { return new CreateTopic(id, name, /* partitions= */ 1, replicas, configs); }
+
+private static Heartbeat heartbeat(int broker, long brokerEpoch, long metadataOffset) { return new Heartbeat(broker, brokerEpoch, metadataOffset, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE); }
+
+private static RegisterBroker registrationWithInvalidPort(int broker, UUID id) { return BrokerFixtures.registration(broker, /* incarnation= */ id, /* directoryId= */ id, /* clusterId= */ null, ClusterTopology.address(broker), /* livenessPort= */ -1, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* clean= */ false, /* lost= */ List.of()); }
+
+/** Tries to register another data directory under the ID of a running broker. */
   private void impersonate(int broker, Map<Integer, RegisteredBroker> brokers) {
     RegisteredBroker known = brokers.get(broker);
     if (known != null && !known.fenced() && sim.node(broker).isUp()) {
@@ -109,12 +110,12 @@ final class InvalidRequestClient {
   private ControllerRequest alteration(Map<Integer, RegisteredBroker> brokers) {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
-      return new AlterPartition(new PartitionId(random.uuid(), 0), 1, 1, 1, 1, List.of(), false);
+      return alterUnknownPartition();
     }
     PartitionId id = random.oneOf(ids);
     PartitionState state = sim.invariants.image().partition(id);
     if (state == null || state.leader() < 0) {
-      return new AlterPartition(new PartitionId(random.uuid(), 0), 1, 1, 1, 1, List.of(), false);
+      return alterUnknownPartition();
     }
     long epoch = brokers.get(state.leader()).epoch();
     int ahead = random.happens(0.5) ? 1_000 : 0;
@@ -123,15 +124,13 @@ final class InvalidRequestClient {
         state.leader(),
         epoch,
         state.leaderEpoch() + ahead,
-        state.partitionEpoch(),
-        List.of(),
-        false);
-  }
+        state.partitionEpoch(), /* isr= */ List.of(), /* recovering= */ false); }
+
+private AlterPartition alterUnknownPartition() { return new AlterPartition(new PartitionId(random.uuid(), 0), /* leaderId= */ 1, /* brokerEpoch= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* isr= */ List.of(), /* recovering= */ false); }
 
   private void toController(ControllerRequest request) {
     SimulatedNode node = random.oneOf(sim.nodes());
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         node.id,
         request,
         () -> {
@@ -156,14 +155,15 @@ final class InvalidRequestClient {
     int epoch = random.below(8) - 1;
     PartitionId unknown = new PartitionId(random.uuid(), id.partition());
     switch (random.below(11)) {
-      case 0 -> produce(node, id, batch(-1, 0, 0, 3_000));
-      case 1 -> produce(node, id, twice(batch(-1, 0, 0, 8)));
-      case 2 -> produce(node, id, damaged(batch(-1, 0, 0, 8)));
+      case 0 -> produce(node, id, batchWithoutProducer(OVERSIZED_VALUE_BYTES));
+      case 1 -> produce(node, id, twice(batchWithoutProducer(SMALL_VALUE_BYTES)));
+      case 2 -> produce(node, id, damaged(batchWithoutProducer(SMALL_VALUE_BYTES)));
       case 3 -> {
         long next = producer++;
-        produce(node, id, batch(next, 1, 0, 9));
-        produce(node, id, batch(next, 0, 0, 9));
-        produce(node, id, batch(next, 1, 7, 9));
+        // A valid batch, then a stale producer epoch, and then a gap in the sequence numbers.
+produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 0));
+produce(node, id, idempotentBatch(next, /* epoch= */ 0, /* sequence= */ 0));
+produce(node, id, idempotentBatch(next, /* epoch= */ 1, /* sequence= */ 7));
       }
       case 4 ->
           ask(
@@ -175,15 +175,17 @@ final class InvalidRequestClient {
                   random.oneOf(List.of(ListOffsetsRequest.Position.values())),
                   random.below(6_000)));
       case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(8) - 2));
-      case 6 -> fetch(node, id, FetchRequest.reader(id, epoch, random.below(400), 0, 1));
+      case 6 -> fetch(node, id, consumerFetch(id, epoch, /* offset= */ random.below(400)));
       case 7 -> ask(node, id, new DeleteRecordsRequest(id, epoch, random.below(200) - 1));
       case 8 -> clients.deleteRecords(id);
       case 9 -> fetch(node, id, stranger(id, Math.max(0, epoch)));
-      default -> fetch(node, id, FetchRequest.reader(unknown, epoch, 0, 0, 1));
+      default -> fetch(node, id, consumerFetch(unknown, epoch, /* offset= */ 0));
     }
   }
 
-  private static FetchRequest stranger(PartitionId id, int epoch) {
+  private static FetchRequest consumerFetch(PartitionId id, int epoch, long offset) { return FetchRequest.reader(id, epoch, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1); }
+
+private static FetchRequest stranger(PartitionId id, int epoch) {
     return FetchRequest.of(
         Fetcher.Follower.at(UNKNOWN_BROKER, /* brokerEpoch= */ 1, /* offset= */ 0),
         id,
@@ -202,8 +204,7 @@ final class InvalidRequestClient {
   }
 
   private void ask(SimulatedNode node, PartitionId id, ReplicaRequest<?> request) {
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         node.id,
         request,
         () -> {
@@ -214,7 +215,11 @@ final class InvalidRequestClient {
         });
   }
 
-  private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
+  private ByteBuffer batchWithoutProducer(int bytes) { return batch(NO_PRODUCER_ID, /* epoch= */ 0, /* sequence= */ 0, bytes); }
+
+private ByteBuffer idempotentBatch(long producerId, int epoch, int sequence) { return batch(producerId, epoch, sequence, /* bytes= */ 9); }
+
+private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
     ByteBuffer value = ByteBuffer.allocate(bytes + 1);
     value.putLong(0, random.next() & Long.MAX_VALUE);

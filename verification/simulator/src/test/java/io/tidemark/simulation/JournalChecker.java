@@ -185,7 +185,7 @@ public SimulatedEntities newUser(char name, int localBroker) {
   private void recoverAndWrite(SimulatedEntities user, String id) {
     StreamId stream = StreamId.Kind.EVENTS.of(id);
     long highest = succeed(user.recover(id));
-    CompletableFuture<Long> write = user.write(id, highest, 1);
+    CompletableFuture<Long> write = user.writeAfter(id, highest);
     CompletableFuture<ErrorCode> error = write.handle((done, it) -> SimulatedEntities.errorOf(it));
     if (succeed(error) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
         && history(stream).last(stream).head().number() != highest) {

@@ -110,7 +110,7 @@ public final class LinkFaults {
       throw new InvariantViolation(
           HEALTHY_NODES_STAY_UP, "%s is healthy, and ends after %s".formatted(node, episode));
     }
-    sim.faults.crash(node, false, random);
+    sim.faults.crash(node, /* losesPower= */ false, random);
   }
 
   private void expect(int ends, List<SimulatedNode> among) {

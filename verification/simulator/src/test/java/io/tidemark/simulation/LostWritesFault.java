@@ -60,7 +60,7 @@ final class LostWritesFault {
     victim = broker;
     boolean isOutage = salt.happens(0.8);
     for (SimulatedNode crashing : isOutage ? sim.nodes() : List.of(node)) {
-      sim.faults.crash(crashing, /* power= */ false, salt);
+      sim.faults.crash(crashing, /* losesPower= */ false, salt);
       sim.faults.restartAfter(crashing, 5 * MS + salt.below(300 * MS));
     }
     for (PartitionId partition : image.partitionsOn(node.id)) {

@@ -41,7 +41,7 @@ final class MachineReleaseWorkload implements Workload {
     if (node.isUp() && (isOld || random.happens(0.5))) {
       sim.coverage.count(isOld ? "release-deployed" : "release-rolled-back");
       sim.machines.versions.put(node.id, isOld ? 2 : 1);
-      sim.faults.crash(node, false, random);
+      sim.faults.crash(node, /* losesPower= */ false, random);
       sim.faults.restartAfter(node, 5 * MS + random.below(100 * MS));
     }
   }

@@ -152,7 +152,7 @@ public final class NodeLifecycleFaults implements Workload {
         || !sim.faults.voters().mayWipe(node)) {
       return false;
     }
-    sim.faults.crash(node, true, salt);
+    sim.faults.crash(node, /* losesPower= */ true, salt);
     node.wipe();
     node.isDead = true;
     return true;
@@ -214,7 +214,7 @@ public final class NodeLifecycleFaults implements Workload {
           }
           // Often the others stop, too, so that the copy may be needed for a majority.
           for (SimulatedNode each : salt.happens(0.5) ? sim.nodes() : List.of(node)) {
-            sim.faults.crash(each, false, salt);
+            sim.faults.crash(each, /* losesPower= */ false, salt);
             sim.faults.restartAfter(each, salt.below(400 * MS));
           }
           restore.run();
@@ -268,7 +268,7 @@ public final class NodeLifecycleFaults implements Workload {
     }
     isRecovered = true;
     for (SimulatedNode node : sim.nodes()) {
-      sim.faults.crash(node, false, salt);
+      sim.faults.crash(node, /* losesPower= */ false, salt);
       if (node != survivor && node.id > 1 && salt.happens(0.3)) {
         node.wipe();
       }

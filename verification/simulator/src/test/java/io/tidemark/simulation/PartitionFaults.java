@@ -78,7 +78,7 @@ final class PartitionFaults {
         Kind.FAULT,
         "crash",
         () -> {
-          faults.crash(leader, false, salt);
+          faults.crash(leader, /* losesPower= */ false, salt);
           faults.restartAfter(leader, 1_000 * MS + salt.below(900 * MS));
         });
     return true;

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -136,8 +137,7 @@ final class ProducerClient implements SimProducer.Shell {
   @Override
   public void send(long requestId, int broker, ProduceRequest request) {
     ProduceRequest sent = received((ProduceRequest) sim.faults.damaged(request));
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         broker,
         sent,
         () -> {
@@ -162,9 +162,7 @@ final class ProducerClient implements SimProducer.Shell {
   private void answered(
       SimulatedReplica by, long requestId, ProduceRequest request, ProduceResponse response) {
     clients.receipts().produced(by, request, response);
-    sim.network.send(
-        by.node.id,
-        0,
+    sim.network.send(by.node.id, CLIENT_ENDPOINT,
         response,
         () -> {
           // After an unclean election, an earlier answer for this offset may not be reported yet.

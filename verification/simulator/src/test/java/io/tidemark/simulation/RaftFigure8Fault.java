@@ -67,7 +67,7 @@ final class RaftFigure8Fault {
         "the first one crashes",
         () -> {
           stage = Stage.FIRST_DOWN;
-          faults.crash(first, false, salt);
+          faults.crash(first, /* losesPower= */ false, salt);
           faults.restartAfter(first, 1_500 * MS);
         });
     return true;
@@ -93,7 +93,7 @@ final class RaftFigure8Fault {
 
   private void swap() {
     stage = Stage.FIRST_BACK;
-    faults.crash(second, false, salt);
+    faults.crash(second, /* losesPower= */ false, salt);
     faults.restartAfter(second, 1_500 * MS);
     if (!first.isUp()) {
       first.start();
@@ -101,7 +101,7 @@ final class RaftFigure8Fault {
   }
 
   private void swapBack(SimulatedNode leader) {
-    faults.crash(leader, false, salt);
+    faults.crash(leader, /* losesPower= */ false, salt);
     faults.restartAfter(leader, 600 * MS);
     if (!second.isUp()) {
       second.start();

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.CONSUMERS_SEE_COMMITTED_LOG;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -84,8 +85,7 @@ final class ReaderClient {
 
   private void fetch(long requestId, int broker, FetchRequest request) {
     ReaderCore requesting = core;
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         broker,
         request,
         () -> {
@@ -100,9 +100,7 @@ final class ReaderClient {
                   PartitionChecker checker = sim.invariants.partition(request.partition());
                   boolean joined = checker.isJoined(replica);
                   boolean leads = replica.core().isLeader();
-                  sim.network.send(
-                      broker,
-                      0,
+                  sim.network.send(broker, CLIENT_ENDPOINT,
                       response,
                       () -> {
                         counts = joined && checker.holdsSince(epoch);

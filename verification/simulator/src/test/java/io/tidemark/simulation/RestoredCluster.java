@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -53,7 +54,7 @@ public record RestoredCluster(
   }
 
   public static RestoredCluster of(Simulation source, Backup backup) {
-    BackupManifest manifest = source.backups.catalog(false).read(backup);
+    BackupManifest manifest = source.backups.catalog(/* faulty= */ false).read(backup);
     // A backup that reuses partitions of an older one shows no single instant, so it cannot be
     // checked.
     return manifest.older().isEmpty()
@@ -82,7 +83,7 @@ public record RestoredCluster(
         .forEach(
             (id, part) -> {
               PartitionFolder folder =
-                  sim.backups.catalog(false).folder(manifest.backup().clusterId(), id);
+                  sim.backups.catalog(/* faulty= */ false).folder(manifest.backup().clusterId(), id);
               CoveringObjects cover = ArchiveListing.list(folder).cover(part.range());
               long start = cover.start();
               sim.archive.mayDeleteBelow(id, start);
@@ -109,12 +110,9 @@ public record RestoredCluster(
     sim.wallClockJumpMs = BackupChecker.trueTimeOf(manifest.backup()) - sim.now / MS - 5_000;
     sim.backups.await(
         new BackupTask(
-            BackupTask.Kind.RESTORE,
-            "",
+            BackupTask.Kind.RESTORE, /* url= */ "",
             manifest.backup().clusterId(),
-            manifest.backup().timeMs(),
-            "",
-            ""));
+            manifest.backup().timeMs(), /* topic= */ "", /* newName= */ ""));
     if (!sim.invariants.image().backups().pausesSideEffects()) {
       throw new InvariantViolation(
           RESTORE_IS_CORRECT, "side effects run before the operator has finished the restore");
@@ -187,10 +185,9 @@ public record RestoredCluster(
     var producer =
         new TransactionalProducer(
             state.id(), state.current().producerId(), state.current().epoch(), false);
-    sim.askReplica(
-        0,
+    sim.askReplica(CLIENT_ENDPOINT,
         Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS)),
-        new CoordinatorRequest(id, new TransactionRequest.EndTransaction(producer, true)),
+        new CoordinatorRequest(id, new TransactionRequest.EndTransaction(producer, /* commit= */ true)),
         answer -> {
           if (answer.error() == ErrorCode.NONE) {
             throw new InvariantViolation(

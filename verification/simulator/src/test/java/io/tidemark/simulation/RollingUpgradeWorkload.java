@@ -130,7 +130,7 @@ public final class RollingUpgradeWorkload implements Workload {
           "it waits no longer to leave",
           () -> sim.faults.left(node));
     } else {
-      sim.faults.crash(node, false, random);
+      sim.faults.crash(node, /* losesPower= */ false, random);
       sim.faults.restartAfter(node, 5 * MS + random.below(100 * MS));
     }
   }

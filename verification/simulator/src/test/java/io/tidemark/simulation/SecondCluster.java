@@ -110,7 +110,7 @@ public final class SecondCluster {
       second.voterAddresses = isRecovered ? sim.voterAddresses : second.voterAddresses;
     }
     if (stays > 0) {
-      sim.faults.crash(sim.node(stays), false, random);
+      sim.faults.crash(sim.node(stays), /* losesPower= */ false, random);
       sim.faults.restartAfter(sim.node(stays), random.below(1_500 * MS));
     }
     // Without a fencing token, the folder has no owner yet, and either cluster may take it.

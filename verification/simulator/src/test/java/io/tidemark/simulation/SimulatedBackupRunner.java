@@ -164,7 +164,7 @@ final class SimulatedBackupRunner implements BackupPort {
                     url ->
                         new BackupCatalog(
                             new SimulatedObjectStoreHost(node, image())
-                                .fence(sim.backups.catalog(true).store())));
+                                .fence(sim.backups.catalog(/* faulty= */ true).store())));
             later(sim.backups.storeDelay(), "the store has answered", () -> done.accept(result));
           } catch (ObjectStoreException e) {
             later(sim.backups.storeDelay(), e.getMessage(), () -> failed.accept(e));

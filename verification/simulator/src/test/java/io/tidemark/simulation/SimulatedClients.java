@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
@@ -33,6 +34,8 @@ import java.util.function.Consumer;
  * directly.
  */
 public final class SimulatedClients {
+/** Takes the place of the leader epoch in a request whose sender does not know that epoch. */
+public static final int ANY_LEADER_EPOCH = -1;
   private final Simulation sim;
   private final SeededRandom random;
   private final ResponseChecker receipts;
@@ -142,8 +145,7 @@ public final class SimulatedClients {
     }
     long offset = random.below(sim.invariants.partition(id).oracle().end() + 1);
     DeleteRecordsRequest request = new DeleteRecordsRequest(id, state.leaderEpoch(), offset);
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         state.leader(),
         request,
         () -> {
@@ -156,8 +158,7 @@ public final class SimulatedClients {
 
   /** The answer of that broker's replica, if it comes. */
   void listOffsets(int broker, ListOffsetsRequest request, Consumer<ListOffsetsResponse> result) {
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         broker,
         request,
         () -> {
@@ -169,7 +170,7 @@ public final class SimulatedClients {
                 answer -> {
                   ListOffsetsResponse response = (ListOffsetsResponse) answer;
                   receipts.listed(latest, request, response);
-                  sim.network.send(broker, 0, response, () -> result.accept(response));
+                  sim.network.send(broker, CLIENT_ENDPOINT, response, () -> result.accept(response));
                 });
           }
         });
@@ -182,8 +183,7 @@ public final class SimulatedClients {
       return;
     }
     int id = broker.node().id;
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         id,
         topic,
         () -> {
@@ -192,7 +192,7 @@ public final class SimulatedClients {
           }
           TopicDescribed described = broker.core().describe(topic);
           if (described.error() == ErrorCode.NONE && described.topicId() != null) {
-            sim.network.send(id, 0, "metadata", () -> result.accept(described));
+            sim.network.send(id, CLIENT_ENDPOINT, "metadata", () -> result.accept(described));
           }
         });
   }
@@ -204,15 +204,14 @@ public final class SimulatedClients {
       return;
     }
     int id = broker.node().id;
-    sim.network.send(
-        0,
+    sim.network.send(CLIENT_ENDPOINT,
         id,
         request,
         () -> {
           if (broker.isAlive()) {
             broker.ask(
                 request,
-                response -> sim.network.send(id, 0, response, () -> result.accept(response)));
+                response -> sim.network.send(id, CLIENT_ENDPOINT, response, () -> result.accept(response)));
           }
         });
   }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static java.util.concurrent.TimeUnit.HOURS;
 import java.util.function.UnaryOperator;
 import static io.tidemark.simulation.Simulation.MS;
 
@@ -34,7 +35,7 @@ public final class SimulatedCoordinatorRuntime {
   /** Small enough that the logs are written again within a run. */
   private static final GroupSettings SETTINGS =
       new GroupSettings(
-          100, 100, 1 << 16, new CoordinatorSettings(100, 8 << 10, 12_000, 40), 3_600_000);
+          /* maxGroups= */ 100, /* maxMembers= */ 100, /* maxMemberBytes= */ 1 << 16, new CoordinatorSettings(/* maxPendingReplies= */ 100, /* appendBytes= */ 8 << 10, /* rewriteBytes= */ 12_000, /* retryBackoffMs= */ 40), /* offsetsRetentionMs= */ HOURS.toMillis(1));
 
   private final SimulatedBroker broker;
   private final SimulatedNode node;

@@ -119,9 +119,10 @@ public final class SimulatedEntities {
         .thenCompose(written -> work(id, written, random));
   }
 
-  private String newText() {
-    return "<" + name + ++texts + ">";
-  }
+  private String newText() { texts++; return lastPayload(); }
+
+/** Returns the unique text of the last event, snapshot or state that this instance has sent. */
+public String lastPayload() { return "<" + name + texts + ">"; }
 
   private static SerializedPayload payload(String text) {
     return new SerializedPayload(1, "", UTF_8.encode(text));
@@ -176,7 +177,10 @@ public final class SimulatedEntities {
         .thenApply(done -> highest + count);
   }
 
-  private void requireSeen(StreamId id, String text, StreamHead seen) {
+  /** Writes one event, as an entity that believes this to be its highest sequence number. */
+public CompletableFuture<Long> writeAfter(String id, long highest) { return write(id, highest, /* count= */ 1); }
+
+private void requireSeen(StreamId id, String text, StreamHead seen) {
     JournalHistory history = checker.history(id);
     Long offset = history.offsetOf(text);
     if (offset != null

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -196,8 +197,7 @@ public final class SimulatedJournalClient
 
   @Override
   public void send(int broker, long id, ReadStreamRequest request) {
-    sim.askReplica(
-        0,
+    sim.askReplica(CLIENT_ENDPOINT,
         broker,
         request,
         it -> reads.answered(id, (ReadStreamResponse) it, sim.now));
@@ -235,8 +235,7 @@ public final class SimulatedJournalClient
 
   @Override
   public void send(int broker, long requestId, SessionRequest request) {
-    sim.askReplica(
-        0,
+    sim.askReplica(CLIENT_ENDPOINT,
         broker,
         request,
         response -> {

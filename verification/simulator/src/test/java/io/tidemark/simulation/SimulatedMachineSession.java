@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.session.SessionCore;
@@ -66,8 +67,7 @@ class SimulatedMachineSession implements SessionCore.Port {
 
   @Override
   public void send(int broker, long requestId, SessionRequest request) {
-    sim.askReplica(
-        0,
+    sim.askReplica(CLIENT_ENDPOINT,
         broker,
         request,
         response -> {

@@ -18,7 +18,10 @@ import java.util.function.Predicate;
  * #release} to force a particular order of messages.
  */
 public final class SimulatedNetwork {
-  private static final double ECHO = 0.5;
+  /** The endpoint that all clients share. A node's endpoint is its ID. */
+public static final int CLIENT_ENDPOINT = 0;
+
+private static final double ECHO = 0.5;
 
   private final Simulation sim;
   private final SeededRandom random;

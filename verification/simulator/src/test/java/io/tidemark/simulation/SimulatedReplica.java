@@ -128,7 +128,7 @@ public final class SimulatedReplica {
 
   private void readBackup(ReplicaEffect.ReadBackup read) {
     if (read.begins() != null) {
-      restored = new BackupLogReader(sim.backups.catalogs(true), read.begins(), partition);
+      restored = new BackupLogReader(sim.backups.catalogs(/* faulty= */ true), read.begins(), partition);
     }
     ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
     if (result.lost()) {

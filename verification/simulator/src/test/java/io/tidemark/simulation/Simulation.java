@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.engine.ClusterInvariant.NO_UNEXPECTED_EXCEPTION;
 import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
@@ -177,7 +178,10 @@ public final class Simulation {
     add(SimulationFeature.BACKUP, backups);
   }
 
-  private void add(SimulationFeature trait, Workload workload) {
+  /** Creates a simulation that a test drives itself. Its nodes have not started yet. */
+public static Simulation of(long seed, SimulationProfile profile) { return new Simulation(new Setup(seed, profile, FaultFilter.ALL, /* live= */ null), new CoverageCounters()); }
+
+private void add(SimulationFeature trait, Workload workload) {
     if (mix.has(trait)) {
       workloads.add(workload);
     }
@@ -227,8 +231,7 @@ public final class Simulation {
 
   /** Sends a client's request to a node's group coordinator, and the response back. */
   public void askGroup(int to, GroupRequest request, Consumer<GroupResponse> answer) {
-    network.send(
-        0,
+    network.send(CLIENT_ENDPOINT,
         to,
         request,
         () -> {
@@ -239,19 +242,18 @@ public final class Simulation {
                 .ask(
                     request,
                     response ->
-                        network.send(
-                            to, 0, response, () -> answer.accept((GroupResponse) response)));
+                        network.send(to, CLIENT_ENDPOINT, response, () -> answer.accept((GroupResponse) response)));
           }
         });
   }
 
   long pausedUntil(int end) {
-    return end == 0 ? 0 : node(end).pausedUntil;
+    return end == CLIENT_ENDPOINT ? 0 : node(end).pausedUntil;
   }
 
   /** What a slow node adds to each of its messages. */
   long slowness(int end, SeededRandom delays) {
-    return end == 0 || node(end).slowUntil <= now ? 0 : delays.below(60 * MS);
+    return end == CLIENT_ENDPOINT || node(end).slowUntil <= now ? 0 : delays.below(60 * MS);
   }
 
   /** Starts the nodes, the clients and the faults. */

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.client.internal.core.session.SessionOperation;
@@ -146,8 +147,7 @@ public final class TransferClient {
             LastAcceptedId.NONE);
     SessionRequest request =
         new DeliverMessages(sim.transfers.partitionOf(it.account()), delivery.encode());
-    sim.askReplica(
-        0,
+    sim.askReplica(CLIENT_ENDPOINT,
         random.oneOf(sim.nodes()).id,
         request,
         answer -> sim.coverage.count("foreign-delivery-" + answer.error()));

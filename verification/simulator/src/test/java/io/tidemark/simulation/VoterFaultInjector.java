@@ -109,7 +109,7 @@ final class VoterFaultInjector {
     SimulatedNode changed = salt.oneOf(sim.nodes());
     SimulatedNode lost = salt.oneOf(sim.nodes());
     if (salt.happens(0.3) && lost != controller && lost != changed && mayWipe(lost)) {
-      faults.crash(lost, true, salt);
+      faults.crash(lost, /* losesPower= */ true, salt);
       lost.wipe();
       faults.restartAfter(lost, salt.below(300 * MS));
     }
@@ -167,7 +167,7 @@ final class VoterFaultInjector {
           Kind.FAULT,
           "crash",
           () -> {
-            faults.crash(controller, false, salt);
+            faults.crash(controller, /* losesPower= */ false, salt);
             faults.restartAfter(controller, salt.below(500 * MS));
           });
     }

@@ -11,14 +11,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class VoterRacksTest {
   private final Simulation sim =
-      new Simulation(
-          new Simulation.Setup(
-              1,
-              SimulationProfile.SCRIPTED_OPERATIONS,
-              
-              Simulation.FaultFilter.ALL,
-              null),
-          new CoverageCounters());
+      Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_OPERATIONS);
 
   private List<String> racksOfVotersKnownTo(int node) {
     return sim.node(node).quorum().core().voters().stream()

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Acks;
@@ -93,8 +94,7 @@ final class WriteLatencyProbe {
     if (state.leader() < 0) {
       return;
     }
-    sim.askReplica(
-        0,
+    sim.askReplica(CLIENT_ENDPOINT,
         state.leader(),
         new ProduceRequest(partition, Acks.ALL, batch()),
         response -> {

@@ -46,7 +46,7 @@ record SimulatorOptions(
 
   static SimulatorOptions parse(List<String> args) throws UsageException {
     SimulatorOptions options =
-        new SimulatorOptions(Task.RUN, 1, 100, SimulationProfile.MIXED, null, false);
+        new SimulatorOptions(Task.RUN, /* first= */ 1, /* last= */ 100, SimulationProfile.MIXED, /* faults= */ null, /* json= */ false);
     boolean tasked = false;
     for (int i = 0; i < args.size(); i++) {
       String name = args.get(i);

@@ -32,12 +32,12 @@ public record WorkloadAndFaultMix(
    * @param disks how many of ten ordinary faults hit a process or its disk
    */
   public record Rates(double drop, double duplicate, double late, int disks) {
-    static final Rates NONE = new Rates(0, 0, 0, 0);
-    static final Rates USUAL = new Rates(0.005, 0.02, 0.005, 5);
-    static final Rates HIGH = new Rates(0.01, 0.02, 0.01, 5);
-    static final Rates LOSSY = new Rates(0.02, 0.03, 0.01, 0);
-    static final Rates CRASHY = new Rates(0, 0, 0.002, 8);
-    static final Rates LATE = new Rates(0.02, 0.02, 0.04, 0);
+    static final Rates NONE = new Rates(/* drop= */ 0, /* duplicate= */ 0, /* late= */ 0, /* disks= */ 0);
+    static final Rates USUAL = new Rates(/* drop= */ 0.005, /* duplicate= */ 0.02, /* late= */ 0.005, /* disks= */ 5);
+    static final Rates HIGH = new Rates(/* drop= */ 0.01, /* duplicate= */ 0.02, /* late= */ 0.01, /* disks= */ 5);
+    static final Rates LOSSY = new Rates(/* drop= */ 0.02, /* duplicate= */ 0.03, /* late= */ 0.01, /* disks= */ 0);
+    static final Rates CRASHY = new Rates(/* drop= */ 0, /* duplicate= */ 0, /* late= */ 0.002, /* disks= */ 8);
+    static final Rates LATE = new Rates(/* drop= */ 0.02, /* duplicate= */ 0.02, /* late= */ 0.04, /* disks= */ 0);
   }
 
   /** Most runs have few traits, so that a seed stays cheap. Each pair of them is still frequent. */

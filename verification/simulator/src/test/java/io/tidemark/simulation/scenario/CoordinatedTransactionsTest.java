@@ -46,22 +46,27 @@ class CoordinatedTransactionsTest {
   void t01_records_in_three_partitions_become_visible_only_after_the_commit() {
     s.write(a, 1, "a2");
     s.write(a, 2, "a3");
-    assertEquals("", s.read(0) + s.read(1) + s.read(2));
+    assertEquals(List.of(), s.read(0));
+assertEquals(List.of(), s.read(1));
+assertEquals(List.of(), s.read(2));
 
     s.commit(a);
 
-    assertEquals("a1a2a3", s.read(0) + s.read(1) + s.read(2));
+    assertEquals(List.of("a1"), s.read(0));
+assertEquals(List.of("a2"), s.read(1));
+assertEquals(List.of("a3"), s.read(2));
   }
 
   @Test
   void t02_an_abort_hides_the_transactions_records_and_discards_its_consumer_offsets() {
     s.write(a, 1, "a2");
-    s.ask(s.plain(-1, "plain"));
-    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+    s.ask(s.plain("plain"));
+    s.ask(new CommitInTransaction(s.offset(GROUP, 7), a));
 
     s.abort(a);
 
-    assertEquals("plain", s.read(0) + s.read(1));
+    assertEquals(List.of("plain"), s.read(0));
+assertEquals(List.of(), s.read(1));
     assertEquals(List.of(), s.committedOffsets());
   }
 
@@ -75,7 +80,8 @@ class CoordinatedTransactionsTest {
 
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
 
-    assertEquals("a1a2", s.read(0) + s.read(1));
+    assertEquals(List.of("a1"), s.read(0));
+assertEquals(List.of("a2"), s.read(1));
   }
 
   @Test
@@ -85,7 +91,7 @@ class CoordinatedTransactionsTest {
     s.write(second, 0, "second");
     s.commit(second);
 
-    var fenced = (TransactionResponse.Failed) s.ask(new EndTransaction(a, true));
+    var fenced = (TransactionResponse.Failed) s.ask(new EndTransaction(a, /* commit= */ true));
 
     assertEquals(ErrorCode.PRODUCER_FENCED, fenced.error());
     assertTrue(
@@ -93,19 +99,19 @@ class CoordinatedTransactionsTest {
         fenced.message());
     assertEquals(
         ErrorCode.PRODUCER_FENCED,
-        s.ask(new InitProducer(a, 1_000, new UUID(1, 1), "first")).error());
-    assertEquals("second", s.read(0));
+        s.ask(new InitProducer(a, /* timeoutMs= */ 1_000, TransactionScenario.INSTANCE, /* owner= */ "first")).error());
+    assertEquals(List.of("second"), s.read(0));
   }
 
   @Test
   void t11_after_a_transaction_timeout_the_commit_fails_but_the_producer_can_abort_and_continue() {
-    s.ask(s.plain(-1, "plain"));
+    s.ask(s.plain("plain"));
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
 
     s.sim.wallClockJumpMs = TIMEOUT_MS;
 
-    assertEquals("plain", s.read(0));
-    assertEquals(ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(a, true)).error());
+    assertEquals(List.of("plain"), s.read(0));
+    assertEquals(ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(a, /* commit= */ true)).error());
     s.write(s.abort(a), 0, "a2");
   }
 
@@ -134,29 +140,13 @@ class CoordinatedTransactionsTest {
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
 
     assertEquals(next, s.commit(a));
-    assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(new EndTransaction(a, false)).error());
+    assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(new EndTransaction(a, /* commit= */ false)).error());
   }
 
   @Test
   @Tag("long")
   void t19_a_commit_at_the_maximum_producer_epoch_returns_a_new_producer_id() {
-    a = s.init("a");
-    SimulatedCoordinatorRuntime coordinator =
-        s.coordinator(TopicName.TRANSACTIONS).broker().coordinators;
-    for (int epoch = a.epoch(); epoch < 32_765; epoch++) {
-      var bump =
-          new InitProducer(
-              new TransactionalProducer("a", a.producerId(), (short) epoch, false),
-              1_000,
-              new UUID(1, 1),
-              "");
-      coordinator.take(new CoordinatorRequest(null, bump), answer -> {});
-      if (epoch % 40 == 0) {
-        s.stateOf("a");
-      }
-    }
-    a = s.init("a");
-    assertEquals(32_766, a.epoch());
+    a = s.initAtMaxEpoch("a");
     s.write(a, 0, "last");
 
     TransactionalProducer next = s.commit(a);
@@ -167,7 +157,7 @@ class CoordinatedTransactionsTest {
     assertEquals(next, s.commit(a));
     s.write(next, 0, "first");
     s.commit(next);
-    assertEquals("last first", s.read(0));
+    assertEquals(List.of("last", "first"), s.read(0));
   }
 
   @Test
@@ -177,30 +167,30 @@ class CoordinatedTransactionsTest {
       long next = s.committedOffsets().stream().findFirst().orElse(0L);
       s.write(a, 1, "copy" + next);
       if (steps >= 2) {
-        s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, next + 1), a));
+        s.ask(new CommitInTransaction(s.offset(GROUP, next + 1), a));
       }
       if (steps >= 3) {
         s.commit(a);
       }
     }
 
-    assertEquals("copy0 copy1 copy2", s.read(1));
+    assertEquals(List.of("copy0", "copy1", "copy2"), s.read(1));
   }
 
   @Test
   void t25_a_delayed_duplicate_commit_request_does_not_commit_the_next_transaction() {
     s.write(s.commit(a), 0, "a2");
 
-    assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, true)).error());
-    assertEquals("a1", s.read(0));
+    assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, /* commit= */ true)).error());
+    assertEquals(List.of("a1"), s.read(0));
   }
 
   @Test
   void
       t26_pending_transactional_offsets_survive_a_log_rewrite_and_a_failover_of_the_group_coordinator() {
-    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+    s.ask(new CommitInTransaction(s.offset(GROUP, 7), a));
     for (int i = 0; i < 100; i++) {
-      s.ask(s.offset("other", "", 0, i));
+      s.ask(s.offset("other", i));
     }
     SimulatedNode coordinator = s.coordinator(TopicName.GROUPS);
     assertThat(coordinator.log(s.sim.transactions.first(TopicName.GROUPS)).state().startOffset())
@@ -215,8 +205,8 @@ class CoordinatedTransactionsTest {
 
   @Test
   void a_later_non_transactional_offset_commit_overrides_a_pending_transactional_offset() {
-    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
-    s.ask(s.offset(GROUP, "", 0, 3));
+    s.ask(new CommitInTransaction(s.offset(GROUP, 7), a));
+    s.ask(s.offset(GROUP, 3));
     s.failOver(s.coordinator(TopicName.GROUPS));
 
     s.commit(a);
@@ -233,7 +223,7 @@ class CoordinatedTransactionsTest {
     s.settle();
 
     assertEquals(
-        ErrorCode.INVALID_PRODUCER_ID_MAPPING, s.ask(new EndTransaction(a, false)).error());
+        ErrorCode.INVALID_PRODUCER_ID_MAPPING, s.ask(new EndTransaction(a, /* commit= */ false)).error());
     assertNotEquals(a.producerId(), s.init("a").producerId());
   }
 
@@ -241,6 +231,6 @@ class CoordinatedTransactionsTest {
   void a_transaction_timeout_above_fifteen_minutes_is_rejected() {
     assertEquals(
         ErrorCode.INVALID_TRANSACTION_TIMEOUT,
-        s.ask(new InitProducer(a, 900_001, new UUID(1, 1), "")).error());
+        s.ask(new InitProducer(a, /* timeoutMs= */ 900_001, TransactionScenario.INSTANCE, /* owner= */ "")).error());
   }
 }

@@ -37,10 +37,10 @@ class FencedClientsTest {
   }
 
   private TransactionalProducer producerOn(int node) {
-    var unknown = new TransactionalProducer("on-" + node, -1, (short) -1, false);
+    var unknown = TransactionScenario.uninitializedProducer("on-" + node, /* legacy= */ false);
     var given = (Accepted) s.ask(new InitProducer(unknown, TIMEOUT_MS, instanceOn(node), "test"));
     return new TransactionalProducer(
-        "on-" + node, given.producerId(), given.producerEpoch(), false);
+        "on-" + node, given.producerId(), given.producerEpoch(), /* legacy= */ false);
   }
 
   private ErrorCode commit(TransactionalProducer producer, String member, long version) {
@@ -68,7 +68,7 @@ class FencedClientsTest {
 
     assertEquals(3, s.join("other").partitions().size());
     s.commit(living);
-    assertEquals("living", s.read(0));
+    assertEquals(List.of("living"), s.read(0));
     assertEquals(List.of(), s.committedOffsets());
   }
 
@@ -85,7 +85,7 @@ class FencedClientsTest {
     fence(node);
 
     assertEquals(
-        ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(producer, true)).error());
+        ErrorCode.TRANSACTION_ABORTABLE, s.ask(new EndTransaction(producer, /* commit= */ true)).error());
     producer = s.abort(producer);
     long after = s.join(member).version();
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit(producer, member, before));
@@ -93,7 +93,7 @@ class FencedClientsTest {
     s.settle();
     assertEquals(ErrorCode.NONE, commit(producer, member, after));
     s.commit(producer);
-    assertEquals("new", s.read(0));
+    assertEquals(List.of("new"), s.read(0));
   }
 
   @Test
@@ -101,10 +101,10 @@ class FencedClientsTest {
     TransactionalProducer dead = producerOn(1);
     fence(1);
 
-    s.ask(s.request(dead, 0, 0, "late"));
-    s.ask(s.plain(-1, "plain"));
+    s.ask(s.firstBatch(dead, 0, "late"));
+    s.ask(s.plain("plain"));
 
-    assertEquals("plain", s.read(0));
+    assertEquals(List.of("plain"), s.read(0));
   }
 
   @Test
@@ -119,7 +119,7 @@ class FencedClientsTest {
     fence(node);
     s.release();
 
-    assertEquals("decided", s.read(0));
+    assertEquals(List.of("decided"), s.read(0));
     assertTrue(s.join("other").partitions().isEmpty());
   }
 }

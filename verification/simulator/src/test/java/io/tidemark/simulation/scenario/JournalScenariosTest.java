@@ -1,5 +1,7 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.AfterEach;
 import static io.tidemark.simulation.Simulation.MS;
@@ -52,17 +54,14 @@ class JournalScenariosTest {
   @BeforeEach
   void start() {
     sim =
-        new Simulation(
-            new Simulation.Setup(
-                1, SimulationProfile.SCRIPTED_JOURNAL, Simulation.FaultFilter.ALL, null),
-            new CoverageCounters());
+        Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_JOURNAL);
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     partition = sim.journal.partition(0);
     user = sim.journal.newUser('a');
     other = sim.journal.newUser('b');
-    await(user.write(ID, 0, 3));
-    await(other.write("b", 0, 1));
+    await(user.write(ID, /* highest= */ 0, /* count= */ 3));
+    await(other.writeAfter("b", 0));
     pass(2_000);
   }
 
@@ -110,7 +109,7 @@ class JournalScenariosTest {
   private void clean(SimulatedNode node) {
     pass(1_200);
     List<ReplicaResponse> done = new ArrayList<>();
-    sim.askReplica(0, node.id, new CompactRequest(partition, -1), done::add);
+    sim.askReplica(CLIENT_ENDPOINT, node.id, new CompactRequest(partition, ANY_LEADER_EPOCH), done::add);
     sim.journal.until(() -> !done.isEmpty());
     assertEquals(ErrorCode.NONE, done.get(0).error());
   }
@@ -123,14 +122,14 @@ class JournalScenariosTest {
 
   private void writeUpTo(long last) {
     for (long highest = committed(); highest < last; highest++) {
-      await(user.write(ID, highest, 1));
+      await(user.writeAfter(ID, highest));
     }
   }
 
   @Test
   void j01_when_two_entity_instances_write_the_same_sequence_number_exactly_one_is_rejected() {
-    CompletableFuture<Long> one = user.write(ID, 3, 1);
-    CompletableFuture<Long> two = other.write(ID, 3, 1);
+    CompletableFuture<Long> one = user.writeAfter(ID, 3);
+    CompletableFuture<Long> two = other.writeAfter(ID, 3);
 
     List<ErrorCode> errors = Arrays.asList(errorOf(one), errorOf(two));
 
@@ -150,13 +149,13 @@ class JournalScenariosTest {
     await(user.recover(ID));
     holdCommandsOfUser();
     user.port.timeoutNanos = 300 * MS;
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.writeAfter(ID, 3)));
     assertEquals(3, await(other.recover(ID)));
 
     sim.network.release();
     pass(500);
 
-    await(other.write(ID, 3, 1));
+    await(other.writeAfter(ID, 3));
   }
 
   @Test
@@ -164,7 +163,7 @@ class JournalScenariosTest {
     await(user.recover(ID));
     sim.network.hold(FetchResponse.class::isInstance);
     user.port.timeoutNanos = 100 * MS;
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.writeAfter(ID, 3)));
     CompletableFuture<Long> recovery = other.recover(ID);
     pass(50);
 
@@ -187,13 +186,13 @@ class JournalScenariosTest {
     await(user.recover(ID));
     sim.network.hold(ProduceRequest.class::isInstance);
     user.port.timeoutNanos = 100 * MS;
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.writeAfter(ID, 3)));
     CompletableFuture<Long> recovery = other.recover(ID);
     pass(100);
 
     sim.network.release();
 
-    await(other.write(ID, await(recovery), 1));
+    await(other.writeAfter(ID, await(recovery)));
   }
 
   @Test
@@ -201,14 +200,14 @@ class JournalScenariosTest {
       j02_a_timed_out_write_without_a_deadline_is_not_stored_after_the_entity_recovers_on_the_same_node() {
     holdCommandsOfUser();
     user.port.timeoutNanos = 300 * MS;
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.writeAfter(ID, 3)));
     user.port.timeoutNanos = 5_000 * MS;
     CompletableFuture<Long> recovery = user.recover(ID);
     pass(100);
 
     sim.network.release();
 
-    await(user.write(ID, await(recovery), 1));
+    await(user.writeAfter(ID, await(recovery)));
   }
 
   @Test
@@ -217,7 +216,7 @@ class JournalScenariosTest {
     await(user.recover(ID));
     holdCommandsOfUser();
     user.port.timeoutNanos = 1_200 * MS;
-    CompletableFuture<Long> write = user.write(ID, 3, 1);
+    CompletableFuture<Long> write = user.writeAfter(ID, 3);
     pass(1_050);
 
     sim.network.release();
@@ -233,31 +232,31 @@ class JournalScenariosTest {
   @Test
   void a_sequence_number_gap_is_accepted_unless_another_writer_has_written_into_the_gap() {
     await(user.reject(ID, 3));
-    await(user.write(ID, 4, 1));
+    await(user.writeAfter(ID, 4));
     await(user.reject(ID, 5));
-    await(other.write(ID, 5, 1));
-    assertRefused(user.write(ID, 6, 1));
+    await(other.writeAfter(ID, 5));
+    assertRefused(user.writeAfter(ID, 6));
 
-    await(user.recover(ID, 10));
-    await(other.recover(ID, 20));
-    await(user.write(ID, 10, 1));
-    assertRefused(other.write(ID, 20, 1));
+    await(user.recover(ID, /* snapshotSequenceNr= */ 10));
+    await(other.recover(ID, /* snapshotSequenceNr= */ 20));
+    await(user.writeAfter(ID, 10));
+    assertRefused(other.writeAfter(ID, 20));
   }
 
   @Test
   void
       an_entity_instance_from_before_a_purge_cannot_write_even_when_its_sequence_number_matches_again() {
     await(other.purge(ID));
-    assertRefused(other.save(ID, 3, 300));
-    await(other.recover(ID, 3));
-    assertRefused(other.write(ID, 3, 1));
-    await(other.write(ID, 0, 3));
+    assertRefused(other.save(ID, /* sequenceNr= */ 3, /* padding= */ 300));
+    await(other.recover(ID, /* snapshotSequenceNr= */ 3));
+    assertRefused(other.writeAfter(ID, 3));
+    await(other.write(ID, /* highest= */ 0, /* count= */ 3));
     restart(leader());
 
-    assertRefused(user.write(ID, 3, 1));
-    assertRefused(user.save(ID, 3, 0));
+    assertRefused(user.writeAfter(ID, 3));
+    assertRefused(user.save(ID, /* sequenceNr= */ 3, /* padding= */ 0));
     assertRefused(user.delete(ID, 3));
-    await(other.save(ID, 3, 0));
+    await(other.save(ID, /* sequenceNr= */ 3, /* padding= */ 0));
   }
 
   @Test
@@ -265,7 +264,7 @@ class JournalScenariosTest {
       a_multi_part_write_is_invisible_until_complete_and_survives_a_deletion_and_a_failover_between_parts() {
     long before = sim.journal.history(EVENTS).last(EVENTS).from();
     user.padding = 500;
-    CompletableFuture<Long> write = user.write(ID, 3, 2);
+    CompletableFuture<Long> write = user.write(ID, /* highest= */ 3, /* count= */ 2);
     sim.journal.until(() -> sim.journal.history(EVENTS).last(EVENTS).from() > before);
     holdCommandsOfUser();
     assertEquals(3, await(other.recover(ID)));
@@ -283,7 +282,7 @@ class JournalScenariosTest {
   @Test
   void j03_a_write_is_stored_once_when_its_reply_is_lost_and_the_leader_crashes() {
     sim.network.hold(SessionResponse.class::isInstance);
-    CompletableFuture<Long> write = user.write(ID, 3, 2);
+    CompletableFuture<Long> write = user.write(ID, /* highest= */ 3, /* count= */ 2);
     sim.journal.until(() -> committed() == 5);
 
     leader().crash();
@@ -373,23 +372,23 @@ class JournalScenariosTest {
   void
       j08_a_multi_part_snapshot_interrupted_by_a_failover_is_invisible_until_its_last_part_is_stored() {
     StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
-    CompletableFuture<Void> saved = user.save(ID, 3, 1_000);
+    CompletableFuture<Void> saved = user.save(ID, /* sequenceNr= */ 3, /* padding= */ 1_000);
     sim.journal.until(() -> sim.journal.history(snapshots).last(snapshots).from() >= 0);
-    sim.network.hold(it -> it instanceof RunCommands call && call.secret() == 'a');
-    leader().crash();
+    holdCommandsOfUser();
+leader().crash();
 
     assertEquals("", await(other.snapshot(ID)));
     dropHeld();
     await(saved);
-    assertEquals("<a4>", await(other.snapshot(ID)));
+    assertEquals(user.lastPayload(), await(other.snapshot(ID)));
   }
 
   @Test
   void saving_a_snapshot_with_a_lower_sequence_number_does_not_hide_the_newer_snapshot() {
-    await(user.save(ID, 3, 0));
-    await(other.save(ID, 1, 300));
+    await(user.save(ID, /* sequenceNr= */ 3, /* padding= */ 0));
+    await(other.save(ID, /* sequenceNr= */ 1, /* padding= */ 300));
 
-    assertEquals("<a4>", await(other.snapshot(ID)));
+    assertEquals(user.lastPayload(), await(other.snapshot(ID)));
   }
 
   @Test
@@ -411,7 +410,7 @@ class JournalScenariosTest {
   void
       a_full_disk_rejects_writes_with_an_error_naming_the_entity_but_allows_recovery_and_deletion() {
     sim.journal.diskFull = "Disk full: 0 bytes free";
-    CompletableFuture<Long> write = user.write(ID, 3, 1);
+    CompletableFuture<Long> write = user.writeAfter(ID, 3);
 
     assertEquals(ErrorCode.DISK_FULL, errorOf(write));
     assertEquals(

@@ -31,8 +31,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LateMessagesTest {
   private final TransactionScenario s = new TransactionScenario();
 
-  private TransactionalProducer begin(TransactionalProducer producer, int sequence, String value) {
-    s.ask(new AddPartitions(producer, List.of(s.partition(0), s.partition(1)), false));
+  /** Begins a producer's first transaction, which writes the value to the partitions 0 and 1. */
+private TransactionalProducer begin(TransactionalProducer producer, String value) { return writeToBothPartitions(producer, /* sequence= */ 0, value); }
+
+/** Begins a producer's second transaction. A legacy producer keeps its epoch, so its sequence numbers continue. */
+private TransactionalProducer beginSecond(TransactionalProducer producer, String value) {
+int sequence = producer.legacy() ? 1 : 0;
+return writeToBothPartitions(producer, sequence, value); }
+
+private TransactionalProducer writeToBothPartitions(TransactionalProducer producer, int sequence, String value) {
+    s.ask(new AddPartitions(producer, List.of(s.partition(0), s.partition(1)), /* verifyOnly= */ false));
     for (int partition = 0; partition < 2; partition++) {
       assertEquals(ErrorCode.NONE, s.ask(s.request(producer, partition, sequence, value)).error());
     }
@@ -44,8 +52,8 @@ class LateMessagesTest {
   @ValueSource(booleans = {false, true})
   void a_commit_marker_that_arrives_after_its_own_retry_does_not_commit_the_next_transaction(
       boolean legacy) {
-    TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
-    begin(a, 0, "committed");
+    TransactionalProducer a = s.init("a", legacy);
+    begin(a, "committed");
     AtomicBoolean first = new AtomicBoolean(true);
     s.sim.network.hold(
         it ->
@@ -54,19 +62,20 @@ class LateMessagesTest {
                 && first.getAndSet(false));
     a = s.commit(a);
     s.pass(1_300);
-    begin(a, legacy ? 1 : 0, "aborted");
+    beginSecond(a, "aborted");
 
     s.release();
     s.abort(a);
 
-    assertEquals(List.of("committed", "committed"), List.of(s.read(0), s.read(1)));
+    assertEquals(List.of("committed"), s.read(0));
+assertEquals(List.of("committed"), s.read(1));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_delayed_commit_marker_does_not_commit_the_consumer_offsets_of_the_next_transaction(
       boolean legacy) {
-    TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
+    TransactionalProducer a = s.init("a", legacy);
     sendOffset(a, 1);
     AtomicBoolean first = new AtomicBoolean(true);
     s.sim.network.hold(it -> it instanceof WriteMarkerRequest && first.getAndSet(false));
@@ -81,41 +90,41 @@ class LateMessagesTest {
   }
 
   private void sendOffset(TransactionalProducer producer, long offset) {
-    s.ask(new AddPartitions(producer, List.of(s.sim.transactions.first(TopicName.GROUPS)), false));
+    s.ask(new AddPartitions(producer, List.of(s.sim.transactions.first(TopicName.GROUPS)), /* verifyOnly= */ false));
     var commit =
-        new CommitInTransaction(s.offset(TransactionScenario.GROUP, "", 0, offset), producer);
+        new CommitInTransaction(s.offset(TransactionScenario.GROUP, offset), producer);
     assertEquals(ErrorCode.NONE, s.ask(commit).error());
   }
 
   @Test
   void a_duplicate_commit_marker_after_a_leader_failover_does_not_commit_the_next_transaction() {
-    TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, true));
+    TransactionalProducer a = s.initLegacy("a");
     List<WriteMarkerRequest> sent = new ArrayList<>();
     s.sim.network.hold(
         it ->
             it instanceof WriteMarkerRequest marker
                 && marker.partition().equals(s.partition(0))
                 && !sent.add(marker));
-    begin(s.commit(begin(a, 0, "committed")), 1, "aborted");
+    beginSecond(s.commit(begin(a, "committed")), "aborted");
     s.failOver(s.leader());
 
     s.ask(sent.get(0));
     s.abort(a);
 
-    assertEquals("committed", s.read(0));
+    assertEquals(List.of("committed"), s.read(0));
   }
 
   /** KIP-890, part 1. */
   @Test
   void
       a_legacy_producers_batch_that_arrives_after_the_abort_is_rejected_and_opens_no_transaction() {
-    TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, true));
-    s.abort(begin(a, 0, "aborted"));
+    TransactionalProducer a = s.initLegacy("a");
+    s.abort(begin(a, "aborted"));
     s.settle();
 
-    assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(s.request(a, 0, 1, "late")).error());
-    s.ask(s.plain(-1, "plain"));
-    assertEquals("plain", s.read(0));
+    assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(s.secondBatch(a, 0, "late")).error());
+    s.ask(s.plain("plain"));
+    assertEquals(List.of("plain"), s.read(0));
   }
 
   /** KAFKA-17754. The second case is the documented exception. */
@@ -123,64 +132,48 @@ class LateMessagesTest {
   @ValueSource(booleans = {false, true})
   void a_delayed_duplicate_commit_request_commits_the_next_transaction_only_for_legacy_producers(
       boolean legacy) {
-    TransactionalProducer a = s.init(new TransactionalProducer("a", -1, (short) -1, legacy));
-    TransactionalProducer next = s.commit(begin(a, 0, "first"));
-    begin(next, legacy ? 1 : 0, "second");
+    TransactionalProducer a = s.init("a", legacy);
+    TransactionalProducer next = s.commit(begin(a, "first"));
+    beginSecond(next, "second");
 
-    s.ask(new EndTransaction(a, true));
+    s.ask(new EndTransaction(a, /* commit= */ true));
 
-    assertEquals(legacy ? "first second" : "first", s.read(0));
+    assertEquals(legacy ? List.of("first", "second") : List.of("first"), s.read(0));
   }
 
-  private TransactionalProducer inLastEpoch() {
-    TransactionalProducer a = s.init("a");
-    SimulatedCoordinatorRuntime coordinator =
-        s.coordinator(TopicName.TRANSACTIONS).broker().coordinators;
-    for (int epoch = a.epoch(); epoch < 32_765; epoch++) {
-      var known = new TransactionalProducer("a", a.producerId(), (short) epoch, false);
-      coordinator.take(
-          new CoordinatorRequest(null, new InitProducer(known, 1_000, new UUID(1, 1), "")),
-          answer -> {});
-      if (epoch % 40 == 0) {
-        s.stateOf("a");
-      }
-    }
-    a = s.init("a");
-    assertEquals(32_766, a.epoch());
-    return a;
-  }
+  
 
   /** KAFKA-20090. */
   @Test
   void a_transaction_timeout_at_the_maximum_producer_epoch_leads_to_a_new_producer_id() {
-    TransactionalProducer a = begin(inLastEpoch(), 0, "timed out");
+    TransactionalProducer a = begin(s.initAtMaxEpoch("a"), "timed out");
     s.sim.wallClockJumpMs = TransactionScenario.TIMEOUT_MS;
     s.settle();
 
     TransactionalProducer next = s.abort(a);
 
     assertNotEquals(a.producerId(), next.producerId());
-    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.request(a, 2, 0, "late")).error());
-    s.commit(begin(next, 0, "next"));
-    assertEquals("next", s.read(0));
+    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.firstBatch(a, 2, "late")).error());
+    s.commit(begin(next, "next"));
+    assertEquals(List.of("next"), s.read(0));
   }
 
   /** KAFKA-19367. */
   @Test
   void a_new_producer_instance_fences_a_producer_at_the_maximum_epoch_and_can_commit() {
-    TransactionalProducer a = begin(inLastEpoch(), 0, "fenced");
+    TransactionalProducer a = begin(s.initAtMaxEpoch("a"), "fenced");
 
     TransactionalProducer next = s.init("a");
 
-    assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, true)).error());
-    s.commit(begin(next, 0, "next"));
-    assertEquals("next", s.read(0));
+    assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, /* commit= */ true)).error());
+    s.commit(begin(next, "next"));
+    assertEquals(List.of("next"), s.read(0));
   }
 
   /** KAFKA-19999. */
   @Test
   void a_commit_marker_resent_after_a_coordinator_failover_does_not_block_the_next_transaction() {
-    TransactionalProducer a = begin(s.init("a"), 0, "first");
+    TransactionalProducer a = begin(s.init("a"), "first");
     s.sim.network.hold(
         it -> it instanceof WriteMarkerRequest marker && marker.partition().equals(s.partition(1)));
     a = s.commit(a);
@@ -188,7 +181,8 @@ class LateMessagesTest {
 
     s.failOver(s.coordinator(TopicName.TRANSACTIONS));
 
-    s.commit(begin(a, 0, "second"));
-    assertEquals(List.of("first second", "first second"), List.of(s.read(0), s.read(1)));
+    s.commit(beginSecond(a, "second"));
+    assertEquals(List.of("first", "second"), s.read(0));
+assertEquals(List.of("first", "second"), s.read(1));
   }
 }

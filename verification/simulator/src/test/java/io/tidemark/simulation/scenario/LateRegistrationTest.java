@@ -22,10 +22,7 @@ class LateRegistrationTest {
   private static final long SEED = 1;
 
   private static void registerLate() {
-    var setup =
-        new Simulation.Setup(
-            SEED, SimulationProfile.LINKS, Simulation.FaultFilter.ALL, null);
-    Simulation sim = new Simulation(setup, new CoverageCounters());
+    Simulation sim = Simulation.of(SEED, SimulationProfile.LINKS);
     sim.nodes().forEach(SimulatedNode::start);
     sim.links.strike(Episode.LATE_REGISTRATION, new SeededRandom(1));
   }

@@ -1,5 +1,7 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.scenario.ExpectedStates.firedTimerOf;
 import static io.tidemark.simulation.scenario.ExpectedStates.stateAfter;
 import java.nio.ByteBuffer;
@@ -81,10 +83,7 @@ private Call initial;
 
   private void start(Consumer<MachineChecker> settings) {
     sim =
-        new Simulation(
-            new Simulation.Setup(
-                1, SimulationProfile.SCRIPTED_MACHINES, Simulation.FaultFilter.ALL, null),
-            new CoverageCounters());
+        Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_MACHINES);
     settings.accept(sim.machines);
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
@@ -168,7 +167,7 @@ sim.machines.until(() -> committed().equals(expected));
   private void clean(SimulatedNode node) {
     pass(1_200);
     List<ReplicaResponse> done = new ArrayList<>();
-    sim.askReplica(0, node.id, new CompactRequest(partition, -1), done::add);
+    sim.askReplica(CLIENT_ENDPOINT, node.id, new CompactRequest(partition, ANY_LEADER_EPOCH), done::add);
     sim.machines.until(() -> !done.isEmpty());
     assertEquals(ErrorCode.NONE, done.get(0).error());
   }
@@ -213,7 +212,7 @@ for (OperationKind kind :
     SessionRequest lost =
         new RunCommands(
             partition, /* session= */ beyondLogEnd, /* secret= */ 1, /* firstSequence= */ 0, /* acknowledgedBelow= */ 0, CommandTimeouts.UNLIMITED, LengthPrefixedList.NONE);
-    sim.askReplica(0, leader().id, lost, answers::add);
+    sim.askReplica(CLIENT_ENDPOINT, leader().id, lost, answers::add);
     sim.machines.until(() -> !answers.isEmpty());
     assertEquals(ErrorCode.SESSION_EXPIRED, answers.get(0).error());
   }
@@ -456,7 +455,7 @@ for (OperationKind kind :
       caller.appendTwoEvents(ID);
       reader.read(OperationKind.READ_LOCAL, ID);
       sim.nodes()
-          .forEach(it -> sim.askReplica(0, it.id, new CompactRequest(partition, -1), any -> {}));
+          .forEach(it -> sim.askReplica(CLIENT_ENDPOINT, it.id, new CompactRequest(partition, ANY_LEADER_EPOCH), any -> {}));
       pass(30);
     }
 
@@ -656,8 +655,7 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
     long keys = 0;
     for (long next = 0; next < sim.machines.history(ID).end(); ) {
       List<ReplicaResponse> got = new ArrayList<>();
-      sim.askReplica(
-          0, leader().id, FetchRequest.reader(partition, -1, next, 0, 1 << 20), got::add);
+      sim.askReplica(CLIENT_ENDPOINT, leader().id, FetchRequest.reader(partition, ANY_LEADER_EPOCH, next, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20), got::add);
       sim.machines.until(() -> !got.isEmpty());
       for (RecordBatch batch : RecordBatches.list(((FetchResponse) got.get(0)).records())) {
         keys +=
@@ -878,8 +876,8 @@ assertRunsAfter(List.of(initial), inVersion2);
     slow.readNanos = 20_000 * MS;
     List<ErrorCode> results = new ArrayList<>();
     for (int i = 0; i < fetches; i++) {
-      var fetch = FetchRequest.reader(partition, -1, 0, 0, 1 + i % differentSizes);
-      sim.askReplica(0, slow.id, fetch, response -> results.add(response.error()));
+      var fetch = FetchRequest.reader(partition, ANY_LEADER_EPOCH, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1 + (i % differentSizes));
+      sim.askReplica(CLIENT_ENDPOINT, slow.id, fetch, response -> results.add(response.error()));
     }
     sim.machines.until(() -> results.size() == fetches);
     slow.readNanos = 0;
@@ -889,12 +887,12 @@ assertRunsAfter(List.of(initial), inVersion2);
   @Test
   @Tag("long")
   void fetches_that_time_out_while_queued_for_a_slow_disk_are_not_served() {
-    assertThat(fetchFromSlowDisk(20, 20)).filteredOn(ErrorCode.NONE::equals).hasSize(16);
+    assertThat(fetchFromSlowDisk(/* fetches= */ 20, /* differentSizes= */ 20)).filteredOn(ErrorCode.NONE::equals).hasSize(16);
   }
 
   @Test
   void at_most_1000_identical_fetches_share_one_read_from_a_slow_disk() {
-    assertThat(fetchFromSlowDisk(1_010, 1)).filteredOn(ErrorCode.NONE::equals).hasSize(1_000);
+    assertThat(fetchFromSlowDisk(/* fetches= */ 1_010, /* differentSizes= */ 1)).filteredOn(ErrorCode.NONE::equals).hasSize(1_000);
   }
 
   @Test

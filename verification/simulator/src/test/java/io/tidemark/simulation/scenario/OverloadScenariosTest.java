@@ -41,13 +41,7 @@ class OverloadScenariosTest {
   private static final int CAPACITY = 50;
 
   private final Simulation sim =
-      new Simulation(
-          new Simulation.Setup(
-              1,
-              SimulationProfile.SCRIPTED_MACHINES,
-              Simulation.FaultFilter.ALL,
-              null),
-          new CoverageCounters());
+      Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED_MACHINES);
   private CheckedMachineClient caller;
 
   @BeforeEach

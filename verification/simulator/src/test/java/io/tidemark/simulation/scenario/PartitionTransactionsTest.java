@@ -1,5 +1,6 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.scenario.TransactionScenario.valuesOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -49,43 +50,43 @@ class PartitionTransactionsTest {
   @Test
   void
       t03_read_committed_fetches_and_offset_lookups_stop_at_a_transaction_until_its_commit_marker_arrives() {
-    s.ask(s.plain(-1, "later"));
-    var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
+    s.ask(s.plain("later"));
+    var waiting = s.send(s.leader(), s.waitingFetch());
     s.holdMarkers();
     s.commit(a);
 
-    assertEquals("", s.read(0));
-    assertEquals("", valuesOf(s.ask(s.fetch(0, 1, 0))));
+    assertEquals(List.of(), s.read(0));
+    assertEquals(List.of(), valuesOf(s.ask(s.fetchFrom(1))));
     assertEquals(
         0,
         s.ask(
                 new ListOffsetsRequest(
-                    s.partition(0), -1, Position.LATEST, -1, IsolationLevel.READ_COMMITTED))
+                    s.partition(0), ANY_LEADER_EPOCH, Position.LATEST, /* timestamp= */ -1, IsolationLevel.READ_COMMITTED))
             .offset());
     assertEquals(
         -1,
         s.ask(
                 new ListOffsetsRequest(
-                    s.partition(0), -1, Position.AT_TIME, 0, IsolationLevel.READ_COMMITTED))
+                    s.partition(0), ANY_LEADER_EPOCH, Position.AT_TIME, /* timestamp= */ 0, IsolationLevel.READ_COMMITTED))
             .offset());
     assertFalse(waiting.isDone());
     s.release();
-    assertEquals("a1 later", valuesOf(waiting.getNow(null)));
+    assertEquals(List.of("a1", "later"), valuesOf(waiting.getNow(null)));
   }
 
   @Test
   void t04_only_committed_records_are_visible_when_two_producers_interleave_their_transactions() {
     TransactionalProducer b = s.init("b");
     s.write(b, 0, "b1");
-    s.ask(s.request(a, 0, 1, "a2"));
+    s.ask(s.secondBatch(a, 0, "a2"));
     s.commit(b);
-    assertEquals("", s.read(0));
+    assertEquals(List.of(), s.read(0));
 
     a = s.abort(a);
     s.write(a, 0, "a3");
     s.commit(a);
 
-    assertEquals("b1 a3", s.read(0));
+    assertEquals(List.of("b1", "a3"), s.read(0));
   }
 
   @Test
@@ -95,7 +96,7 @@ class PartitionTransactionsTest {
 
     s.failOver(s.leader());
 
-    assertEquals("a1", s.read(0));
+    assertEquals(List.of("a1"), s.read(0));
   }
 
   @Test
@@ -106,7 +107,7 @@ class PartitionTransactionsTest {
 
     s.failOver(s.leader());
 
-    assertEquals("a1", s.read(0));
+    assertEquals(List.of("a1"), s.read(0));
     assertEquals(2, s.log(s.leader()).endOffset());
     assertEquals(TransactionState.COMPLETE_COMMIT, s.stateOf("a"));
   }
@@ -115,9 +116,9 @@ class PartitionTransactionsTest {
   void t07_truncating_an_unreplicated_abort_marker_reopens_the_transaction() {
     SimulatedNode old = s.leader();
     s.sim.network.isolate(old.id, 2_500 * MS);
-    s.send(old, s.marker(a, false, 0));
+    s.send(old, s.marker(a, /* commit= */ false, /* coordinatorEpoch= */ 0));
     s.until(() -> s.log(old).endOffset() == 2);
-    assertEquals(0, s.await(s.send(old, s.fetch(0, 0, 0))).lastStableOffset());
+    assertEquals(0, s.await(s.send(old, s.fetchFrom(0))).lastStableOffset());
 
     s.until(() -> s.log(old).endOffset() == 1);
 
@@ -125,7 +126,7 @@ class PartitionTransactionsTest {
     s.settle();
     s.commit(a);
     s.settle();
-    assertEquals("a1", valuesOf(s.await(s.send(old, s.fetch(0, 0, 0)))));
+    assertEquals(List.of("a1"), valuesOf(s.await(s.send(old, s.fetchFrom(0)))));
   }
 
   @Test
@@ -135,8 +136,8 @@ class PartitionTransactionsTest {
     s.abort(a);
     s.settle();
 
-    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.request(a, 0, 1, "late")).error());
-    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.request(a, 1, 0, "late")).error());
+    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.secondBatch(a, 0, "late")).error());
+    assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, s.ask(s.firstBatch(a, 1, "late")).error());
   }
 
   @Test
@@ -145,8 +146,8 @@ class PartitionTransactionsTest {
     a = s.commit(a);
     s.write(a, 0, "a2");
 
-    assertEquals(ErrorCode.TRANSACTION_COORDINATOR_FENCED, s.ask(s.marker(a, true, 0)).error());
-    assertEquals("a1", s.read(0));
+    assertEquals(ErrorCode.TRANSACTION_COORDINATOR_FENCED, s.ask(s.marker(a, /* commit= */ true, /* coordinatorEpoch= */ 0)).error());
+    assertEquals(List.of("a1"), s.read(0));
   }
 
   @Test
@@ -161,35 +162,35 @@ class PartitionTransactionsTest {
 
     s.failOver(s.leader());
 
-    assertEquals("a2", s.read(0));
+    assertEquals(List.of("a2"), s.read(0));
   }
 
   @Test
   void t15_a_read_committed_fetch_from_a_follower_waits_until_the_transaction_commits() {
-    var waiting = s.send(s.follower(), s.fetch(0, 0, 20_000));
+    var waiting = s.send(s.follower(), s.waitingFetch());
     s.settle();
     assertFalse(waiting.isDone());
 
     s.commit(a);
     s.settle();
 
-    assertEquals("a1", valuesOf(waiting.getNow(null)));
+    assertEquals(List.of("a1"), valuesOf(waiting.getNow(null)));
   }
 
   @Test
   void
       t16_deleting_the_first_record_of_an_open_transaction_moves_the_last_stable_offset_to_the_log_start() {
-    s.ask(s.request(a, 0, 1, "a2"));
-    var waiting = s.send(s.leader(), s.fetch(0, 0, 20_000));
+    s.ask(s.secondBatch(a, 0, "a2"));
+    var waiting = s.send(s.leader(), s.waitingFetch());
 
-    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 1));
+    s.ask(new DeleteRecordsRequest(s.partition(0), ANY_LEADER_EPOCH, /* offset= */ 1));
 
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, s.await(waiting).error());
-    assertEquals(1, s.ask(s.fetch(0, 1, 0)).lastStableOffset());
+    assertEquals(1, s.ask(s.fetchFrom(1)).lastStableOffset());
     s.abort(a);
     s.settle();
-    assertEquals("", valuesOf(s.ask(s.fetch(0, 1, 0))));
-    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 3));
+    assertEquals(List.of(), valuesOf(s.ask(s.fetchFrom(1))));
+    s.ask(new DeleteRecordsRequest(s.partition(0), ANY_LEADER_EPOCH, /* offset= */ 3));
     assertEquals(AbortedTransactionIndex.EMPTY, s.log(s.leader()).transactions().aborted());
   }
 
@@ -204,8 +205,8 @@ class PartitionTransactionsTest {
       }
     }
 
-    assertEquals("", s.read(0));
-    assertEquals(0, s.ask(s.request(a, 0, 0, "a1")).baseOffset());
+    assertEquals(List.of(), s.read(0));
+    assertEquals(0, s.ask(s.firstBatch(a, 0, "a1")).baseOffset());
     assertEquals(10_001, s.log(s.leader()).producers().asMap().size());
   }
 
@@ -215,23 +216,23 @@ class PartitionTransactionsTest {
     s.holdMarkers();
     a = s.commit(a);
 
-    var early = s.send(s.leader(), s.request(a, 0, 0, "a2"));
+    var early = s.send(s.leader(), s.firstBatch(a, 0, "a2"));
     s.pass(50);
 
     assertFalse(early.isDone());
     s.release();
     assertEquals(2, s.await(early).baseOffset());
     s.abort(a);
-    assertEquals("a1", s.read(0));
+    assertEquals(List.of("a1"), s.read(0));
   }
 
   @Test
   void
       t22_a_batch_is_rejected_if_its_transaction_aborts_while_the_leader_verifies_it_with_the_coordinator() {
-    TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
-    s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
+    TransactionalProducer old = s.initLegacy("old");
+    s.ask(new AddPartitions(old, List.of(s.partition(0)), /* verifyOnly= */ false));
     s.sim.network.hold(ReplicaInput.Answered.class::isInstance);
-    var late = s.send(s.leader(), s.request(old, 0, 0, "late"));
+    var late = s.send(s.leader(), s.firstBatch(old, 0, "late"));
     s.until(() -> !s.sim.network.held.isEmpty());
 
     s.abort(old);
@@ -248,7 +249,7 @@ class PartitionTransactionsTest {
             it instanceof FetchRequest fetch
                 && fetch.fetcher() instanceof Fetcher.Follower
                 && fetch.partition().equals(s.partition(0)));
-    s.send(s.leader(), s.plain(-1, "later"));
+    s.send(s.leader(), s.plain("later"));
     s.settle();
 
     s.commit(a);
@@ -257,7 +258,7 @@ class PartitionTransactionsTest {
     assertEquals(TransactionState.PREPARE_COMMIT, s.stateOf("a"));
     assertEquals(2, s.log(s.leader()).endOffset());
     s.release();
-    assertEquals("a1 later", s.read(0));
+    assertEquals(List.of("a1", "later"), s.read(0));
   }
 
   @Test
@@ -266,19 +267,19 @@ class PartitionTransactionsTest {
     s.failOver(away);
     s.commit(a);
     s.settle();
-    s.ask(s.plain(-1, "later"));
-    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 2));
+    s.ask(s.plain("later"));
+    s.ask(new DeleteRecordsRequest(s.partition(0), ANY_LEADER_EPOCH, /* offset= */ 2));
 
     away.start();
     s.settle();
 
-    assertEquals("later", valuesOf(s.await(s.send(away, s.fetch(0, 2, 0)))));
+    assertEquals(List.of("later"), valuesOf(s.await(s.send(away, s.fetchFrom(2)))));
   }
 
   @Test
   void
       invalid_produce_requests_from_a_transactional_producer_are_rejected_with_specific_error_codes() {
-    ProduceRequest good = s.request(a, 0, 1, "a2");
+    ProduceRequest good = s.secondBatch(a, 0, "a2");
 
     assertEquals(ErrorCode.INVALID_TXN_STATE, s.ask(s.plain(a.producerId(), "plain")).error());
     assertEquals(
@@ -286,11 +287,11 @@ class PartitionTransactionsTest {
         s.ask(new ProduceRequest(good.partition(), Acks.ALL, good.batches())).error());
     assertEquals(
         ErrorCode.INVALID_REQUEST,
-        s.ask(new ProduceRequest(good.partition(), -1, Acks.LEADER, good.batches(), a)).error());
+        s.ask(new ProduceRequest(good.partition(), ANY_LEADER_EPOCH, Acks.LEADER, good.batches(), a)).error());
     assertEquals(
         ErrorCode.INVALID_RECORD,
-        s.ask(good.withBatches(s.marker(a, true, 0).marker().batch(0).buffer())).error());
-    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, s.ask(s.request(a, 1, 5, "gap")).error());
+        s.ask(good.withBatches(s.marker(a, /* commit= */ true, /* coordinatorEpoch= */ 0).marker().batch(0).buffer())).error());
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, s.ask(s.request(a, /* partition= */ 1, /* sequence= */ 5, "gap")).error());
   }
 
   @Test
@@ -301,8 +302,8 @@ class PartitionTransactionsTest {
     }
     s.commit(a);
 
-    assertEquals("", s.read(0));
-    assertEquals("a69", valuesOf(s.ask(s.fetch(0, 2 * 64, 0))));
+    assertEquals(List.of(), s.read(0));
+    assertEquals(List.of("a69"), valuesOf(s.ask(s.fetchFrom(2 * 64))));
   }
 
   
@@ -312,12 +313,12 @@ class PartitionTransactionsTest {
       a_former_leader_discards_its_producer_state_when_the_new_leader_has_deleted_the_diverged_offsets() {
     SimulatedNode old = s.leader();
     s.sim.network.isolate(old.id, 500 * MS);
-    s.send(old, s.request(a, 0, 1, "lost"));
+    s.send(old, s.secondBatch(a, 0, "lost"));
     s.until(() -> s.log(old).endOffset() == 2);
     s.failOver(old);
     s.abort(a);
     s.settle();
-    s.ask(new DeleteRecordsRequest(s.partition(0), -1, 2));
+    s.ask(new DeleteRecordsRequest(s.partition(0), ANY_LEADER_EPOCH, /* offset= */ 2));
 
     old.start();
     s.settle();
@@ -329,16 +330,16 @@ class PartitionTransactionsTest {
   @Tag("long")
   void
       a_legacy_producers_second_batch_is_rejected_as_out_of_order_until_its_rejected_first_batch_is_retried() {
-    TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
+    TransactionalProducer old = s.initLegacy("old");
     assertEquals(
         ErrorCode.INVALID_TXN_STATE,
-        s.await(s.send(s.leader(), s.request(old, 0, 0, "first"))).error());
-    s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
+        s.await(s.send(s.leader(), s.firstBatch(old, 0, "first"))).error());
+    s.ask(new AddPartitions(old, List.of(s.partition(0)), /* verifyOnly= */ false));
 
     assertEquals(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-        s.await(s.send(s.leader(), s.request(old, 0, 1, "second"))).error());
-    assertEquals(ErrorCode.NONE, s.ask(s.request(old, 0, 0, "first")).error());
-    assertEquals(ErrorCode.NONE, s.ask(s.request(old, 0, 1, "second")).error());
+        s.await(s.send(s.leader(), s.secondBatch(old, 0, "second"))).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.firstBatch(old, 0, "first")).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.secondBatch(old, 0, "second")).error());
   }
 }

@@ -140,13 +140,7 @@ class RoundTripCountTest {
     // Some shapes of a cluster fetch only one batch at a time.
     for (long shape = 1; sim == null || sim.shape.replication().fetchMaxBytes() == 1; shape++) {
       sim =
-          new Simulation(
-              new Simulation.Setup(
-                  shape,
-                  SimulationProfile.SCRIPTED_MACHINES,
-                  Simulation.FaultFilter.ALL,
-                  null),
-              new CoverageCounters());
+          Simulation.of(shape, SimulationProfile.SCRIPTED_MACHINES);
     }
     sim.network.jitter = 10 * US;
     for (int one = 0; one <= 3; one++) {

@@ -35,7 +35,7 @@ class SlowCommitTest {
           }
           return false;
         });
-    assertEquals(ErrorCode.NONE, s.ask(s.offset("plain-commits-succeed", "", 0, 1)).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.offset("plain-commits-succeed", 1)).error());
   }
 
   /** The leader asks the coordinator before the first batch of a transaction. */
@@ -45,14 +45,14 @@ class SlowCommitTest {
     TransactionalProducer a = s.init("a");
     eachWriteTakes(ms);
 
-    assertEquals(ErrorCode.NONE, s.ask(s.request(a, 0, 0, "first")).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.firstBatch(a, 0, "first")).error());
   }
 
   @ParameterizedTest
   @ValueSource(ints = {300, 1_100, 5_000})
   void a_transaction_with_consumer_offsets_commits_although_coordinator_writes_are_slow(int ms) {
     TransactionalProducer a = s.init("a");
-    s.ask(new CommitInTransaction(s.offset(GROUP, "", 0, 7), a));
+    s.ask(new CommitInTransaction(s.offset(GROUP, 7), a));
     eachWriteTakes(ms);
 
     s.commit(a);

@@ -1,5 +1,9 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import io.tidemark.simulation.SimulatedCoordinatorRuntime;
+import java.util.UUID;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -56,14 +60,18 @@ final class TransactionScenario {
   static final int TIMEOUT_MS = 60_000;
   static final String GROUP = "billing";
 
+/** A producer instance's ID, for requests in which that ID does not matter. */
+static final UUID INSTANCE = new UUID(1, 1);
+
+private static final long NO_PRODUCER_ID = -1;
+private static final short NO_PRODUCER_EPOCH = -1;
+private static final int MAX_PRODUCER_EPOCH = Short.MAX_VALUE - 1;
+
   final Simulation sim;
 
   TransactionScenario() {
     sim =
-        new Simulation(
-            new Simulation.Setup(
-                1, SimulationProfile.SCRIPTED, Simulation.FaultFilter.ALL, null),
-            new CoverageCounters());
+        Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED);
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     until(() -> sim.invariants.image().topicsByName().size() == 3);
@@ -132,7 +140,7 @@ final class TransactionScenario {
   <A extends ReplicaResponse> CompletableFuture<A> send(
       SimulatedNode to, ReplicaRequest<A> request) {
     CompletableFuture<A> answer = new CompletableFuture<>();
-    sim.askReplica(0, to.id, request, response -> answer.complete((A) response));
+    sim.askReplica(CLIENT_ENDPOINT, to.id, request, response -> answer.complete((A) response));
     return answer;
   }
 
@@ -155,21 +163,44 @@ final class TransactionScenario {
     return await(answer);
   }
 
-  TransactionalProducer init(String id) {
-    return init(new TransactionalProducer(id, -1, (short) -1, false));
-  }
+  /** Returns a producer that has not received its producer ID and epoch yet. */
+static TransactionalProducer uninitializedProducer(String id, boolean legacy) { return new TransactionalProducer(id, NO_PRODUCER_ID, NO_PRODUCER_EPOCH, legacy); }
 
-  TransactionalProducer init(TransactionalProducer producer) {
-    return next(
-        producer, ask(new InitProducer(producer, TIMEOUT_MS, sim.random.uuid(), "the test")));
-  }
+/** Initializes a new producer instance, which fences any earlier instance with this transactional ID. */
+TransactionalProducer init(String id) { return init(id, /* legacy= */ false); }
+
+TransactionalProducer init(String id, boolean legacy) {
+TransactionalProducer producer = uninitializedProducer(id, legacy);
+return next(producer, ask(new InitProducer(producer, TIMEOUT_MS, sim.random.uuid(), "the test")));
+}
+
+/** Initializes a producer that keeps its epoch across transactions, like Kafka's clients before 4.0. */
+TransactionalProducer initLegacy(String id) { return init(id, /* legacy= */ true); }
+
+/** Initializes a producer repeatedly, until it has the last epoch of its producer ID. */
+TransactionalProducer initAtMaxEpoch(String id) {
+TransactionalProducer first = init(id);
+SimulatedCoordinatorRuntime coordinator = coordinator(TopicName.TRANSACTIONS).broker().coordinators;
+for (int epoch = first.epoch(); epoch < MAX_PRODUCER_EPOCH - 1; epoch++) {
+var current = new TransactionalProducer(id, first.producerId(), (short) epoch, /* legacy= */ false);
+var bumpEpoch = new InitProducer(current, /* timeoutMs= */ 1_000, INSTANCE, /* owner= */ "");
+coordinator.take(new CoordinatorRequest(/* partition= */ null, bumpEpoch), response -> {});
+if (epoch % 40 == 0) {
+// Let the coordinator catch up, because it limits the number of pending responses.
+stateOf(id);
+}
+}
+TransactionalProducer last = init(id);
+assertEquals(MAX_PRODUCER_EPOCH, last.epoch());
+return last;
+}
 
   TransactionalProducer commit(TransactionalProducer producer) {
-    return next(producer, ask(new EndTransaction(producer, true)));
+    return next(producer, ask(new EndTransaction(producer, /* commit= */ true)));
   }
 
   TransactionalProducer abort(TransactionalProducer producer) {
-    return next(producer, ask(new EndTransaction(producer, false)));
+    return next(producer, ask(new EndTransaction(producer, /* commit= */ false)));
   }
 
   private static TransactionalProducer next(
@@ -195,22 +226,29 @@ final class TransactionScenario {
   ProduceRequest request(
       TransactionalProducer producer, int partition, int sequence, String value) {
     return new ProduceRequest(
-        partition(partition),
-        -1,
-        Acks.ALL,
+        partition(partition), ANY_LEADER_EPOCH, Acks.ALL,
         builder(producer.producerId(), producer.epoch(), sequence, value).buildTransactional(),
         producer);
   }
 
-  /** A batch outside of transactions, for partition 0. */
+  /** Creates the request for a producer epoch's first batch in a partition, which has sequence number 0. */
+ProduceRequest firstBatch(TransactionalProducer producer, int partition, String value) { return request(producer, partition, /* sequence= */ 0, value); }
+
+/** Creates the request for the batch that follows {@link #firstBatch}. */
+ProduceRequest secondBatch(TransactionalProducer producer, int partition, String value) { return request(producer, partition, /* sequence= */ 1, value); }
+
+/** Creates a non-transactional request for partition 0, without a producer ID. */
+ProduceRequest plain(String value) { return plain(NO_PRODUCER_ID, value); }
+
+/** Creates a non-transactional request for partition 0, with this producer's first batch. */
   ProduceRequest plain(long producerId, String value) {
     return new ProduceRequest(
-        partition(0), Acks.ALL, builder(producerId, (short) 0, 0, value).build(0, -1));
+        partition(0), Acks.ALL, builder(producerId, /* epoch= */ (short) 0, /* sequence= */ 0, value).build(0, -1));
   }
 
   /** Writes the first batch of a transaction in that partition. */
   void write(TransactionalProducer producer, int partition, String value) {
-    ProduceResponse response = ask(request(producer, partition, 0, value));
+    ProduceResponse response = ask(firstBatch(producer, partition, value));
     assertEquals(ErrorCode.NONE, response.error(), response.message());
   }
 
@@ -218,41 +256,48 @@ final class TransactionScenario {
     return new WriteMarkerRequest(
         partition(0),
         new TransactionMarker(
-            producer.producerId(), (short) (producer.epoch() + 1), commit, coordinatorEpoch),
-        false);
+            producer.producerId(), (short) (producer.epoch() + 1), commit, coordinatorEpoch), /* legacy= */ false);
   }
 
-  FetchRequest fetch(int partition, long offset, int maxWaitMs) {
-    return FetchRequest.reader(partition(partition), -1, offset, maxWaitMs, 1 << 20)
+  /** Creates a {@code read_committed} fetch for partition 0 that does not wait for records. */
+FetchRequest fetchFrom(long offset) { return fetch(/* partition= */ 0, offset, /* maxWaitMs= */ 0); }
+
+/** Creates a {@code read_committed} fetch from the start of partition 0 that waits for records. */
+FetchRequest waitingFetch() { return fetch(/* partition= */ 0, /* offset= */ 0, /* maxWaitMs= */ 20_000); }
+
+private FetchRequest fetch(int partition, long offset, int maxWaitMs) {
+    return FetchRequest.reader(partition(partition), ANY_LEADER_EPOCH, offset, maxWaitMs, /* maxBytes= */ 1 << 20)
         .withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED));
   }
 
-  /** The committed values of a partition, a moment later. */
-  String read(int partition) {
+  /** Gives markers in flight time to arrive, and returns the values that a {@code read_committed} consumer then sees in the partition. */
+  List<String> read(int partition) {
     pass(200);
-    return valuesOf(ask(fetch(partition, 0, 0)));
+    return valuesOf(ask(fetch(partition, /* offset= */ 0, /* maxWaitMs= */ 0)));
   }
 
-  static String valuesOf(FetchResponse response) {
+  static List<String> valuesOf(FetchResponse response) {
     assertEquals(ErrorCode.NONE, response.error());
     return AbortedTransactionFilter.drop(
             RecordBatches.list(response.records()), response.abortedTransactions())
         .stream()
-        .map(batch -> StandardCharsets.UTF_8.decode(batch.records().get(0).value()))
-        .collect(Collectors.joining(" "));
+        .map(batch -> StandardCharsets.UTF_8.decode(batch.records().get(0).value()).toString()).toList();
   }
 
   GroupResponse.Assigned join(String member) {
     return (GroupResponse.Assigned)
         ask(
             new GroupRequest.Heartbeat(
-                GROUP, member, 0, 0, List.of(), List.of(TransactionChecker.TOPIC), 60_000));
+                GROUP, member, /* generation= */ 0, /* version= */ 0, /* held= */ List.of(), List.of(TransactionChecker.TOPIC), /* sessionTimeoutMs= */ 60_000));
   }
 
-  CommitOffsets offset(String group, String member, long version, long offset) {
-    return new CommitOffsets(
-        group, member, 0, version, 0, List.of(new CommittedOffset(partition(0), offset, 0)));
-  }
+  /** Creates an offset commit for partition 0 from a consumer that is not a member of the group. */
+CommitOffsets offset(String group, long offset) { return offset(group, /* member= */ "", /* version= */ 0, offset); }
+
+/** Creates an offset commit for partition 0 from a member that has this version of its assignment. */
+CommitOffsets offset(String group, String member, long version, long offset) {
+var committed = new CommittedOffset(partition(0), offset, /* leaderEpoch= */ 0);
+return new CommitOffsets(group, member, /* generation= */ 0, version, /* sequence= */ 0, List.of(committed)); }
 
   List<Long> committedOffsets() {
     pass(200);

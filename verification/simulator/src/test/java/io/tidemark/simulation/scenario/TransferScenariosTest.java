@@ -1,5 +1,7 @@
 package io.tidemark.simulation.scenario;
 
+import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
+import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.engine.ClusterInvariant.SCENARIO_MAKES_PROGRESS;
 import static io.tidemark.simulation.Simulation.MS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,8 +54,7 @@ class TransferScenariosTest {
   private TransferClient client;
 
   private void start(long seed, SimulationProfile profile) {
-    var setup = new Simulation.Setup(seed, profile, Simulation.FaultFilter.ALL, null);
-    sim = new Simulation(setup, new CoverageCounters());
+    sim = Simulation.of(seed, profile);
     sim.nodes().forEach(SimulatedNode::start);
     sim.clients.start();
     sim.faults.heal();
@@ -97,7 +98,7 @@ class TransferScenariosTest {
   /** The gift brings its account back to 0, which deletes the receiving state machine. */
   @Test
   void a_message_is_applied_once_when_it_deletes_its_receiver_and_the_leader_crashes_right_after_the_commit() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
     sim.transfers.await(client.post(Verb.GIVE, FROM, TO).atOther(Verb.GIFT));
 
     restartReceiver();
@@ -109,7 +110,7 @@ class TransferScenariosTest {
   @ValueSource(strings = {FROM, TO})
   void a_leader_crash_delays_a_messages_result_at_most_a_second_longer_than_a_client_command(
       String victim) {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
     AccountPosting payment = client.post(Verb.PAY, FROM, TO);
     sim.transfers.await(payment);
 
@@ -127,7 +128,7 @@ class TransferScenariosTest {
 
   @Test
   void a_reelected_leader_applies_a_redelivered_message_whose_first_append_was_lost() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
           PartitionId partition = sim.transfers.partitionOf(TO);
           SimulatedNode old = receiver();
           sim.network.hold(
@@ -170,7 +171,7 @@ class TransferScenariosTest {
 
   @Test
   void a_running_external_call_is_not_repeated_when_leadership_returns_to_a_restarted_node() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
     sim.transfers.serviceNanos = 20_000 * MS;
     SimulatedNode preferred = receiver();
     preferred.crash();
@@ -189,7 +190,7 @@ class TransferScenariosTest {
   @Test
   @Tag("long")
   void external_calls_do_not_start_until_the_restore_is_finished() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
           sim.transfers.serviceAnswers = false;
           sim.transfers.await(client.post(Verb.CHARGE, FROM, "card"));
           continueFromBackup();
@@ -200,7 +201,7 @@ class TransferScenariosTest {
   @Test
   @Tag("long")
   void new_messages_are_delivered_after_repeated_failovers_and_two_successive_restores() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
     for (int restores = 0; restores < 2; restores++) {
       for (int i = 0; i < 3; i++) {
         restartReceiver();
@@ -241,7 +242,7 @@ class TransferScenariosTest {
     while (!errors.contains(ErrorCode.INVALID_REQUEST)) {
       int before = errors.size();
       int leader = restored.invariants.image().partition(delivery.partition()).leader();
-      restored.askReplica(0, leader, delivery, it -> errors.add(it.error()));
+      restored.askReplica(CLIENT_ENDPOINT, leader, delivery, it -> errors.add(it.error()));
       restored.await(SCENARIO_MAKES_PROGRESS, () -> errors.size() == before ? "no answer" : null);
       assertThat(errors).doesNotContain(ErrorCode.NONE);
       assertThat(errors.size()).as(errors.toString()).isLessThan(1_000);
@@ -251,7 +252,7 @@ class TransferScenariosTest {
   @Test
   @Tag("long")
   void heap_usage_and_compacted_log_size_do_not_grow_with_the_number_of_delivered_messages() {
-    start(1, SimulationProfile.SCRIPTED_TRANSFERS);
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFERS);
 
     assertEquals(sizesAfter(1), sizesAfter(8));
   }
@@ -279,7 +280,7 @@ class TransferScenariosTest {
 
   private long recordsOfMessages(PartitionId partition) {
     List<ReplicaResponse> cleaned = new ArrayList<>();
-    sim.askReplica(0, 1, new CompactRequest(partition, -1), cleaned::add);
+    sim.askReplica(CLIENT_ENDPOINT, 1, new CompactRequest(partition, ANY_LEADER_EPOCH), cleaned::add);
     until(() -> !cleaned.isEmpty());
     return CompactionChecker.servedBy(sim.node(1).log(partition)).stream()
         .flatMap(it -> it.records().stream())

@@ -21,10 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 class UnnecessaryForcedRecoveryTest {
   private final Simulation sim =
-      new Simulation(
-          new Simulation.Setup(
-              1, SimulationProfile.SCRIPTED, Simulation.FaultFilter.ALL, null),
-          new CoverageCounters());
+      Simulation.of(/* seed= */ 1, SimulationProfile.SCRIPTED);
   private final SimulatedNode voter = sim.node(2);
 
   @BeforeEach
@@ -40,7 +37,7 @@ class UnnecessaryForcedRecoveryTest {
     SimulatedNode one = sim.node(1);
     var survivor =
         new NodeIdentity(
-            voter.cluster, generation, null, 1, one.directory(), one.address, List.of(), 0);
+            voter.cluster, generation, /* restoredFrom= */ null, one.id, one.directory(), one.address, /* voters= */ List.of(), /* endOffset= */ 0);
     for (int i = 0; i < seconds; i++) {
       long until = sim.now + 1_000 * MS;
       sim.await(CLUSTER_RECOVERS, () -> sim.now < until ? "a second" : null);
@@ -51,14 +48,14 @@ class UnnecessaryForcedRecoveryTest {
   @Test
   void
       a_voter_with_a_working_quorum_rejects_a_forced_recovery_and_still_rejects_it_after_a_restart() {
-    announce(7, 6);
+    announce(/* generation= */ 7, /* seconds= */ 6);
     sim.node(3).crash();
     voter.crash();
     voter.start();
-    announce(7, 12);
+    announce(/* generation= */ 7, /* seconds= */ 12);
     assertEquals(0, voter.generation);
 
-    announce(8, 1);
+    announce(/* generation= */ 8, /* seconds= */ 1);
     assertEquals(8, voter.generation);
   }
 
@@ -66,7 +63,7 @@ class UnnecessaryForcedRecoveryTest {
   void a_voter_whose_quorum_has_lost_its_majority_accepts_a_forced_recovery() {
     sim.node(3).crash();
 
-    announce(7, 12);
+    announce(/* generation= */ 7, /* seconds= */ 12);
 
     assertEquals(7, voter.generation);
   }
