@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.internal.memory.MemoryAccount;
 import static io.tidemark.simulation.engine.ClusterInvariant.JOURNAL_INDEX_MATCHES_LOG;
 import static io.tidemark.simulation.engine.ClusterInvariant.STATE_MACHINE_REPLICAS_AGREE;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -83,12 +84,11 @@ final class CheckpointChecker {
             ReplicatedStateContext.class.getClassLoader(),
             new Class<?>[] {ReplicatedStateContext.class},
             (proxy, method, args) ->
-                switch (method.getName()) {
-                  case "memory" -> memory.open((MemoryCategory) args[0], "full load");
-                  case "isCaughtUp" -> false;
-                  default ->
-                      method.getReturnType() == void.class ? null : method.invoke(real, args);
-                });
+                {
+if (method.getReturnType() == MemoryAccount.class) { return memory.open((MemoryCategory) args[0], "full load"); }
+if (method.getName().equals("isCaughtUp")) { return false; }
+return method.getReturnType() == void.class ? null : method.invoke(real, args);
+});
   }
 
   private static Map<String, Object> describe(ReplicatedState state, List<Record> records) {
