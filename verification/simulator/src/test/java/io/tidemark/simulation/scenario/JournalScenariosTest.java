@@ -434,6 +434,8 @@ leader().crash();
     awaitCheckpoint(node)[50] ^= 1;
 
     restart(node);
+
+sim.journal.until(() -> node.broker().standby(partition).hasReadWholeLog);
   }
 
   @Test

@@ -160,12 +160,13 @@ assertEquals(List.of("committed"), s.read(1));
 
   /** KAFKA-19367. */
   @Test
-  void a_new_producer_instance_fences_a_producer_at_the_maximum_epoch_and_can_commit() {
+  void a_new_producer_instance_fences_a_producer_at_the_maximum_epoch_and_commits_with_a_new_producer_id() {
     TransactionalProducer a = begin(s.initAtMaxEpoch("a"), "fenced");
 
     TransactionalProducer next = s.init("a");
 
-    assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, /* commit= */ true)).error());
+    assertNotEquals(a.producerId(), next.producerId());
+assertEquals(ErrorCode.PRODUCER_FENCED, s.ask(new EndTransaction(a, /* commit= */ true)).error());
     s.commit(begin(next, "next"));
     assertEquals(List.of("next"), s.read(0));
   }

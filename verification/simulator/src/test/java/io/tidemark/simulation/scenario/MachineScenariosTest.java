@@ -330,7 +330,7 @@ for (OperationKind kind :
   void a_new_leader_runs_commands_only_after_applying_all_records_of_earlier_leader_epochs() {
     start();
     holdStandbysBack();
-    addMany(caller, 3);
+    List<Call> unapplied = addMany(caller, 3);
     SimulatedNode old = leader();
 
     old.crash();
@@ -343,6 +343,10 @@ for (OperationKind kind :
     await(call);
     await(retried);
     pass(3_000);
+
+String beforeFailover = stateAfter(initial) + stateAfter(unapplied);
+assertThat(call.reply).startsWith(beforeFailover);
+assertThat(retried.reply).startsWith(beforeFailover);
   }
 
   @Test

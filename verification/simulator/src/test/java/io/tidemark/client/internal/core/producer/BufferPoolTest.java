@@ -46,19 +46,47 @@ class BufferPoolTest {
   }
 
   @Test
-  void small_arrays_are_not_pooled_and_an_array_of_the_maximum_size_is_reused() {
-    byte[] small = pool.take(BufferPool.MIN_BYTES - 1);
-    pool.give(small);
-    assertNotSame(small, pool.take(BufferPool.MIN_BYTES - 1));
+  void small_arrays_are_not_pooled() {
+byte[] small = pool.take(BufferPool.MIN_BYTES - 1);
+pool.give(small);
 
-    byte[] large = pool.take(BufferPool.MAX_FREE_BYTES);
-    pool.give(large);
-    pool.give(new byte[BufferPool.MIN_BYTES]);
-    assertSame(large, pool.take(BufferPool.MAX_FREE_BYTES));
-    pool.give(pool.take(BufferPool.MIN_BYTES));
-    pool.clear();
-    assertNotSame(large, pool.take(BufferPool.MAX_FREE_BYTES));
-  }
+assertNotSame(small, pool.take(BufferPool.MIN_BYTES - 1));
+}
+
+@Test
+void a_full_pool_drops_released_arrays_until_an_array_is_taken_from_it() {
+byte[] fillingThePool = pool.take(BufferPool.MAX_FREE_BYTES);
+byte[] extra = pool.take(BufferPool.MIN_BYTES);
+
+pool.give(fillingThePool);
+pool.give(extra);
+assertNotSame(extra, pool.take(BufferPool.MIN_BYTES));
+
+assertSame(fillingThePool, pool.take(BufferPool.MAX_FREE_BYTES));
+pool.give(extra);
+assertSame(extra, pool.take(BufferPool.MIN_BYTES));
+}
+
+@Test
+void an_array_that_is_larger_than_the_pool_limit_is_not_pooled() {
+byte[] oversized = pool.take(BufferPool.MAX_FREE_BYTES + 1);
+pool.give(oversized);
+
+assertNotSame(oversized, pool.take(BufferPool.MAX_FREE_BYTES));
+}
+
+@Test
+void clearing_a_full_pool_drops_its_arrays_and_makes_room_for_new_arrays() {
+byte[] fillingThePool = pool.take(BufferPool.MAX_FREE_BYTES);
+byte[] later = pool.take(BufferPool.MIN_BYTES);
+pool.give(fillingThePool);
+
+pool.clear();
+pool.give(later);
+
+assertNotSame(fillingThePool, pool.take(BufferPool.MAX_FREE_BYTES));
+assertSame(later, pool.take(BufferPool.MIN_BYTES));
+}
 
   @Test
   void an_array_that_a_batch_outgrew_returns_to_the_pool_at_once() {
