@@ -112,6 +112,20 @@ class LeadingTest {
   }
 
   @Test
+  void the_leader_counts_towards_the_majority_for_a_record_only_after_it_has_flushed_the_record() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(fetched(2, directory(2), 1));
+    leader.flushesAtOnce = false;
+    leader.give(append(1, 1));
+
+    leader.give(fetched(2, directory(2), 2));
+    assertEquals(1, leader.core.highWatermark(), "only one of three voters has flushed the record");
+
+    leader.flush();
+    assertEquals(2, leader.core.highWatermark());
+  }
+
+  @Test
   void an_append_for_another_epoch_is_dropped() {
     LoneMember leader = LoneMember.leading();
     leader.give(append(0, 1));

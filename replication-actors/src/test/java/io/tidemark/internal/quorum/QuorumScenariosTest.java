@@ -235,32 +235,34 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void all_members_follow_each_new_leader_after_a_voter_has_moved_to_another_address() {
+  void a_voter_that_has_moved_to_another_address_is_elected_and_all_members_follow_it() {
     QuorumSimulation simulation = withLeader(5, 3, 1);
+    Node oldLeader = simulation.leader();
     Node moved = follower(simulation);
+    int thirdVoter = 6 - oldLeader.id - moved.id;
     simulation.crash(moved.id);
     simulation.move(moved.id);
     simulation.restart(moved.id);
     simulation.run(3_000);
 
-    int before = simulation.leader().id;
-    simulation.crash(before);
-    simulation.crash(6 - before - moved.id);
-    simulation.restart(6 - before - moved.id);
-    assertTrue(simulation.runUntil(10_000, () -> simulation.leader() != null));
-    simulation.append(simulation.leader());
-    simulation.run(3_000);
-    simulation.restart(before);
-    simulation.crash(simulation.leader().id);
-    assertTrue(simulation.runUntil(10_000, () -> simulation.leader() != null));
-    simulation.append(simulation.leader());
-    simulation.run(3_000);
+    // The third voter misses a record, so that only the moved voter can win the next election.
+    simulation.crash(thirdVoter);
+    simulation.append(oldLeader);
+    simulation.run(500);
+    simulation.crash(oldLeader.id);
+    simulation.restart(thirdVoter);
+    assertTrue(simulation.runUntil(10_000, () -> simulation.leader() == moved));
 
-    Node leader = simulation.leader();
+    long committed = moved.core.highWatermark();
+    simulation.restart(oldLeader.id);
+    simulation.append(moved);
+    simulation.run(10_000);
+
     for (Node node : simulation.nodes()) {
-      if (node.isUp()) {
-        assertEquals(leader.core.highWatermark(), node.core.highWatermark(), "member " + node.id);
-        assertEquals(leader.member.address(), node.core.addressOf(leader.id), "for " + node.id);
+      assertEquals(moved.id, node.core.leaderId(), "member " + node.id);
+      assertEquals(committed + 1, node.core.highWatermark(), "member " + node.id);
+      if (node != moved) {
+        assertEquals(moved.member.address(), node.core.addressOf(moved.id), "member " + node.id);
       }
     }
   }

@@ -48,6 +48,7 @@ public final class QuorumSimulation {
     SimulatedDisk disk;
     public QuorumCore core;
     int incarnation;
+    boolean hasMoved;
     long timerAt = Long.MAX_VALUE;
     final List<QuorumEffect> effects = new ArrayList<>();
 
@@ -193,6 +194,7 @@ public final class QuorumSimulation {
   void move(int id) {
     Node node = nodes.get(id);
     QuorumMember old = node.member;
+    node.hasMoved = true;
     node.member =
         new QuorumMember(
             id,

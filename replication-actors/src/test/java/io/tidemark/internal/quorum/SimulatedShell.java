@@ -85,7 +85,13 @@ final class SimulatedShell {
   private void tell(Node by, int to, QuorumInput message) {
     if (knowsAddress(by, to)) {
       simulation.send(
-          by.id, to, (node, incarnation) -> simulation.give(node, incarnation, message));
+          by.id, to, (node, incarnation) -> {
+  if (by.hasMoved && message instanceof QuorumInput.BeginArrived) {
+    // In production, QuorumMessageFilter takes the new address from the sender's identity.
+    simulation.give(node, incarnation, new QuorumInput.Moved(by.id, by.member.directoryId(), by.member.address()));
+  }
+  simulation.give(node, incarnation, message);
+});
     }
   }
 

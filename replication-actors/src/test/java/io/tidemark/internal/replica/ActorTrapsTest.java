@@ -245,6 +245,10 @@ class ActorTrapsTest {
         .orElseThrow();
   }
 
+  private static void respondTo(ReplicaMessage.Ask fetch, FetchResponse response) {
+    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), response));
+  }
+
   private void awaitHeldWrite() {
     broker.awaitAssert(
         () -> {
@@ -272,18 +276,32 @@ class ActorTrapsTest {
   }
 
   @Test
+  void a_follower_with_a_full_disk_still_adopts_the_log_start_offset_of_its_leader() {
+    tell(PEER, 0, SELF, PEER);
+    respondTo(ownFetch(), FetchResponse.of(2, 0, PEER, 0).withRecords(stored(0, 0, "m0", "m1")));
+    ReplicaMessage.Ask fetchAfterAppend = ownFetch();
+    diskFull = "9 MiB left";
+
+    respondTo(fetchAfterAppend, FetchResponse.of(2, 1, PEER, 0).withRecords(stored(0, 2, "m2")));
+    FetchRequest fetchAfterDeletion = (FetchRequest) ownFetch().request();
+
+    assertEquals(2, fetchAfterDeletion.fetchOffset(), "the new record was not appended");
+    assertEquals(1, describe().startOffset());
+  }
+
+  @Test
   void a_follower_with_a_full_disk_appends_no_records_until_space_is_available() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     FetchResponse records = FetchResponse.of(1, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
     diskFull = "9 MiB left";
 
-    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+    respondTo(fetch, records);
 
     ReplicaMessage.Ask again = ownFetch();
     assertEquals(0, ((FetchRequest) again.request()).fetchOffset());
     diskFull = null;
-    again.replyTo().tell(new ReplicaMessage.Reply(again.requestId(), records));
+    respondTo(again, records);
     awaitDescribed(it -> assertEquals(1, it.endOffset()));
   }
 
@@ -315,7 +333,7 @@ class ActorTrapsTest {
     ReplicaMessage.Ask fetch = ownFetch();
     disk.hold();
     FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
-    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+    respondTo(fetch, records);
     awaitHeldWrite();
 
     tell(SELF, 1, SELF);
@@ -366,8 +384,8 @@ class ActorTrapsTest {
 
     fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId() - 1, records));
     assertEquals(0, describe().endOffset());
-    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
-    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+    respondTo(fetch, records);
+    respondTo(fetch, records);
 
     awaitDescribed(it -> assertEquals(1, it.endOffset()));
     assertEquals(0, describe().refusedBatches());
@@ -418,7 +436,7 @@ class ActorTrapsTest {
     ReplicaMessage.Ask fetch = ownFetch();
     disk.fail();
     FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
-    fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
+    respondTo(fetch, records);
 
     assertEquals(-1, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);

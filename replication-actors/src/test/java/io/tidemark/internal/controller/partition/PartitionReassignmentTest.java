@@ -129,6 +129,8 @@ class PartitionReassignmentTest {
 
     assertEquals(List.of(1, 0), state().replicas());
     assertEquals(1, state().replicationFactor(), "one in-sync replica is still enough");
+    assertEquals(List.of(0), state().isr());
+    assertEquals(0, state().leader());
     inSync(List.of(0, 1));
     assertEquals(List.of(1), state().replicas());
     assertEquals(1, state().leader());
@@ -179,6 +181,22 @@ class PartitionReassignmentTest {
 
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cancel());
     assertEquals(List.of(3), state().isr());
+  }
+
+  @Test
+  void a_reassignment_that_would_drop_the_only_replica_with_all_records_is_rejected() {
+    on(0, 1);
+    reassign(3, 4);
+    inSync(List.of(0, 1, 3));
+    controller.restart(0, 2, false);
+    controller.restart(1, 2, false);
+    PartitionState before = state();
+    assertEquals(List.of(3), before.isr());
+
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(4, 5));
+    assertEquals(before, state());
+
+    assertEquals(ErrorCode.NONE, reassign(3, 5));
   }
 
   @Test
@@ -261,5 +279,6 @@ class PartitionReassignmentTest {
     assertEquals(List.of(), state().isr());
 
     assertEquals(ErrorCode.NONE, cancel(), "there is nothing left to lose");
+    assertEquals(List.of(0, 1, 3), state().replicas());
   }
 }

@@ -308,7 +308,7 @@ class ErasureDeadlineTest {
 
   @Test
   void
-      a_rewrite_that_stops_at_an_open_transaction_is_not_repeated_and_names_the_transaction_as_the_blocker() {
+      a_rewrite_that_stops_at_an_open_transaction_neither_postpones_the_deadline_nor_is_repeated() {
     partition = new CompactedPartition(settings(0), TINY, 1);
     partition.store(
         1,
@@ -319,6 +319,8 @@ class ErasureDeadlineTest {
     hours(2);
     restartDaily(3, day -> {});
     assertThat(sweeps).hasSize(1);
+    // A new log's first deadline is after a quarter of the maximum lag (42 h), and 74 h have passed.
+    assertThat(partition.status(1).overdueMs()).isBetween(29 * HOUR, 33 * HOUR);
     assertThat(partition.status(1).overdueReason()).contains("transaction is open");
   }
 }

@@ -125,6 +125,18 @@ class LeadershipCheckTest {
   }
 
   @Test
+  void requests_of_the_running_and_of_the_next_confirmation_round_fail_when_the_leadership_ends() {
+    long inRunningRound = askLatest();
+    long inNextRound = askLatest();
+    assertEquals(2, questions().size(), "only one round has started");
+
+    scenario.elect(B, /* leaderEpoch= */ 2, B, C);
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.errorOf(inRunningRound));
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.errorOf(inNextRound));
+  }
+
+  @Test
   void a_replica_that_left_the_isr_need_not_confirm() {
     scenario.isolate(C);
     long asked = askLatest();

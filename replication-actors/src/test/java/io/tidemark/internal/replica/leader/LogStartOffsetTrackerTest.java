@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.leader;
 
+import io.tidemark.internal.replica.ScenarioBatches;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -242,7 +243,7 @@ class LogStartOffsetTrackerTest {
   }
 
   @Test
-  void delete_records_is_answered_only_after_the_in_sync_follower_has_the_new_log_start_offset() {
+  void a_deletion_waits_for_the_in_sync_follower_so_that_the_records_stay_deleted_after_a_failover() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
     scenario.settle();
     write(4);
@@ -257,6 +258,15 @@ class LogStartOffsetTrackerTest {
 
     assertEquals(3, scenario.deletion(deletion).logStartOffset());
     assertEquals(3, b.start());
+
+    scenario.crash(A);
+    scenario.elect(B, /* leaderEpoch= */ 1, B);
+    scenario.settle();
+    long readOfDeletedRecord = scenario.read(B, /* offset= */ 2, /* maxWaitMs= */ 0);
+    scenario.pump();
+
+    assertEquals(3, scenario.list(B, Position.EARLIEST, -1).offset());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.errorOf(readOfDeletedRecord));
   }
 
   @Test
@@ -308,6 +318,23 @@ class LogStartOffsetTrackerTest {
     ListOffsetsResponse none = scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1);
     assertEquals(ErrorCode.NONE, none.error());
     assertEquals(-1, none.offset());
+  }
+
+  @Test
+  void a_timestamp_search_finds_a_record_only_after_it_is_committed() {
+    scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
+    scenario.settle();
+    write(1);
+    scenario.holdDisks();
+    scenario.produce(A, Acks.LEADER, ScenarioBatches.batchAt(WRITTEN_AT + 1));
+    scenario.persisted(A);
+    assertEquals(2, a.end());
+
+    assertEquals(-1, scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1).offset());
+
+    scenario.releaseDisks();
+    scenario.settle();
+    assertEquals(1, scenario.list(A, Position.AT_TIME, WRITTEN_AT + 1).offset());
   }
 
   @Test

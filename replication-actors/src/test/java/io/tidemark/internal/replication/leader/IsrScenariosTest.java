@@ -189,29 +189,33 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s24_no_isr_proposal_follows_a_controller_response_that_arrives_after_newer_metadata() {
+  void s24_a_controller_response_that_arrives_after_newer_metadata_neither_changes_the_isr_nor_delays_commits() {
     leadAlone(0, A, B);
     append(1);
     scenario.fetchAs(B, A, /* offset= */ 1, /* lastEpoch= */ 0);
     scenario.fetchAs(C, A, /* offset= */ 1, /* lastEpoch= */ 0);
     Proposal expand = scenario.proposals.poll();
+    scenario.decide(A, /* leaderEpoch= */ 0, A, B, C);
+    PartitionState expanded = scenario.state();
     scenario.replica(B).eligible = false;
     scenario.replica(C).eligible = false;
     scenario.decide(A, /* leaderEpoch= */ 0, A);
     scenario.tell(A);
 
-    scenario.input(
-        A,
-        new ReplicaInput.IsrAnswered(
-            expand.effect().requestId(),
-            ErrorCode.NONE,
-            new PartitionState(List.of(A, B, C), List.of(A, B, C), List.of(), A, 0, 2, false)));
-    scenario.produce(A, Acks.LEADER, "alone");
-    scenario.pump();
-    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
+    scenario.input(A, new ReplicaInput.IsrAnswered(expand.effect().requestId(), ErrorCode.NONE, expanded));
+    append(1);
 
+    assertEquals(2, a.highWatermark(), "the leader commits without B and C");
+    scenario.pass(ReplicaSettings.DEFAULT.requestTimeoutMs() + 1);
     assertTrue(scenario.proposals.isEmpty());
-    assertEquals(2, a.end());
+
+    // The leader's next proposal shows which ISR and partition epoch it considers current.
+    scenario.replica(C).eligible = true;
+    scenario.tell(A);
+    scenario.fetchAs(C, A, /* offset= */ 2, /* lastEpoch= */ 0);
+    Proposal next = scenario.proposals.remove();
+    assertEquals(List.of(A, C), next.isr());
+    assertEquals(scenario.state().partitionEpoch(), next.effect().request().partitionEpoch());
   }
 
   @Test
