@@ -40,26 +40,24 @@ public final class MachineSimulation<S> {
      * Returns true if the reply is correct, given the states before and after the command. The
      * reply has been serialized and deserialized, as it would be for a real caller.
      */
-    boolean holds(S before, C command, R reply, S after);
+    boolean holds(S before, C command, @Nullable R reply, S after);
   }
 
   /**
-   * A rule for the answers to one class of queries.
+   * A rule for the replies to one class of queries.
    *
    * @param <S> type of the state
    * @param <Q> type of the query
-   * @param <R> type of the answer
+   * @param <R> type of the reply
    */
   @FunctionalInterface
   public interface AnswerRule<S, Q, R> {
-    /**
-     * Returns true if the answer is correct for the state. The answer has been serialized and
-     * deserialized, as it would be for a real caller.
-     */
-    boolean holds(S state, Q query, R answer);
+    /** Returns true if the query's reply is correct for the state. The reply has been serialized and deserialized, as it would be for a real caller. */
+    boolean holds(S state, Q query, @Nullable R answer);
   }
 
   private final MachineSpec<S> spec;
+  /** The release with which a rolling deployment begins, or null if the test has only one release. */
   private final @Nullable MachineSpec<?> older;
   private final int seeds;
 
@@ -96,9 +94,9 @@ public final class MachineSimulation<S> {
   }
 
   /**
-   * Adds a rule that is checked for every answer to a query of the given class.
+   * Adds a rule that is checked for every reply to a query of the given class.
    *
-   * @param <R> the type of the answer
+   * @param <R> the type of the reply
    * @param <Q> the type of the query
    */
   @SuppressWarnings("unchecked") // The query's class declares R.
@@ -151,6 +149,7 @@ public final class MachineSimulation<S> {
     return new MachineSimulation<>(spec, older, checkedSeeds(count));
   }
 
+  /** Returns the number of seeds, or throws if it is less than 1. */
   static int checkedSeeds(int count) {
     if (count < 1) {
       throw new IllegalArgumentException("seeds = " + count + "; allowed: from 1");

@@ -77,6 +77,7 @@ public final class MachineTestKit {
   private ExternalCalls calls = ExternalCalls.none();
   private int simulations = 100;
   private @Nullable ActorSystem<?> serializers;
+  /** The simulation that runs the state machines, or null until the test first uses one of them. */
   private @Nullable ModelApplication started;
 
   private MachineTestKit(List<MachineType<?, ?>> types) {
@@ -144,23 +145,23 @@ public final class MachineTestKit {
   }
 
   /**
-   * Runs a command and returns its reply. Its messages and external calls may remain pending until
+   * Runs a command and returns its reply, which is null only if the handler replied with null. The command's messages and external calls may remain pending until
    * you call {@link #settle}.
    *
    * @throws AssertionError if the command fails; the kit remains usable
    */
   @SuppressWarnings("unchecked") // The class of the command declares R.
-  public <S, R> R ask(MachineType<?, S> type, String id, Command<? super S, R> command) {
+  public <S, R> @Nullable R ask(MachineType<?, S> type, String id, Command<? super S, R> command) {
     return (R) running().machines(type).ask(id, command);
   }
 
   /**
-   * Runs a query on the committed state and returns its answer.
+   * Runs a query on the committed state and returns its reply, which is null only if the handler returned null.
    *
    * @throws AssertionError if the query fails
    */
   @SuppressWarnings("unchecked") // The class of the query declares R.
-  public <S, R> R ask(MachineType<?, S> type, String id, Query<? super S, R> query) {
+  public <S, R> @Nullable R ask(MachineType<?, S> type, String id, Query<? super S, R> query) {
     return (R) running().machines(type).ask(id, query);
   }
 
@@ -178,7 +179,7 @@ public final class MachineTestKit {
    * pending. Within a simulation, however, time jumps ahead while calls are pending.
    *
    * @return true if only timers remain. The rules are checked only in that case
-   * @throws AssertionError if a rule is violated, failed work is parked, or messages cause further
+   * @throws AssertionError if a rule is violated, a timer or message fails and is parked (set aside for a later retry), or messages cause further
    *     messages without end
    */
   public boolean settle() {
@@ -264,7 +265,7 @@ public final class MachineTestKit {
    * @param scenario receives this kit, and should cause every class of event, call and result. When
    *     it ends, the kit needs a stub for each class of external call in the file
    * @throws AssertionError if a sample is unreadable, its events lead to a different state, its
-   *     query has a different answer, or the empty state has changed without a schema change
+   *     query has a different reply, or the empty state has changed without a schema change
    * @throws IllegalStateException if the kit's state machines have already been used
    * @throws java.io.UncheckedIOException if the file cannot be read or written
    */
@@ -283,6 +284,7 @@ public final class MachineTestKit {
     }
   }
 
+  /** Throws if the simulation has started, with a message that ends with the given remedy. */
   private void requireUnused(String remedy) {
     if (started != null) {
       throw new IllegalStateException(
@@ -290,10 +292,11 @@ public final class MachineTestKit {
     }
   }
 
+  /** Returns this kit's simulation. On first use, it starts a simulation without faults. */
   private ModelApplication running() {
     if (started == null) {
       started =
-          ModelApplication.factory(types, serializers).apply(new VirtualTime(0, true), () -> calls);
+          ModelApplication.factory(types, serializers).apply(VirtualTime.withoutFaults(), () -> calls);
     }
     return started;
   }
@@ -316,7 +319,7 @@ public final class MachineTestKit {
   }
 
   /**
-   * Like {@link #simulate(MachineType, Function, BiPredicate)}, with a given number of runs.
+   * Tests one type as {@link #simulate(MachineType, Function, BiPredicate)} does, with a given number of runs.
    *
    * @param <S> the type of the state
    * @throws IllegalArgumentException if {@code seeds} is less than 1
@@ -330,7 +333,7 @@ public final class MachineTestKit {
   }
 
   /**
-   * Like {@link #simulate(MachineType, Function, BiPredicate, int)}, for classes with a binding in
+   * Tests one type as {@link #simulate(MachineType, Function, BiPredicate, int)} does. Use this variant if the type's classes have a binding in
    * Akka's serialization.
    *
    * @param system provides the bindings, and need not be part of a cluster

@@ -34,6 +34,7 @@ record ManagementHttpClient(int port) {
     }
   }
 
+  /** Returns whether the status reports that all replicas have moved off the given node. If the management port does not respond, it returns false. */
   boolean isDrained(int id) {
     try {
       for (JsonNode node : JSON.readTree(get("/tidemark/api/status")).required("nodes")) {
@@ -47,6 +48,7 @@ record ManagementHttpClient(int port) {
     }
   }
 
+  /** Fetches the cluster's status. If the request fails, it returns an unhealthy status with the problem {@code NO_STATUS}. */
   ClusterStatus status() {
     try {
       JsonNode status = JSON.readTree(get("/tidemark/api/status"));

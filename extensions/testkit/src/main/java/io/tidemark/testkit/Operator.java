@@ -50,7 +50,7 @@ public final class Operator {
   }
 
   /**
-   * Returns the cluster's status as the given node sees it. If the node does not answer, the status
+   * Returns the cluster's status as the given node sees it. If the node does not respond, the status
    * is unhealthy and has the problem {@code NO_STATUS}.
    *
    * <p>A node needs a few seconds to notice that it has lost contact with the others. Just after
@@ -103,7 +103,7 @@ public final class Operator {
         status -> cluster.management(id).isDrained(id));
     cluster.stop(id);
     cluster.nodes().remove(id);
-    // Retry, because the controller refuses until the node's broker session has ended.
+    // Retry, because the controller rejects the request until the node's broker session has ended.
     cluster.await(
         "node " + id + " to be unregistered",
         () ->
@@ -122,8 +122,7 @@ public final class Operator {
    *     the test's own classes
    */
   public void deploy(Path... classPath) {
-    ApplicationLaunchSpec before = cluster.nodes().application;
-    cluster.nodes().application = before.withRelease(classPath);
+    cluster.nodes().useRelease(classPath);
     for (int id : cluster.ids()) {
       cluster.stop(id);
       start(List.of(id));
@@ -139,7 +138,7 @@ public final class Operator {
    * @param url the backup store, as in {@code tidemark.restore.from}
    */
   public void restore(String url) {
-    cluster.nodes().settings = restoring(url);
+    cluster.nodes().useSettings(restoring(url));
     cluster.forgetClient();
     start(cluster.ids());
   }
@@ -158,7 +157,7 @@ public final class Operator {
    */
   public TidemarkProcesses startRestoreDrill(String url) {
     TestNodeSettings settings = restoring(url).plus("tidemark.restore.drill = on");
-    return new TidemarkProcesses(1, cluster.nodes().application, settings).start();
+    return new TidemarkProcesses(1, cluster.nodes().launchSpec(), settings).start();
   }
 
   /**
@@ -169,11 +168,11 @@ public final class Operator {
    * @param onRestart receives the node's ID, on another thread
    */
   public void supervise(IntConsumer onRestart) {
-    cluster.nodes().onDowned = onRestart;
+    cluster.nodes().restartWhenDowned(onRestart);
   }
 
   private TestNodeSettings restoring(String url) {
-    return cluster.nodes().settings.plus("tidemark.restore.from = " + ConfigUtil.quoteString(url));
+    return cluster.nodes().settings().plus("tidemark.restore.from = " + ConfigUtil.quoteString(url));
   }
 
   private void start(List<Integer> ids) {

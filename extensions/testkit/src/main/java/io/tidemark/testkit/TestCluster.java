@@ -157,7 +157,7 @@ public abstract class TestCluster
   public abstract void disconnect(int one, int other);
 
   /**
-   * Cuts a node off from all the others, until {@link #heal}.
+   * Creates a network partition between a node and all other nodes, until you call {@link #heal}.
    *
    * @throws IllegalStateException if this is a {@link TidemarkTestKit} that was created without
    *     {@link TidemarkTestKit#withNetworkFaults}
@@ -177,7 +177,7 @@ public abstract class TestCluster
   }
 
   /**
-   * Like {@link #createTopic(String, int)}, with settings for the topic.
+   * Creates a topic as {@link #createTopic(String, int)} does, with the given topic settings.
    *
    * @param configs topic settings by name, such as {@code cleanup-policy} or {@code retention-time}
    */
@@ -282,6 +282,7 @@ public abstract class TestCluster
         .leader();
   }
 
+  /** Returns the ID, or throws if the cluster has no such node. */
   final int checked(int id) {
     if (!ids().contains(id)) {
       throw new IllegalArgumentException("node " + id + "; there are " + ids());
@@ -293,6 +294,11 @@ public abstract class TestCluster
     return await("topic " + topic, () -> client().describeTopic(topic), condition);
   }
 
+  /**
+   * Repeats a request until its response meets the condition, and returns that response. A request that fails or takes more than five seconds is retried, too.
+   *
+   * @param what names the awaited condition in the error message after a timeout
+   */
   final <T> T await(String what, Supplier<CompletionStage<T>> description, Predicate<T> condition) {
     return ConditionPoller.until(
             what,

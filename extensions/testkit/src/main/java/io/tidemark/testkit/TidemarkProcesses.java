@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * node's log.
  */
 public final class TidemarkProcesses extends TestCluster {
-  /** A generous timeout, because several JVMs start at the same time, perhaps on a busy host. */
+  /** How long a node may take to become ready. It is generous, because several JVMs start at the same time, perhaps on a busy host. */
   static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   private final ApplicationLaunchSpec application;
@@ -72,7 +72,7 @@ public final class TidemarkProcesses extends TestCluster {
     return new TidemarkProcesses(3, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
 
-  /** Like {@link #threeNodes}, but with a single process. */
+  /** Creates a cluster of one process, without starting it. See {@link #threeNodes} for the main class. */
   public static TidemarkProcesses singleNode(Class<?> main) {
     return new TidemarkProcesses(1, ApplicationLaunchSpec.of(main), TestNodeSettings.NONE);
   }
@@ -130,10 +130,7 @@ public final class TidemarkProcesses extends TestCluster {
     return new TidemarkProcesses(size, application, this.settings.plus(settings));
   }
 
-  /**
-   * Like {@link #withSettings(String)}, with separate settings for each node ID. These take
-   * precedence over the settings for all nodes.
-   */
+  /** Overrides the application's settings separately for each node ID. These settings take precedence over those of {@link #withSettings(String)}, and have the same restrictions. */
   public TidemarkProcesses withSettings(IntFunction<String> ofNode) {
     return new TidemarkProcesses(size, application, settings.plus(ofNode));
   }
@@ -282,6 +279,7 @@ public final class TidemarkProcesses extends TestCluster {
    */
   @Override
   public void awaitReady(int id) {
+// Fail at once if the test has stopped this node, because waiting could only time out.
     nodes().process(checked(id));
     ConditionPoller.until(
         "node %s to be ready: it must call Tidemark.get, join the Akka cluster, and listen on %s"
@@ -294,16 +292,13 @@ public final class TidemarkProcesses extends TestCluster {
                 && (!hasManagement() || management(id).isReady()));
   }
 
+  /** Returns the node's output, or throws if any node has exited unexpectedly. */
   private NodeProcessOutput checkedLog(int id) {
     checkNodes();
     return nodes().log(id);
   }
 
-  /**
-   * Asks the node's agent whether the node is ready. An answer also confirms that all requested
-   * faults are in effect. For a node that is paused or not running, it returns false without
-   * waiting.
-   */
+  /** Queries the fault injection agent in the node's JVM, and returns whether the node is ready. The response also confirms that all requested faults are in effect. For a node that is paused or not running, it returns false without waiting. */
   private boolean isReady(int id) {
     ApplicationNodes all = nodes();
     Supplier<Optional<Boolean>> answer = all.faults(id).askIfReady();
@@ -402,6 +397,7 @@ public final class TidemarkProcesses extends TestCluster {
     awaitFaults();
   }
 
+  /** Waits until each running node that is not paused has applied the latest change to its faults. */
   private void awaitFaults() {
     nodes().ids().forEach(this::isReady);
   }

@@ -61,7 +61,7 @@ public final class TidemarkTestKit extends TestCluster {
    * Creates a test kit with one node, without starting it. Use it for tests that need no failover.
    */
   public static TidemarkTestKit singleNode() {
-    return new TidemarkTestKit(1, TestNodeSettings.NONE, false, (id, system) -> {});
+    return new TidemarkTestKit(1, TestNodeSettings.NONE, /* networkFaults= */ false, (id, system) -> {});
   }
 
   /**
@@ -69,7 +69,7 @@ public final class TidemarkTestKit extends TestCluster {
    * restarted. To test network partitions as well, add {@link #withNetworkFaults}.
    */
   public static TidemarkTestKit threeNodes() {
-    return new TidemarkTestKit(3, TestNodeSettings.NONE, false, (id, system) -> {});
+    return new TidemarkTestKit(3, TestNodeSettings.NONE, /* networkFaults= */ false, (id, system) -> {});
   }
 
   /**
@@ -105,7 +105,7 @@ public final class TidemarkTestKit extends TestCluster {
    * despite it, {@link #start} throws an {@link IllegalArgumentException}.
    */
   public TidemarkTestKit withNetworkFaults() {
-    return new TidemarkTestKit(size, settings, true, application);
+    return new TidemarkTestKit(size, settings, /* networkFaults= */ true, application);
   }
 
   /**
@@ -148,7 +148,7 @@ public final class TidemarkTestKit extends TestCluster {
     nodes.killAll();
     nodes = null;
     client = null;
-    requireNonNull(directory).close();
+    requireNonNull(directory, "the directory is created before the nodes").close();
   }
 
   private InProcessNodes nodes() {
@@ -228,7 +228,7 @@ public final class TidemarkTestKit extends TestCluster {
   }
 
   /**
-   * Drops what two nodes send to each other, until {@link #heal}.
+   * Drops all messages between two nodes until you call {@link #heal}.
    *
    * @throws IllegalStateException if the test kit was created without {@link #withNetworkFaults}
    */
@@ -239,7 +239,7 @@ public final class TidemarkTestKit extends TestCluster {
   }
 
   /**
-   * Cuts a node off from all the others, and from {@link #client}.
+   * Disconnects a node from all other nodes and from {@link #client}, until you call {@link #heal}.
    *
    * @throws IllegalStateException if the test kit was created without {@link #withNetworkFaults}
    */

@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
-import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.machine.Command;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Counts a lock's handovers in virtual time, while all callers give up after the same timeout. */
 class LockOverloadTest {
-  private static final long LATENCY = 25 * MS;
+  private static final long LATENCY = MILLISECONDS.toNanos(25);
 
   /** The release, the watch's notification, and the next holder's renewal with its reply. */
   private static final long HANDOVER = 4 * LATENCY;

@@ -1,6 +1,9 @@
 package io.tidemark.recipes;
 
-import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -34,7 +37,7 @@ class LockSimulationTest {
   private static final int SEEDS = Integer.getInteger("tidemark.lock.runs", 100);
   private static final long FIRST_SEED = Long.getLong("tidemark.lock.seed", System.nanoTime());
   private static final int TIME_TO_LIVE_MS = 400;
-  private static final long RENEW_NANOS = 100 * MS;
+  private static final long RENEW_NANOS = MILLISECONDS.toNanos(100);
   private static final MachineTypeLogic<?> LOGIC =
       MachineTypeAccess.logicOf(
           LockMachine.TYPE, new CodecContext(LockMachine.class.getClassLoader()));
@@ -65,11 +68,11 @@ class LockSimulationTest {
     run.time.runUntil("the first holds", first::holds);
     Run.Contender second = run.new Contender(2);
     long start = run.time.now();
-    run.time.runUntil("time passes", () -> run.time.now() > start + 5 * TIME_TO_LIVE_MS * MS);
+    run.time.runUntil("time passes", () -> run.time.now() > start + MILLISECONDS.toNanos(5 * TIME_TO_LIVE_MS));
     assertTrue(first.holds());
     LockClaim paused = first.claim;
 
-    first.pause(10 * TIME_TO_LIVE_MS * MS);
+    first.pause(MILLISECONDS.toNanos(10 * TIME_TO_LIVE_MS));
     run.time.runUntil("the second holds", second::holds);
 
     assertEquals(Phase.HELD, paused.phase());
@@ -128,15 +131,15 @@ class LockSimulationTest {
         Contender contender = new Contender(node);
         time.repeat(
             1_500,
-            () -> time.now() < 4_000 * MS,
-            () -> contender.pause(time.random.nextLong(2 * TIME_TO_LIVE_MS * MS)));
+            () -> time.now() < SECONDS.toNanos(4),
+            () -> contender.pause(time.random.nextLong(MILLISECONDS.toNanos(2 * TIME_TO_LIVE_MS))));
         time.repeat(1_000, () -> true, () -> contender.input(contender::releaseIfHeld));
       }
       time.repeat(
           2_000,
-          () -> time.now() < 4_000 * MS,
+          () -> time.now() < SECONDS.toNanos(4),
           () -> contenders.get(0).call(new LockMachine.Revoke(), former -> {}));
-      time.runUntil("the faults end", () -> time.now() > 4_000 * MS);
+      time.runUntil("the faults end", () -> time.now() > SECONDS.toNanos(4));
       cluster.heal();
       for (Contender contender : contenders) {
         time.runUntil("each contender gets the lock after the faults", contender::holds);
@@ -170,7 +173,7 @@ class LockSimulationTest {
       }
 
       void pause(long nanos) {
-        time.step(() -> "contender %s pauses for %s ms".formatted(node, nanos / MS));
+        time.step(() -> "contender %s pauses for %s ms".formatted(node, NANOSECONDS.toMillis(nanos)));
         pausedUntil = Math.max(pausedUntil, time.now() + nanos);
       }
 

@@ -1,5 +1,7 @@
 package io.tidemark.testkit.internal.faults;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,29 +23,35 @@ import java.util.concurrent.atomic.AtomicInteger;
  * behalf of a crashed node, and so hide the refused connections by which nodes detect a crash.
  */
 final class ConnectionRelay {
+  /** The key in the fault file that makes the node route its connections through relays. */
   static final String ENABLED = "relay";
 
   private static final int PROBE_MILLIS = 20;
-  private static final int ACCEPT_MILLIS = 60_000;
+  private static final int ACCEPT_MILLIS = (int) MINUTES.toMillis(1);
   private static final int BUFFER_BYTES = 32 << 10;
 
   private final InetSocketAddress target;
   private final AtomicInteger openDirections = new AtomicInteger(2);
-  private volatile Socket nodeSocket;
-  private volatile Socket targetSocket;
+  /** The connection from the node, or null until the relay has accepted it. */
+  private volatile @Nullable Socket nodeSocket;
+  /** The connection to the target, or null until it is established. */
+  private volatile @Nullable Socket targetSocket;
 
   private ConnectionRelay(InetSocketAddress target) {
     this.target = target;
   }
 
+  /** Returns the name of the fault that blocks the bytes that this node sends to a remote port. */
   static String cutTo(int port) {
     return "cut-to-" + port;
   }
 
+  /** Returns the name of the fault that blocks the bytes that this node receives from a remote port. */
   static String cutFrom(int port) {
     return "cut-from-" + port;
   }
 
+  /** Returns the name of the fault that makes this node connect to the target without a relay. */
   static String bypassFor(InetSocketAddress target) {
     // The faults are stored as properties, in whose names a colon is a separator.
     String ipAddress = target.getAddress().getHostAddress().replace(':', '-');
@@ -52,7 +60,7 @@ final class ConnectionRelay {
 
   /**
    * Starts a relay to the target, and returns the relay's address. If the target is unresolved,
-   * refuses connections or is known to be silent, returns the original address, so that the node
+   * refuses connections or was passed to {@code NodeFaults.bypassRelay}, this method returns the original address, so that the node
    * sees the real error or timeout.
    */
   static SocketAddress route(SocketAddress to) {
@@ -75,10 +83,7 @@ final class ConnectionRelay {
     }
   }
 
-  /**
-   * Returns the target's own IP address if it is a loopback address. A node compares the address of
-   * a connection with the peer's DNS record, and would take a difference for a replaced host.
-   */
+  /** Returns the IP address on which the relay listens, which is the target's own if that is a loopback address. A node compares the address of a connection with the peer's DNS record, and would conclude from a difference that the peer has moved to another host. */
   private InetAddress listenAddress() {
     InetAddress address = target.getAddress();
     return address.isLoopbackAddress() ? address : InetAddress.getLoopbackAddress();
@@ -104,28 +109,31 @@ final class ConnectionRelay {
     }
   }
 
+  /** Accepts the node's connection, connects to the target, and forwards bytes in both directions. */
   private void run(ServerSocket listener) {
-    String outward = cutTo(target.getPort());
-    String inward = cutFrom(target.getPort());
-    try (listener) {
+    
+    Socket accepted;
+Socket connected = targetSocket;
+try (listener) {
       listener.setSoTimeout(ACCEPT_MILLIS);
-      nodeSocket = listener.accept();
-      if (targetSocket == null) {
+      accepted = listener.accept(); nodeSocket = accepted; if (connected == null) {
         // Connect only when neither direction is blocked, because a TCP handshake needs both.
-        FaultHooks.awaitEnd(outward);
-        FaultHooks.awaitEnd(inward);
-        targetSocket = new Socket(target.getAddress(), target.getPort());
-      }
-      nodeSocket.setTcpNoDelay(true);
-      targetSocket.setTcpNoDelay(true);
+        FaultHooks.awaitEnd(cutTo(target.getPort()));
+        FaultHooks.awaitEnd(cutFrom(target.getPort()));
+        connected = new Socket(target.getAddress(), target.getPort()); targetSocket = connected; } accepted.setTcpNoDelay(true); connected.setTcpNoDelay(true);
     } catch (IOException e) {
       closeBoth();
       return;
     }
-    start(() -> forward(targetSocket, nodeSocket, inward));
-    forward(nodeSocket, targetSocket, outward);
+    forwardBothWays(accepted, connected);
+}
+
+private void forwardBothWays(Socket accepted, Socket connected) {
+start(() -> forward(connected, accepted, cutFrom(target.getPort())));
+forward(accepted, connected, cutTo(target.getPort()));
   }
 
+  /** Copies bytes in one direction until the connection closes. While the named fault is active, it holds back both the bytes and the close. */
   private void forward(Socket from, Socket to, String cut) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try {
@@ -149,7 +157,7 @@ final class ConnectionRelay {
     close(targetSocket);
   }
 
-  private static void close(Closeable socket) {
+  private static void close(@Nullable Closeable socket) {
     try {
       if (socket != null) {
         socket.close();

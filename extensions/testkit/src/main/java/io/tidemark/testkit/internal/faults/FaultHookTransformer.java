@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.faults;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.objectweb.asm.Opcodes.ASM9;
 import static org.objectweb.asm.Opcodes.V17;
@@ -39,6 +40,8 @@ final class FaultHookTransformer implements ClassFileTransformer {
   }
 
   /**
+   * Instruments all intercepted methods, and redirects the clock calls of classes that are loaded from now on.
+   *
    * @throws IllegalStateException if a method cannot be instrumented, because its fault would
    *     otherwise silently have no effect
    */
@@ -63,9 +66,11 @@ final class FaultHookTransformer implements ClassFileTransformer {
   }
 
   @Override
-  public byte[] transform(
-      ClassLoader loader, String name, Class<?> loaded, ProtectionDomain domain, byte[] bytes) {
-    boolean mayReadClock = loader != null && mayReadClock(bytes);
+  public byte @Nullable [] transform(
+      @Nullable ClassLoader loader, String name, @Nullable Class<?> loaded, ProtectionDomain domain, byte[] bytes) {
+    // Classes of the bootstrap loader keep the real clock. They include FaultHooks, which would
+// otherwise call itself.
+boolean mayReadClock = loader != null && mayReadClock(bytes);
     return mayReadClock || owners.contains(name) ? rewrite(name, bytes, mayReadClock) : null;
   }
 
@@ -137,8 +142,9 @@ final class FaultHookTransformer implements ClassFileTransformer {
     }
 
     private static boolean isClock(String owner, String name, String descriptor) {
-      return owner.equals("java/lang/System") && name.equals("currentTimeMillis")
-          || owner.equals("java/time/Instant") && name.equals("now") && descriptor.startsWith("()");
+      boolean isCurrentTimeMillis = owner.equals("java/lang/System") && name.equals("currentTimeMillis");
+boolean isInstantNow = owner.equals("java/time/Instant") && name.equals("now") && descriptor.startsWith("()");
+return isCurrentTimeMillis || isInstantNow;
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.faults;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
@@ -33,9 +34,10 @@ public final class FaultHooks {
   private static final LongAdder MESSAGES = new LongAdder();
   private static final LongAdder FRAMES = new LongAdder();
 
+  /** The active faults by name. The value is the size of a delay or clock shift, and otherwise 1. */
   private static volatile Map<String, Long> faults = Map.of();
-  private static volatile UnaryOperator<SocketAddress> route;
-  private static volatile Object node;
+  private static volatile @Nullable UnaryOperator<SocketAddress> route;
+  private static volatile @Nullable Object node;
 
   private FaultHooks() {}
 
@@ -43,6 +45,7 @@ public final class FaultHooks {
     faults = current;
   }
 
+  /** Sets the function that redirects the node's outgoing connections to a relay. */
   public static void setRoute(UnaryOperator<SocketAddress> newRoute) {
     route = newRoute;
   }
@@ -51,17 +54,17 @@ public final class FaultHooks {
     node = started;
   }
 
-  /** The node that this process has started last; null before the first. */
-  public static Object node() {
+  /** Returns the node that this process started most recently, or null if it has started none. */
+  public static @Nullable Object node() {
     return node;
   }
 
-  /** Flushes of files and directories since the process began. */
+  /** Returns how often this process has flushed a file or directory. */
   public static long flushes() {
     return FLUSHES.sum();
   }
 
-  /** Messages that actors have handled, without those of Akka's transport and membership. */
+  /** Returns how many messages this process's actors have handled, except for the messages of Akka's streams, transport and cluster membership. */
   public static long messages() {
     return MESSAGES.sum();
   }
@@ -84,12 +87,14 @@ public final class FaultHooks {
     waitWhile(fault, Long.MAX_VALUE);
   }
 
+  /** Counts a flush, and blocks or delays it if a disk fault is active. */
   public static void beforeFlush() {
     FLUSHES.increment();
     awaitEnd(DISK_HANGS);
     waitWhile(FLUSH_DELAY_MS, valueOf(FLUSH_DELAY_MS));
   }
 
+  /** Blocks a positional write while the disk hangs, and fails it if it would enlarge the file on a full disk. */
   public static void beforeWrite(FileChannel file, ByteBuffer bytes, long position)
       throws IOException {
     awaitEnd(DISK_HANGS);
@@ -98,6 +103,7 @@ public final class FaultHooks {
     }
   }
 
+  /** Blocks a sequential write while the disk hangs, and fails it if it appends to the file on a full disk. */
   public static void beforeWrite(FileChannel file) throws IOException {
     awaitEnd(DISK_HANGS);
     if (isOn(DISK_IS_FULL) && file.position() >= file.size()) {
@@ -105,14 +111,17 @@ public final class FaultHooks {
     }
   }
 
+  /** Returns the disk's real usable space, or 0 while the test simulates a full disk. */
   public static long usableSpace(long bytes) {
     return isOn(DISK_IS_FULL) ? 0 : bytes;
   }
 
+  /** Delays a DNS lookup while the test simulates slow DNS. */
   public static void beforeLookUp() {
     waitWhile(DNS_DELAY_MS, valueOf(DNS_DELAY_MS));
   }
 
+  /** Blocks a thread of Akka's default dispatcher while the test simulates thread starvation. */
   public static void beforeTask() {
     if (isOn(DISPATCHER_IS_BLOCKED)
         && Thread.currentThread().getName().contains("actor.default-dispatcher")) {
@@ -120,6 +129,7 @@ public final class FaultHooks {
     }
   }
 
+  /** Returns the address to which a socket really connects, which may be a relay in front of the target. */
   public static SocketAddress beforeConnect(SocketAddress to) {
     UnaryOperator<SocketAddress> current = route;
     return current == null ? to : current.apply(to);
@@ -136,7 +146,7 @@ public final class FaultHooks {
             && (type.contains(".stream.")
                 || type.contains(".io.")
                 || type.contains(".remote.")
-                || type.contains(".cluster.") && !type.contains(".sharding."));
+                || (type.contains(".cluster.") && !type.contains(".sharding.")));
     if (!isAkkas) {
       MESSAGES.increment();
     }
@@ -154,6 +164,7 @@ public final class FaultHooks {
     return faults.getOrDefault(fault, 0L);
   }
 
+  /** Blocks while the fault is active, but at most for the given time. An interrupt is deferred until then. */
   private static void waitWhile(String fault, long mostMillis) {
     if (!isOn(fault)) {
       return;

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.faults;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.cluster.internal.node.Node;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -27,7 +28,7 @@ import java.util.jar.Manifest;
  *
  * <p>At startup, it installs {@link FaultHookTransformer}, which inserts hooks into disk, network
  * and clock calls. It then polls the file in which the test's {@link NodeFaults} lists the active
- * faults, and passes the faults to those hooks ({@link FaultHooks}). It also answers the test's
+ * faults, and passes the faults to those hooks ({@link FaultHooks}). It also responds to the test's
  * queries whether the node is ready. Optionally, it halts the JVM when the test's process exits, so
  * that no node is left behind.
  */
@@ -77,9 +78,11 @@ public final class FaultInjectionAgent {
   }
 
   /**
+   * Installs the hooks and starts polling the fault file. The JVM calls it before the node's main method.
+   *
    * @param file the path of the file that lists the active faults, or null to inject no faults
    */
-  public static void premain(String file, Instrumentation jvm)
+  public static void premain(@Nullable String file, Instrumentation jvm)
       throws ClassNotFoundException, UnmodifiableClassException {
     Map<String, Long> first = file == null ? Map.of() : read(file);
     Long parent = first.get(PARENT);
@@ -115,6 +118,7 @@ public final class FaultInjectionAgent {
     Runtime.getRuntime().halt(1);
   }
 
+  /** Applies the fault file every 20 ms, and then responds to any new readiness query in it. A response therefore confirms that the earlier faults are in effect. */
   private static void pollFaults(String file) {
     long answered = 0;
     while (true) {
@@ -130,7 +134,7 @@ public final class FaultInjectionAgent {
   }
 
   /**
-   * Writes the answer to a readiness query. It avoids {@code FileChannel}, which an injected disk
+   * Writes the response to a readiness query. It avoids {@code FileChannel}, which an injected disk
    * fault could block.
    */
   private static void report(String file, long question) {
@@ -141,6 +145,7 @@ public final class FaultInjectionAgent {
     }
   }
 
+  /** Returns the path of the file to which the agent writes its responses to readiness queries. */
   static String reportOf(String file) {
     return file + ".report";
   }

@@ -86,7 +86,7 @@ enum InterceptedMethod {
     }
   },
 
-  FRAME("io/tidemark/internal/channel/socket/SocketWriteQueue", "addAnyway(") {
+  FRAME("io/tidemark/internal/channel/socket/SocketWriteQueue", "addIgnoringLimit(") {
     @Override
     void atStart(MethodVisitor code) {
       call(code, "beforeFrame", "()V");
@@ -108,6 +108,8 @@ enum InterceptedMethod {
   private final String method;
 
   /**
+   * Identifies a method by its class and the beginning of its signature.
+   *
    * @param method the method's name, followed by a prefix of its JVM descriptor
    */
   InterceptedMethod(String owner, String method) {
@@ -115,7 +117,7 @@ enum InterceptedMethod {
     this.method = method;
   }
 
-  /** The internal name of the method's class. */
+  /** Returns the JVM's internal name of the method's class, such as {@code java/net/InetAddress}. */
   String owner() {
     return owner;
   }
@@ -124,6 +126,7 @@ enum InterceptedMethod {
     return owner.equals(className) && nameAndDescriptor.startsWith(method);
   }
 
+  /** Returns a visitor that copies the method's bytecode, and inserts the call of the hook. */
   MethodVisitor applyTo(MethodVisitor original) {
     return new MethodVisitor(ASM9, original) {
       @Override
@@ -142,8 +145,10 @@ enum InterceptedMethod {
     };
   }
 
+  /** Emits the instructions that run before the method's own code. */
   void atStart(MethodVisitor code) {}
 
+  /** Emits the instructions that run before the method returns a {@code long}, which they may replace. */
   void atReturnOfLong(MethodVisitor code) {}
 
   private static void call(MethodVisitor code, String hook, String descriptor) {

@@ -31,6 +31,8 @@ public final class NodeFaults {
   private final Map<String, Long> faults = new TreeMap<>();
 
   /**
+   * Creates the fault file of one node, with no active fault.
+   *
    * @param directory where to keep the agent's files. It is created if necessary, and must be
    *     neither shared with another node nor the node's storage directory
    */
@@ -40,10 +42,7 @@ public final class NodeFaults {
     publish();
   }
 
-  /**
-   * Enables {@link #cutLink}, at the cost of two threads per connection. Call it before the process
-   * starts.
-   */
+  /** Routes the node's outgoing connections through relays, which {@link #cutLink} needs and which cost two threads per connection. Call it before the process starts. */
   public NodeFaults withLinks() {
     begin(List.of(ConnectionRelay.ENABLED), 1);
     return this;
@@ -58,7 +57,7 @@ public final class NodeFaults {
   /**
    * Asks the agent whether its node is ready.
    *
-   * @return a supplier to poll, whose result is empty until the agent has answered. By then, the
+   * @return a supplier to poll, whose result is empty until the agent has responded. By then, the
    *     agent has applied all faults that were requested before this call
    */
   public synchronized Supplier<Optional<Boolean>> askIfReady() {
@@ -67,13 +66,14 @@ public final class NodeFaults {
     return () -> answerTo(question);
   }
 
+  /** Returns whether the node is ready, or an empty result if the agent has not yet responded to this query or a later one. */
   private Optional<Boolean> answerTo(long question) {
     Path report = Path.of(FaultInjectionAgent.reportOf(file.toString()));
     try {
       Matcher answer = REPORT.matcher(Files.exists(report) ? Files.readString(report) : "");
-      return answer.matches() && Long.parseLong(answer.group(1)) >= question
-          ? Optional.of(Boolean.parseBoolean(answer.group(2)))
-          : Optional.empty();
+      // The agent does not write the file atomically, so the text may still be incomplete.
+if (!answer.matches() || Long.parseLong(answer.group(1)) < question) { return Optional.empty(); }
+return Optional.of(Boolean.parseBoolean(answer.group(2)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -106,12 +106,12 @@ public final class NodeFaults {
     return begin(List.of(FaultHooks.DISK_IS_FULL), 1);
   }
 
-  /** Each lookup of a host name takes this much longer. Numeric addresses are not affected. */
+  /** Delays every lookup of a host name by the given duration. Numeric addresses are not affected. */
   public Runnable slowDns(Duration delay) {
     return begin(List.of(FaultHooks.DNS_DELAY_MS), delay.toMillis());
   }
 
-  /** Each thread of Akka's default dispatcher blocks in its next task. */
+  /** Blocks each thread of Akka's default dispatcher when it begins its next task. */
   public Runnable blockDispatcher() {
     return begin(List.of(FaultHooks.DISPATCHER_IS_BLOCKED), 1);
   }
@@ -139,7 +139,7 @@ public final class NodeFaults {
 
   /**
    * Makes the node connect to these ports directly. The relay for {@link #cutLink} accepts every
-   * connection at once, and would hide that an attempt to reach a silent address times out.
+   * connection at once, and would hide that an attempt to reach an unresponsive host times out.
    */
   public Runnable bypassRelay(List<InetSocketAddress> targets) {
     return begin(targets.stream().map(ConnectionRelay::bypassFor).toList(), 1);
@@ -155,6 +155,7 @@ public final class NodeFaults {
     publish();
   }
 
+  /** Activates the named faults, and returns the action that ends them. */
   private synchronized Runnable begin(List<String> names, long value) {
     names.forEach(name -> faults.put(name, value));
     publish();
@@ -166,6 +167,7 @@ public final class NodeFaults {
     publish();
   }
 
+  /** Replaces the fault file atomically, so that the agent never reads a partial list. */
   private void publish() {
     Path next = file.resolveSibling("faults.next");
     try {

@@ -37,17 +37,14 @@ public record ApplicationLaunchSpec(
     @Nullable String seedSystem,
     List<Path> release) {
 
-  /**
-   * Checks that the class has a main method. For a Scala object, it uses the class with the static
-   * forwarders.
-   */
+  /** Creates a specification with no arguments or options, after checking that the class has a main method. For a Scala object, it uses the class with the static forwarders. */
   public static ApplicationLaunchSpec of(Class<?> main) {
     try {
       String name = main.getName().replaceFirst("\\$$", "");
       Class<?> launched = Class.forName(name, false, main.getClassLoader());
       launched.getMethod("main", String[].class);
       return new ApplicationLaunchSpec(
-          launched, id -> List.of(), List.of(), List.of(), null, List.of());
+          launched, /* arguments= */ id -> List.of(), /* jvmOptions= */ List.of(), /* ports= */ List.of(), /* seedSystem= */ null, /* release= */ List.of());
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
           main.getName()
@@ -93,6 +90,7 @@ public record ApplicationLaunchSpec(
     return Stream.concat(known.stream(), List.of(more).stream()).toList();
   }
 
+  /** Returns a node's class path, in which the entries of the chosen release precede those of the test. */
   public String classPath() {
     Set<String> entries = new LinkedHashSet<>();
     release.forEach(it -> entries.add(it.toString()));
@@ -140,6 +138,7 @@ public record ApplicationLaunchSpec(
     return options.stream().sorted().toList();
   }
 
+  /** Adds the {@code -D} options for one setting. A list or object needs an option for each element. */
   private static void add(String path, ConfigValue value, List<String> options) {
     // Check the unquoted keys. A path quotes every key that is not a plain word, but only dots and
     // equals signs cannot be expressed in a system property's name.

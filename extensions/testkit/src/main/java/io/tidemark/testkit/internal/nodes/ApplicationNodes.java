@@ -62,14 +62,14 @@ public final class ApplicationNodes {
   private final Set<Integer> mayBeDowned = new HashSet<>();
 
   // Changes to these two fields take effect when a node next starts.
-  public volatile ApplicationLaunchSpec application;
-  public volatile TestNodeSettings settings;
+  private volatile ApplicationLaunchSpec application;
+  private volatile TestNodeSettings settings;
 
   /**
    * Receives the ID of each downed node before it is restarted. If this listener is set, the exit
    * code decides which nodes are restarted, instead of {@link #mayBeDowned}.
    */
-  public volatile @Nullable IntConsumer onDowned;
+  private volatile @Nullable IntConsumer onDowned;
 
   public ApplicationNodes(
       Path dir, int count, ApplicationLaunchSpec application, TestNodeSettings settings) {
@@ -84,7 +84,20 @@ public final class ApplicationNodes {
     IntStream.range(0, count).forEach(it -> add());
   }
 
-  /** Returns the ID of a new node, which does not run yet. */
+  public ApplicationLaunchSpec launchSpec() { return application; }
+
+public TestNodeSettings settings() { return settings; }
+
+/** Puts another release of the application first on each node's class path, from its next start. */
+public void useRelease(Path... classPath) { application = application.withRelease(classPath); }
+
+/** Replaces the settings that each node gets from its next start. */
+public void useSettings(TestNodeSettings newSettings) { settings = newSettings; }
+
+/** From now on, restarts each node whose exit code says that it was downed, after passing its ID to the listener. */
+public void restartWhenDowned(IntConsumer listener) { onDowned = listener; }
+
+/** Adds a node without starting it, and returns its ID. */
   public synchronized int add() {
     int id = processes.add();
     ports.addAll(FreePorts.find(application.ports().size()));
@@ -96,11 +109,13 @@ public final class ApplicationNodes {
     return id;
   }
 
+  /** Kills the node if it is running, deletes its data, and removes it from {@link #ids}. */
   public synchronized void remove(int id) {
     wipe(List.of(id));
     ids.remove(Integer.valueOf(id));
   }
 
+  /** Returns the node's JVM options, which include its settings as system properties. It throws if the test overrides a setting that the test kit manages, such as a port. */
   private List<String> optionsOf(int id) {
     Map<String, Object> managedSettings = new HashMap<>();
     managedSettings.put("tidemark.broker.id", id);
@@ -187,7 +202,7 @@ public final class ApplicationNodes {
   }
 
   public synchronized NodeProcessOutput log(int id) {
-    return requireNonNull(logs.get(id));
+    return requireNonNull(logs.get(id), "a node has output only after its first start");
   }
 
   /** Starts the node, unless it is already running. */
@@ -204,9 +219,7 @@ public final class ApplicationNodes {
     }
     // Use a new thread to avoid a deadlock. The common pool reports process exits, so it must not
     // block on this object's lock, whose holder may be waiting for an exit.
-    processes
-        .process(id)
-        .onExit()
+    process(id).onExit()
         .thenRunAsync(this::supervise, task -> new Thread(task, "tidemark-supervisor").start());
   }
 
@@ -222,19 +235,20 @@ public final class ApplicationNodes {
     }
   }
 
+  /** Returns whether a node that has exited counts as downed, and must therefore be restarted. */
   private boolean startsAgain(int id) {
     return onDowned == null ? mayBeDowned.contains(id) : process(id).exitValue() == DOWNED;
   }
 
   private boolean isAlive(int id) {
-    return processes.process(id) != null && processes.process(id).isAlive();
+    Process process = processes.process(id); return process != null && process.isAlive();
   }
 
   private boolean hasExited(int id) {
-    return processes.process(id) != null && !processes.process(id).isAlive();
+    Process process = processes.process(id); return process != null && !process.isAlive();
   }
 
-  /** Whether the process runs, and is not paused. */
+  /** Returns whether the node's process is running and is not paused. */
   public synchronized boolean canAnswer(int id) {
     return isAlive(id) && !processes.isPaused(id);
   }
@@ -245,7 +259,7 @@ public final class ApplicationNodes {
       if (hasExited(id) && !startsAgain(id)) {
         throw new IllegalStateException(
             "Node %s has exited with code %s. See %s"
-                .formatted(id, processes.process(id).exitValue(), log(id)));
+                .formatted(id, process(id).exitValue(), log(id)));
       }
     }
   }
@@ -268,14 +282,17 @@ public final class ApplicationNodes {
     } finally {
       children.forEach(ProcessHandle::destroyForcibly);
     }
-    if (2 * ids.stream().filter(this::isAlive).count() <= ids.size()) {
+    // Without a majority, the split-brain resolver may down the surviving nodes.
+if (2 * ids.stream().filter(this::isAlive).count() <= ids.size()) {
       expectDowning();
     }
   }
 
+  /** Shuts the node down gracefully. If it has not exited after a minute, this method kills it and throws. */
   public synchronized void stop(int id) {
     List<ProcessHandle> children = process(id).descendants().toList();
-    processes.resume(id);
+    // A paused process could not react to SIGTERM.
+processes.resume(id);
     Process process = processes.beginStop(id);
     process
         .onExit()
@@ -311,6 +328,7 @@ public final class ApplicationNodes {
     faults(other).cutLink(portsOf(other), faults(one), portsOf(one));
   }
 
+  /** Notes that any running node may now be downed, so that its exit does not fail the test. */
   private void expectDowning() {
     ids.stream().filter(this::isAlive).forEach(mayBeDowned::add);
   }

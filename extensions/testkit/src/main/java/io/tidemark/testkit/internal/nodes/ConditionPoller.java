@@ -16,8 +16,9 @@ public final class ConditionPoller {
   private ConditionPoller() {}
 
   /**
-   * Asks again until the answer meets the condition, and returns that answer.
+   * Polls a value until it meets the condition, and returns that value.
    *
+   * @param what names the awaited condition in the error message
    * @throws IllegalStateException after {@link #TIMEOUT}
    */
   public static <T> T until(String what, Supplier<T> ask, Predicate<T> condition) {

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.nodes;
 
+import java.util.function.BiFunction;
 import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -55,6 +56,7 @@ public final class InProcessNodes {
   private final TestNodeSettings settings;
   private final boolean networkFaults;
   private final BiConsumer<Integer, ActorSystem<Void>> application;
+  /** The remoting port of each actor system by ID, beginning with the client's. */
   private final List<Integer> ports;
   private final List<Integer> clientPorts;
 
@@ -67,13 +69,12 @@ public final class InProcessNodes {
    */
   private final Map<Integer, CompletableFuture<Void>> applications = new ConcurrentHashMap<>();
 
-  /**
-   * Guarded by its own lock, which is also held while a node starts, so that the node misses no
-   * change.
-   */
+  /** The links that are currently blocked. The set is guarded by its own lock, which is also held while a node starts, so that the node misses no change. */
   private final Set<NetworkPartition> networkPartitions = new HashSet<>();
 
   /**
+   * Chooses free ports for the nodes, without starting them.
+   *
    * @param settings the test's settings, which override the test kit's defaults
    * @param networkFaults whether to enable Artery's test mode, without which {@link #cut} has no
    *     effect
@@ -97,7 +98,7 @@ public final class InProcessNodes {
     return ports.size() - 1;
   }
 
-  /** {@code host:port} of each node, in the order of their ids. */
+  /** Returns each node's remoting address as {@code host:port}, ordered by node ID. */
   public List<String> addresses() {
     return ports.stream().skip(1).map(port -> HOST + ":" + port).toList();
   }
@@ -121,6 +122,7 @@ public final class InProcessNodes {
     return first > 0 ? first + id - 1 : otherwise;
   }
 
+  /** Returns the port that the configuration has for the setting, or 0 if it has none. */
   private static int portIn(Config config, String setting) {
     Config resolved = config.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
     return resolved.hasPath(setting) ? resolved.getInt(setting) : 0;
@@ -249,6 +251,7 @@ public final class InProcessNodes {
     }
   }
 
+  /** Runs the test's startup functions on a new thread, because they may wait for nodes that have not started yet. */
   private CompletableFuture<Void> startApplication(int id, ActorSystem<Void> system) {
     return CompletableFuture.runAsync(
         () -> application.accept(id, system),
@@ -340,27 +343,25 @@ public final class InProcessNodes {
   public void cut(int one, int other) {
     synchronized (networkPartitions) {
       if (networkPartitions.add(new NetworkPartition(Math.min(one, other), Math.max(one, other)))) {
-        apply(one, other, true);
+        apply(one, other, ArteryNetworkPartitions::cut);
       }
     }
   }
 
   public void heal() {
     synchronized (networkPartitions) {
-      networkPartitions.forEach(cut -> apply(cut.one(), cut.other(), false));
+      networkPartitions.forEach(cut -> apply(cut.one(), cut.other(), ArteryNetworkPartitions::heal));
       networkPartitions.clear();
     }
   }
 
-  private void apply(int one, int other, boolean cut) {
+  /** Blocks or restores the link between two actor systems, on each side that is running. */
+  private void apply(int one, int other, BiFunction<ActorSystem<?>, Address, CompletionStage<Object>> change) {
     for (int id : List.of(one, other)) {
       ActorSystem<Void> system = running.get(id);
       if (system != null) {
         Address peer = address(id == one ? other : one);
-        await(
-            cut
-                ? ArteryNetworkPartitions.cut(system, peer)
-                : ArteryNetworkPartitions.heal(system, peer));
+        await(change.apply(system, peer));
       }
     }
   }

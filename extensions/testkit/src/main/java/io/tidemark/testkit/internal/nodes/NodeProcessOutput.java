@@ -31,7 +31,7 @@ public record NodeProcessOutput(Path file, long start) {
     }
   }
 
-  /** For error messages: the last lines, without the frames of stack traces. */
+  /** Returns the last lines of the output for an error message, without the frames of stack traces. */
   @Override
   public String toString() {
     List<String> lines = text().lines().filter(it -> !it.startsWith("\tat ")).toList();

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.processes;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.channel.handshake.PortKind;
 import java.io.IOException;
@@ -42,7 +43,7 @@ public final class NodeProcesses implements AutoCloseable {
    * @param jvm returns the additional JVM options for a node ID
    */
   public record Launch(List<String> java, Class<?> main, IntFunction<List<String>> jvm) {
-    /** Uses this JVM's executable and class path. */
+    /** Creates a command that uses this JVM's executable and class path. */
     public Launch(Class<?> main, IntFunction<List<String>> jvm) {
       this(javaOfThisProcess(), main, jvm);
     }
@@ -62,7 +63,7 @@ public final class NodeProcesses implements AutoCloseable {
 
   private final Map<Integer, ProcessPause> pauses = new HashMap<>();
 
-  /** The suspended processes that other processes have replaced. */
+  /** The processes that {@link #abandon} has suspended permanently, and that must be killed on closing. */
   private final List<Process> abandoned = new ArrayList<>();
 
   private final List<String> arguments = new ArrayList<>();
@@ -92,7 +93,7 @@ public final class NodeProcesses implements AutoCloseable {
     return ports.get(id - 1).get(3 + port.ordinal());
   }
 
-  /** The ports on which other nodes reach this one. */
+  /** Returns the node's remoting port and its port for each {@link PortKind}. */
   public List<Integer> portsOf(int id) {
     List<Integer> all = new ArrayList<>(List.of(arteryPortOf(id)));
     for (PortKind port : PortKind.values()) {
@@ -101,7 +102,7 @@ public final class NodeProcesses implements AutoCloseable {
     return all;
   }
 
-  /** A free port for Kafka's clients. The node opens it only if its options say so. */
+  /** Returns the port that is reserved for Kafka's clients. The node opens it only if the caller sets it as {@code tidemark.kafka.port}. */
   public int kafkaPortOf(int id) {
     return ports.get(id - 1).get(1);
   }
@@ -137,15 +138,12 @@ public final class NodeProcesses implements AutoCloseable {
     arguments.add("--config=" + Files.writeString(dir.resolve("nodes.conf"), settings));
   }
 
-  /** Gives all nodes a further option of the command line. Call it before they start. */
+  /** Adds an argument to every node's {@code tidemark node} command. Call it before the nodes start. */
   public synchronized void withArgument(String argument) {
     arguments.add(argument);
   }
 
-  /**
-   * Runs the nodes as an operator's {@code tidemark node} does, with its tuning and its shorter
-   * waits. This is for the demo and for tests of that command. Call it before the nodes start.
-   */
+  /** Gives the nodes the settings that {@code tidemark node} normally uses, including its shorter timeouts, instead of an embedding application's settings. This is for the demo and for tests of that command. Call it before the nodes start. */
   public synchronized void withStandaloneTuning() {
     standaloneTuning = true;
   }
@@ -155,7 +153,7 @@ public final class NodeProcesses implements AutoCloseable {
     http = true;
   }
 
-  /** {@code host:port} of a node's management port. */
+  /** Returns the address of a node's management port as {@code host:port}. */
   public String httpOf(int id) {
     return "127.0.0.1:" + httpPortOf(id);
   }
@@ -264,6 +262,7 @@ public final class NodeProcesses implements AutoCloseable {
     return command;
   }
 
+  /** Returns those JVM options that configure class data sharing. */
   static List<String> ofClassArchive(List<String> jvmOptions) {
     return jvmOptions.stream()
         .filter(it -> it.startsWith("-XX:SharedArchiveFile=") || it.startsWith("-Xlog:cds"))
@@ -273,14 +272,14 @@ public final class NodeProcesses implements AutoCloseable {
   /**
    * Returns whether the options select a garbage collector.
    *
-   * @param jvmOptions null for none
+   * @param jvmOptions the options as one string, or null if there are none
    */
-  public static boolean namesCollector(String jvmOptions) {
+  public static boolean namesCollector(@Nullable String jvmOptions) {
     return jvmOptions != null && COLLECTOR.matcher(jvmOptions).find();
   }
 
   /** Returns the node's process, or null if it was never started or was deliberately stopped. */
-  public synchronized Process process(int id) {
+  public synchronized @Nullable Process process(int id) {
     return processes.get(id);
   }
 
@@ -308,14 +307,14 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** Suspends the node with SIGSTOP until {@link #resume} is called or this JVM exits. */
   public synchronized void pause(int id) throws IOException {
-    Process node = process(id);
+    Process node = requireProcess(id);
     if (!isPaused(id)) {
       pauses.put(id, new ProcessPause(node));
     }
   }
 
   public synchronized boolean isPaused(int id) {
-    return pauses.containsKey(id) && pauses.get(id).holds(process(id));
+    ProcessPause pause = pauses.get(id); return pause != null && pause.holds(process(id));
   }
 
   public synchronized void resume(int id) {
@@ -326,7 +325,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /**
-   * Suspends the node's process for good, so that it neither answers nor closes its connections.
+   * Suspends the node's process permanently, so that it neither responds nor closes its connections.
    * The node then counts as stopped. The process is killed by {@link #close} at the latest.
    */
   public synchronized Process abandon(int id) throws IOException {
@@ -339,7 +338,12 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   private synchronized Process remove(int id) {
-    return processes.remove(id);
+    Process process = requireProcess(id); processes.remove(id); return process; }
+
+private Process requireProcess(int id) {
+Process process = process(id);
+if (process == null) { throw new IllegalStateException("node " + id + " was never started, or has already been stopped"); }
+return process;
   }
 
   public synchronized void killAll() throws InterruptedException {

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.processes;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -28,10 +29,12 @@ final class ProcessPause {
     process.onExit().thenRun(shell::destroyForcibly);
   }
 
-  boolean holds(Process process) {
+  /** Returns whether this pause still suspends the given process, rather than an earlier process of the same node. */
+  boolean holds(@Nullable Process process) {
     return held == process && shell.isAlive();
   }
 
+  /** Resumes the process, and returns once SIGCONT has been sent. */
   void end() {
     try {
       shell.getOutputStream().close();

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.samples;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.machine.internal.core.model.Payload;
@@ -44,6 +45,7 @@ public final class SampleFile {
       return new Line(columns[0], Integer.parseInt(columns[1]), sample, columns[5]);
     }
 
+    /** Identifies the schema version, kind and classes that this line covers, regardless of its value. */
     String key() {
       return machineType + ' ' + version + ' ' + sample.key();
     }
@@ -67,7 +69,9 @@ public final class SampleFile {
   private SampleFile() {}
 
   /**
-   * Checks the file with the readers, which are keyed by their type's name, and adds new samples.
+   * Verifies the file's samples with the current code, and appends newly recorded samples.
+   *
+   * @param readers the reader for each state machine type, by the type's name
    */
   public static void check(Path file, Map<String, SampleReader<?>> readers) {
     try {
@@ -124,7 +128,7 @@ public final class SampleFile {
     return known;
   }
 
-  private static void verify(Line line, SampleReader<?> reader) {
+  private static void verify(Line line, @Nullable SampleReader<?> reader) {
     if (reader == null) {
       throw new IllegalArgumentException(
           "the kit has no type '%s'; add it to MachineTestKit.of, or delete its lines"

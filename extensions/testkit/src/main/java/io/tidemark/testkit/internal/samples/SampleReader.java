@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.samples;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.codec.schema.StructuralEquality;
 import io.tidemark.machine.internal.core.model.Payload;
@@ -20,20 +21,23 @@ public final class SampleReader<S> {
   final SampleRecorder<S> recorder;
   private final MachineTypeLogic<S> logic;
   private final Function<Payload, Object> externalCalls;
-  private final Function<Object, String> dump;
+  private final Function<@Nullable Object, String> dump;
+  /** The state that results from the samples read so far. */
   private S state;
 
   /** The last command or query, which declares the type of its reply. */
   private Payload request = Payload.NONE;
 
   /**
+   * Creates a reader for the recorder's state machine type.
+   *
    * @param externalCalls deserializes an external call, whose class may only be known from its stub
    * @param dump describes the contents of a value
    */
   public SampleReader(
       SampleRecorder<S> recorder,
       Function<Payload, Object> externalCalls,
-      Function<Object, String> dump) {
+      Function<@Nullable Object, String> dump) {
     this.recorder = recorder;
     this.logic = recorder.logic;
     this.externalCalls = externalCalls;
@@ -50,7 +54,8 @@ public final class SampleReader<S> {
     return textOf(valueOf(sample.kind(), sample.payload()));
   }
 
-  private Object valueOf(String kind, Payload sample) {
+  /** Deserializes a sample and returns its value. An event is also applied, and a resulting state or query reply is compared with what the current code computes. */
+  private @Nullable Object valueOf(String kind, Payload sample) {
     return switch (kind) {
       case "empty" -> {
         if (!logic.wasEmpty(sample)) {
@@ -81,11 +86,16 @@ public final class SampleReader<S> {
     };
   }
 
-  private Object replyOf(Payload reply) {
+  private @Nullable Object replyOf(Payload reply) {
     return logic.decodeReply(logic.decodeCall(request), reply);
   }
 
-  Object requireSame(String source, Object now, Object stored) {
+  /**
+   * Returns the stored value, or throws if the current code has produced a different one.
+   *
+   * @param source begins the error message, as in "the events give"
+   */
+  @Nullable Object requireSame(String source, @Nullable Object now, @Nullable Object stored) {
     if (!StructuralEquality.CONTENT.using(logic.converters()).match(now, stored)) {
       throw new IllegalArgumentException(
           "%s %s instead of %s; if you intend that, delete the line"
@@ -94,7 +104,7 @@ public final class SampleReader<S> {
     return stored;
   }
 
-  private String textOf(Object value) {
+  private String textOf(@Nullable Object value) {
     return dump.apply(value).replaceAll("[\\s\\p{Cs}]", " ").strip();
   }
 }

@@ -23,7 +23,7 @@ import java.util.Set;
  * @param <S> the type of the state
  */
 public final class SampleRecorder<S> {
-  /** Beyond this number, a step is only kept if it contains a class that no earlier step has. */
+  /** The number of steps after which a further step is kept only if it contains a class that no earlier step has. */
   private static final int MAX_STEPS = 500;
 
   record Sample(String kind, Payload payload) {
@@ -55,7 +55,7 @@ public final class SampleRecorder<S> {
     add(List.of(sample("empty", logic.snapshot(logic.empty()))));
   }
 
-  /** Records a command, result or failure. A message is recorded as its receiver's command. */
+  /** Records a step with a command, or with the result or failure of a message or external call, together with its effects. A message between state machines is recorded as its receiver's command. */
   public void addCommand(S before, Payload command, Decision<S> decision, Payload reply, S after) {
     boolean isResult = ResultCommand.isOne(command);
     List<Sample> step = new ArrayList<>();
@@ -67,7 +67,7 @@ public final class SampleRecorder<S> {
         .forEach(it -> step.add(sample("timer", it.command())));
     decision.calls().stream()
         .filter(it -> it.request() != null)
-        .forEach(it -> step.add(sample("call", it.request())));
+        .forEach(it -> step.add(sample("call", it.requireRequest())));
     if (!isResult) {
       step.add(sample("reply", reply));
     }
@@ -93,7 +93,7 @@ public final class SampleRecorder<S> {
     }
   }
 
-  /** Copies the bytes, because they may be a view of a buffer that the runtime reuses. */
+  /** Creates a sample with a copy of the bytes, because they may be a view of a buffer that the runtime reuses. */
   private static Sample sample(String kind, Payload payload) {
     return new Sample(
         kind, new Payload(payload.type(), ByteBuffer.wrap(ScalarFormat.bytesOf(payload.bytes()))));

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -29,7 +30,7 @@ record CheckedMachineLogic<S>(
     MachineLogic<S> logic,
     MachineSettings settings,
     HandlerChecks<S> checks,
-    ExternalCallStubs stubs)
+    @Nullable ExternalCallStubs stubs)
     implements MachineLogic<S> {
 
   @Override
@@ -69,19 +70,17 @@ record CheckedMachineLogic<S>(
 
   @Override
   public CallClass callClassOf(Payload request) {
-    return stubs == null
-        ? new CallClass(request.type(), ExternalCallPolicy.DEFAULT.withConcurrency(1))
-        : checks.guarded(
-            () -> "Finding a stub for " + request.type() + " in withExternalCalls",
-            () -> stubs.callClassOf(checks.release, request));
+    ExternalCallStubs testStubs = stubs;
+if (testStubs == null) { return new CallClass(request.type(), ExternalCallPolicy.DEFAULT.withConcurrency(1)); }
+return checks.guarded(() -> "Finding a stub for " + request.type() + " in withExternalCalls", () -> testStubs.callClassOf(checks.release, request));
   }
 
   @Override
   public Runnable attempt(
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<Payload, Throwable> outcome) {
-    return stubs == null ? () -> {} : stubs.attempt(checks.release, call, progress, outcome);
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
+    if (stubs == null) { return () -> {}; } return stubs.attempt(checks.release, call, progress, outcome);
   }
 
   @Override
@@ -104,9 +103,7 @@ record CheckedMachineLogic<S>(
     if (!query.type().isEmpty()) {
       Payload answer =
           checks.guarded(() -> "The handler of " + query.type(), () -> logic.query(state, query));
-      if (checks.samples != null) {
-        checks.samples.addQuery(state, query, answer);
-      }
+      checks.recordQuerySample(state, query, answer);
       return answer;
     }
     return new Payload("", StandardCharsets.UTF_8.encode(checks.dump(state)));

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.core.call.ExternalCallProgress;
@@ -28,7 +29,7 @@ import java.util.function.Supplier;
 final class ExternalCallStubs {
   private static final int MAX_DELAY_MS = 2_000;
 
-  boolean hasFaults;
+  
 
   private final VirtualTime time;
   private final Supplier<ExternalCalls> testStubs;
@@ -40,7 +41,11 @@ final class ExternalCallStubs {
    */
   private final Queue<Runnable> completed = new ConcurrentLinkedQueue<>();
 
-  private ExternalCalls current;
+  /** The stubs for which {@link #logics} was filled, or null before the first external call. */
+private @Nullable ExternalCalls current;
+
+private boolean hasFaults;
+  /** The number of attempts and results whose simulated delivery is still pending. */
   private int inFlight;
 
   ExternalCallStubs(VirtualTime time, Supplier<ExternalCalls> testStubs) {
@@ -49,12 +54,16 @@ final class ExternalCallStubs {
     this.hasFaults = !time.isCalm;
   }
 
-  MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
-    if (!testStubs.get().equals(current)) {
-      current = testStubs.get();
-      logics.clear();
-    }
-    return logics.computeIfAbsent(release, it -> it.logicWith(current));
+  boolean hasFaults() { return hasFaults; }
+
+/** Stops delaying and duplicating attempts and losing results, so that pending calls can finish. */
+void stopFaults() { hasFaults = false; }
+
+/** Returns the release's handlers with the current stubs, which the test may replace at any time. */
+MachineTypeLogic<?> logicOf(ReleaseUnderTest<?> release) {
+ExternalCalls stubs = testStubs.get();
+if (!stubs.equals(current)) { current = stubs; logics.clear(); }
+return logics.computeIfAbsent(release, it -> it.logicWith(stubs));
   }
 
   MachineLogic.CallClass callClassOf(ReleaseUnderTest<?> release, Payload request) {
@@ -66,9 +75,9 @@ final class ExternalCallStubs {
       ReleaseUnderTest<?> release,
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<Payload, Throwable> outcome) {
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
     MachineTypeLogic<?> logic = logicOf(release);
-    BiConsumer<Payload, Throwable> lost = (reply, failure) -> {};
+    BiConsumer<@Nullable Payload, @Nullable Throwable> lost = (reply, failure) -> {};
     boolean isLost = happens(10);
     List<Runnable> cancellations = new ArrayList<>();
     transmit(() -> cancellations.add(run(logic, call, progress, isLost ? lost : outcome)));
@@ -83,12 +92,13 @@ final class ExternalCallStubs {
     return () -> cancellations.forEach(Runnable::run);
   }
 
+  /** Invokes the stub for an external call, and returns the action that cancels the attempt. */
   private Runnable run(
       MachineTypeLogic<?> logic,
       ExternalCallAction call,
       ExternalCallProgress progress,
-      BiConsumer<Payload, Throwable> outcome) {
-    time.step(() -> "the stub gets " + ObjectDump.of(logic.decodeRequest(call.request())));
+      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
+    time.step(() -> "the stub gets " + ObjectDump.of(logic.decodeRequest(call.requireRequest())));
     Runnable cancellation = () -> {};
     try {
       cancellation =
@@ -103,7 +113,8 @@ final class ExternalCallStubs {
     return cancellation;
   }
 
-  private void end(BiConsumer<Payload, Throwable> outcome, Payload reply, Throwable failure) {
+  /** Schedules the delivery of a stub's reply or failure. A failed assertion in the stub also fails the test, because the runtime would merely retry the call. */
+  private void end(BiConsumer<@Nullable Payload, @Nullable Throwable> outcome, @Nullable Payload reply, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof AssertionError) {
       time.fail("A stub has failed: " + cause, cause);
@@ -136,6 +147,7 @@ final class ExternalCallStubs {
         });
   }
 
+  /** Returns true with the given probability while faults are enabled, and otherwise false. */
   private boolean happens(int percent) {
     return hasFaults && time.random.nextInt(100) < percent;
   }

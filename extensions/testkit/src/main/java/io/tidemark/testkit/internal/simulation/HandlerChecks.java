@@ -1,5 +1,8 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import java.util.Optional;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.internal.MachineTypeLogic;
 import io.tidemark.machine.internal.core.model.MachineLogic;
@@ -39,14 +42,14 @@ final class HandlerChecks<S> {
   final ReleaseUnderTest<S> release;
   private final VirtualTime time;
 
-  /** Null unless the test records samples. */
-  SampleRecorder<S> samples;
+  /** The recorder of serialized values for {@code MachineTestKit.checkSamples}, or null in other tests. */
+  private @Nullable SampleRecorder<S> samples;
 
   /**
    * In an upgrade test, the checks of the newer release, which must be able to read all that this
    * release writes. Null if this is the newer or only release.
    */
-  private final HandlerChecks<?> newer;
+  private final @Nullable HandlerChecks<?> newer;
 
   /** A dump of each state object from when it was first seen, for detecting later mutation. */
   private final IdentityHashMap<S, String> contents = new IdentityHashMap<>();
@@ -57,7 +60,7 @@ final class HandlerChecks<S> {
   /** A sample of states on which the conditions of lists are evaluated again later. */
   private final Map<String, S> tested = new LinkedHashMap<>();
 
-  HandlerChecks(VirtualTime time, ReleaseUnderTest<S> release, HandlerChecks<?> newer) {
+  HandlerChecks(VirtualTime time, ReleaseUnderTest<S> release, @Nullable HandlerChecks<?> newer) {
     this.time = time;
     this.release = release;
     this.logic = release.logic;
@@ -65,12 +68,19 @@ final class HandlerChecks<S> {
     this.timers = newer == null ? new ArrayList<>() : newer.timers;
   }
 
-  Payload newCommand() {
+  /** Starts recording the serialized values of all commands and queries, and returns the recorder. */
+SampleRecorder<S> startRecordingSamples() { samples = new SampleRecorder<>(logic); return samples; }
+
+void recordQuerySample(S state, Payload query, Payload reply) { if (samples != null) { samples.addQuery(state, query, reply); } }
+
+/** Generates a random command with the test's generator, and serializes it. */
+Payload newCommand() {
     return guarded(
         () -> "Creating a command",
-        () -> logic.encodeCall(release.spec.commands().apply(time.random)));
+        () -> logic.encodeCall(release.spec.requireCommands().apply(time.random)));
   }
 
+  /** Runs a command handler, and checks that it has not mutated the state. The test's rules and queries run later, when the runtime computes the reply from the new state. */
   Decision<S> decide(int node, S state, Payload command, Context context) {
     String before = contentsOf(state);
     Object call = read(command);
@@ -111,6 +121,7 @@ final class HandlerChecks<S> {
     return guarded(() -> "Reading " + call.type(), () -> logic.decodeCall(call));
   }
 
+  /** Runs the test's queries on a state, and checks that they leave it unchanged and meet the test's rules. */
   void query(S state) {
     String before = contentsOf(state);
     for (Object query : guarded(() -> "Creating a query", () -> release.queries(time.random))) {
@@ -125,17 +136,15 @@ final class HandlerChecks<S> {
     }
   }
 
+  /** Checks the test's rules that apply to a command or query. The result of a message or external call has no reply, so only the rules for all commands apply to it. */
   private void checkRules(S before, Object call, Payload bytes, S after) {
     boolean isResult = call instanceof MachineTypeLogic.RequestWithReply;
-    Object reply =
-        isResult
-            ? null
-            : guarded(
-                () -> "Reading the reply to " + ObjectDump.of(call),
-                () -> logic.decodeReply(call, bytes));
+    Object reply = null;
+if (!isResult) { reply = guarded(() -> "Reading the reply to " + ObjectDump.of(call), () -> Optional.ofNullable(logic.decodeReply(call, bytes))).orElse(null); }
     MachineSpec.Step<S> step = new MachineSpec.Step<>(before, call, reply, after);
     for (MachineSpec.Rule<S> rule : release.spec.rules()) {
-      if (isResult ? rule.calls() == Command.class : rule.calls().isInstance(call)) {
+      boolean applies = isResult ? rule.calls() == Command.class : rule.calls().isInstance(call);
+if (applies) {
         release.unusedRules.remove(rule);
         if (!guarded(rule::name, () -> rule.holds().test(step))) {
           time.fail(
@@ -145,13 +154,13 @@ final class HandlerChecks<S> {
                       ObjectDump.of(call),
                       contentsOf(before),
                       contentsOf(after),
-                      ObjectDump.of(reply)),
-              null);
+                      ObjectDump.of(reply)));
         }
       }
     }
   }
 
+  /** Runs an event handler, and returns the new state. The test fails if the handler mutates the old state, or has computed a different result from the same input before. */
   S apply(S state, Payload event) {
     String before = contentsOf(state);
     Supplier<String> handler = () -> "The handler of " + nameOf(event);
@@ -161,8 +170,7 @@ final class HandlerChecks<S> {
     if (!earlier.equals(contentsOf(after))) {
       time.fail(
           "%s is not deterministic. Read clocks, time zones and random numbers in the command handler, and put them into the event.%nState:  %s%nFirst:  %s%nSecond: %s"
-              .formatted(handler.get(), before, earlier, contentsOf(after)),
-          null);
+              .formatted(handler.get(), before, earlier, contentsOf(after)));
     }
     if (applied.size() < MAX_REPEATED) {
       applied.put(event, state);
@@ -174,26 +182,32 @@ final class HandlerChecks<S> {
   }
 
   /**
-   * Evaluates a list's condition, and fails the test if the same state gave another result before.
+   * Returns whether a state belongs in the named list (a secondary index), and fails the test if the same state gave another result before.
    * Nodes evaluate conditions only after events, so any other input would leave the list stale.
    */
   boolean isListed(String list, S state) {
     String name = "The condition of the list '" + list + "'";
     String before = contentsOf(state);
-    boolean isListed = guarded(() -> name, () -> logic.lists().get(list).test(state));
+    boolean isListed = guarded(() -> name, () -> conditionOf(list).test(state));
     String result = String.valueOf(isListed);
     if (!result.equals(
         release.firstResult(before, new Payload(name, Payload.NONE.bytes()), result))) {
       time.fail(
           "%s is not deterministic. It may use only the state; let a timer change that.%nState: %s"
-              .formatted(name, before),
-          null);
+              .formatted(name, before));
     }
     if (tested.size() < MAX_REPEATED) {
       tested.putIfAbsent(before, state);
     }
     return isListed;
   }
+
+/** Returns the condition that a state must meet to be in the named list, or throws if the type has no such list. */
+Predicate<? super S> conditionOf(String list) {
+Predicate<? super S> condition = logic.lists().get(list);
+if (condition == null) { throw new IllegalArgumentException("type '%s' has no list '%s'; it has %s".formatted(logic.name(), list, logic.lists().keySet())); }
+return condition;
+}
 
   /**
    * Applies an event to the state with this ID, and removes the entry if the result is the empty
@@ -219,8 +233,7 @@ final class HandlerChecks<S> {
     if (!guarded(reading, () -> logic.matches(computed, after))) {
       time.fail(
           "The releases disagree on %s. Use a new event for a new effect.%nOlder: %s%nNewer: %s"
-              .formatted(nameOf(event), ObjectDump.of(logic.restore(after)), contentsOf(computed)),
-          null);
+              .formatted(nameOf(event), ObjectDump.of(logic.restore(after)), contentsOf(computed)));
     }
   }
 
@@ -259,8 +272,7 @@ final class HandlerChecks<S> {
                           handler.get(),
                           contentsOf(state),
                           ObjectDump.of(usual),
-                          ObjectDump.of(other)),
-                  null);
+                          ObjectDump.of(other)));
             }
           }
         });
@@ -274,11 +286,12 @@ final class HandlerChecks<S> {
     }
   }
 
+  /** Returns a dump of the state as it was when this object was first seen. */
   private String contentsOf(S state) {
     return contents.computeIfAbsent(state, this::dump);
   }
 
-  String dump(Object state) {
+  String dump(@Nullable Object state) {
     return ObjectDump.of(state, logic.converters());
   }
 
@@ -287,11 +300,15 @@ final class HandlerChecks<S> {
     if (!now.equals(before)) {
       time.fail(
           "%s has changed its state. States must be immutable.%nBefore: %s%nAfter:  %s"
-              .formatted(handler.get(), before, now),
-          null);
+              .formatted(handler.get(), before, now));
     }
   }
 
+  /**
+   * Runs application code and returns its result. If the code throws, this method also records a test failure, because the runtime would catch the exception.
+   *
+   * @param what names the code in the failure message
+   */
   <T> T guarded(Supplier<String> what, Supplier<T> step) {
     try {
       return step.get();

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import com.sun.tools.attach.VirtualMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -49,7 +50,9 @@ public final class IterationOrderAgent implements ClassFileTransformer {
 
   private static volatile long usualSalt;
   private static volatile boolean usualReverse;
-  private static volatile Thread thread;
+  /** The thread for which the iteration order is currently changed, or null. */
+  private static volatile @Nullable Thread thread;
+  /** Which of the four iteration orders that thread sees, from 0 to 3. */
   private static int order;
 
   private IterationOrderAgent() {}
@@ -64,6 +67,7 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     target.detach();
   }
 
+  /** Rewrites the JDK's immutable sets and maps. The JVM calls it when the agent is attached. */
   public static void agentmain(String arguments, Instrumentation jvm) throws Exception {
     if (IterationOrderAgent.class.getClassLoader() != null) {
       throw new IllegalStateException("the test kit is not on the class path");
@@ -114,21 +118,22 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     }
   }
 
+  /** Returns the value that replaces the JDK's {@code SALT32L}, which selects where an iteration starts. */
   public static long salt() {
     return Thread.currentThread().equals(thread) ? (order / 2L) << 31 : usualSalt;
   }
 
+  /** Returns the value that replaces the JDK's {@code REVERSE}, which selects the direction of an iteration. */
   public static boolean reverse() {
     return Thread.currentThread().equals(thread) ? order % 2 == 1 : usualReverse;
   }
 
   @Override
-  public byte[] transform(
-      ClassLoader loader, String name, Class<?> type, ProtectionDomain domain, byte[] bytes) {
-    try {
-      return type == null || !isUser(type.getName())
-          ? null
-          : redirect(redirect(bytes, "SALT32L", "salt", "()J"), "REVERSE", "reverse", "()Z");
+  public byte @Nullable [] transform(
+      @Nullable ClassLoader loader, String name, @Nullable Class<?> type, ProtectionDomain domain, byte[] bytes) {
+    if (type == null || !isUser(type.getName())) { return null; }
+try { byte[] saltRedirected = redirect(bytes, /* field= */ "SALT32L", /* method= */ "salt", /* signature= */ "()J");
+return redirect(saltRedirected, /* field= */ "REVERSE", /* method= */ "reverse", /* signature= */ "()Z");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -182,7 +187,8 @@ public final class IterationOrderAgent implements ClassFileTransformer {
     while (index < starts.length - 1) {
       int at = starts[index];
       int tag = file.get(at);
-      index += tag == LONG || tag == DOUBLE ? 2 : 1;
+      // An eight-byte constant occupies two indexes of the pool (JVMS 4.4.5).
+int slots = (tag == LONG || tag == DOUBLE) ? 2 : 1; index += slots;
       starts[index] = at + SIZES[tag] + (tag == UTF8 ? file.getChar(at + 1) : 0);
     }
     return starts;

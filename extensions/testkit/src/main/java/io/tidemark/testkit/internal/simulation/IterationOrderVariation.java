@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,10 +35,11 @@ final class IterationOrderVariation {
       IterationOrderVariation.class.getPackageName() + ".IterationOrderAgent";
 
   /** The agent's method that varies the order, or null if the agent could not be attached. */
-  private static final Method IN_EACH_ORDER = install();
+  private static final @Nullable Method IN_EACH_ORDER = install();
 
   private IterationOrderVariation() {}
 
+  /** Runs the code once in each iteration order, and returns the results. The list is empty if the agent could not be attached. */
   static <T> List<T> resultsOf(Supplier<T> code) {
     List<T> results = new ArrayList<>();
     try {
@@ -50,7 +52,7 @@ final class IterationOrderVariation {
     return results;
   }
 
-  private static Method install() {
+  private static @Nullable Method install() {
     try {
       attach(writeJar());
       return Class.forName(AGENT, true, null).getMethod("inEachOrder", Runnable.class);

@@ -1,6 +1,11 @@
 package io.tidemark.testkit.internal.simulation;
 
-import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import static java.util.Objects.requireNonNull;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.common.ErrorCode;
@@ -43,7 +48,7 @@ final class MachineSimulationRun<S> {
   private final HandlerChecks<S> checks;
 
   /** The checks of the older release, or null unless this is an upgrade test. */
-  private final HandlerChecks<?> older;
+  private final @Nullable HandlerChecks<?> older;
 
   /** By node ID, the release that the node and its client currently run. */
   private final Map<Integer, HandlerChecks<?>> deployed = new HashMap<>();
@@ -53,7 +58,7 @@ final class MachineSimulationRun<S> {
   private boolean hasRolledBack;
   private int sent;
 
-  MachineSimulationRun(VirtualTime time, ReleaseUnderTest<S> release, ReleaseUnderTest<?> before) {
+  MachineSimulationRun(VirtualTime time, ReleaseUnderTest<S> release, @Nullable ReleaseUnderTest<?> before) {
     this.time = time;
     checks = new HandlerChecks<>(time, release, null);
     older = before == null ? null : new HandlerChecks<>(time, before, checks);
@@ -63,29 +68,30 @@ final class MachineSimulationRun<S> {
     int snapshotBytes = 1 + time.random.nextInt(300);
     int chunkBytes = time.random.nextBoolean() ? 64 : 64 << 10;
     // Sometimes use a lower schema version, as handlers see it while a node still runs older code.
-    int versionsBehind =
-        older != null || time.random.nextBoolean()
-            ? 0
-            : time.random.nextInt(release.logic.settings().version());
+    boolean usesLatestVersion = older != null || time.random.nextBoolean();
+int versionsBehind = usesLatestVersion ? 0 : time.random.nextInt(release.logic.settings().version());
     cluster =
         new ModelCluster(
             time,
             node ->
                 logicOn(
                     node,
-                    deployed.get(node),
+                    releaseOn(node),
                     it ->
                         it.withSnapshots(snapshotBytes, chunkBytes)
                             .withVersion(it.version() - versionsBehind)));
     callers = ModelPartition.NODES.stream().map(node -> cluster.new Caller(node)).toList();
   }
 
-  private static <T> MachineLogic<T> logicOn(
+  private HandlerChecks<?> releaseOn(int nodeId) { return requireNonNull(deployed.get(nodeId), "every node has a release from the start"); }
+
+private static <T> MachineLogic<T> logicOn(
       int node, HandlerChecks<T> code, UnaryOperator<MachineSettings> settings) {
     return new CheckedMachineLogic<>(
-        node, code.logic, settings.apply(code.logic.settings()), code, null);
+        node, code.logic, settings.apply(code.logic.settings()), code, /* stubs= */ null);
   }
 
+  /** Sends random commands while injecting faults, and then checks that the handlers are deterministic and that the replicas have the right state. */
   void run(int commands) {
     BooleanSupplier isSending = () -> sent < commands;
     time.after(0, () -> checks.query(checks.logic.empty()));
@@ -94,7 +100,7 @@ final class MachineSimulationRun<S> {
     time.repeat(spreadMs / commands, isSending, this::send);
     time.repeat(1_500, isSending, this::skipToTimer);
     if (older != null) {
-      time.repeat(spreadMs / 10, isSending, this::deployAtRandom);
+      startRandomDeployments(older, spreadMs / 10, isSending);
       cluster.followDeclines();
     }
     time.runUntil("all commands are sent", () -> sent == commands);
@@ -107,13 +113,14 @@ final class MachineSimulationRun<S> {
     awaitReplies();
   }
 
-  private void deployAtRandom() {
-    int node = 1 + time.random.nextInt(callers.size());
-    deploy(node, time.random.nextInt(6) == 0 ? older : checks);
+  /** Upgrades random nodes while the condition holds, and rolls a node back in one of six cases. */
+private void startRandomDeployments(HandlerChecks<?> rollbackRelease, int maxIntervalMs, BooleanSupplier condition) {
+time.repeat(maxIntervalMs, condition, () -> { int node = 1 + time.random.nextInt(callers.size()); boolean rollsBack = time.random.nextInt(6) == 0; deploy(node, rollsBack ? rollbackRelease : checks); });
   }
 
+  /** Restarts a node with the given release, unless it already runs that release. */
   private void deploy(int node, HandlerChecks<?> code) {
-    if (!deployed.put(node, code).equals(code)) {
+    if (!releaseOn(node).equals(code)) { deployed.put(node, code);
       hasRolledBack |= code.equals(older);
       time.step(
           () ->
@@ -131,7 +138,7 @@ final class MachineSimulationRun<S> {
   private void send() {
     sent++;
     int index = time.random.nextInt(callers.size());
-    HandlerChecks<?> code = deployed.get(index + 1);
+    HandlerChecks<?> code = releaseOn(index + 1);
     Payload command = code.newCommand();
     callers
         .get(index)
@@ -145,18 +152,19 @@ final class MachineSimulationRun<S> {
             });
   }
 
+  /** Fails the test if a command was rejected unexpectedly, or if the sender's release cannot read the reply during an upgrade. */
   private void replied(HandlerChecks<?> code, Payload command, MachineReply reply) {
     Object call = code.logic.decodeCall(command);
     if (reply.error() != ErrorCode.NONE) {
       // The older release may reject commands. Any other failure of a handler has already been
       // reported by HandlerChecks.
       if (older == null || reply.error() == ErrorCode.MESSAGE_TOO_LARGE) {
-        time.fail(ObjectDump.of(call) + " has failed: " + reply.reason(), null);
+        time.fail(ObjectDump.of(call) + " has failed: " + reply.reason());
       }
     } else if (older != null && (code.equals(checks) || !hasRolledBack)) {
       checks.guarded(
           () -> "Reading the other release's reply to " + ObjectDump.of(call),
-          () -> code.logic.decodeReply(call, reply.value()));
+          () -> Optional.ofNullable(code.logic.decodeReply(call, reply.requireValue())));
     }
   }
 
@@ -170,15 +178,16 @@ final class MachineSimulationRun<S> {
       long left =
           timer.delayMs() >= 0
               ? timer.delayMs()
-              : timer.atMs() - ModelNode.START_MS - time.now() / MS;
-      long ms = Math.min(left, (Long.MAX_VALUE / 2 - time.now()) / MS);
+              : timer.atMs() - ModelNode.START_MS - time.nowMs();
+      long ms = Math.min(left, NANOSECONDS.toMillis(time.maxSkipNanos()));
       if (ms > 0) {
         time.step(() -> ms + " ms pass");
-        time.skip(ms * MS);
+        time.skip(MILLISECONDS.toNanos(ms));
       }
     }
   }
 
+  /** Requests a dump of the state from the client's own node, and checks it when it arrives. */
   private void compareWithReplay(ModelCluster.Caller caller) {
     caller.call(
         OperationKind.READ,
@@ -186,11 +195,11 @@ final class MachineSimulationRun<S> {
         this::compare);
   }
 
-  private void compare(MachineReply reply, long position) {
+  /** Fails the test unless a replica's state equals a replay of the committed events before the given offset. */
+  private void compare(@Nullable MachineReply reply, long position) {
     if (reply == null || reply.value() == null) {
       time.fail(
-          "A replica has no state: " + (reply == null ? "it does not answer" : reply.reason()),
-          null);
+          "A replica has no state: " + (reply == null ? "it does not answer" : reply.reason()));
       return;
     }
     if (older != null) {
@@ -205,8 +214,7 @@ final class MachineSimulationRun<S> {
     if (!found.equals(checks.dump(replayed))) {
       time.fail(
           "A replica differs from a replay of all events.%nReplica: %s%nReplay:  %s"
-              .formatted(found, checks.dump(replayed)),
-          null);
+              .formatted(found, checks.dump(replayed)));
     }
   }
 }

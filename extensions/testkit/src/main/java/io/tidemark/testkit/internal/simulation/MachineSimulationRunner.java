@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.ObjLongConsumer;
 
@@ -12,16 +13,18 @@ import java.util.function.ObjLongConsumer;
  * @param <S> type of the state
  */
 public final class MachineSimulationRunner<S> {
-  /** The system property with the only seed to run. */
+  /** The name of the system property that restricts the test to one given seed. */
   public static final String SEED = "tidemark.machine.seed";
 
   private final ReleaseUnderTest<S> release;
-  private final ReleaseUnderTest<?> older;
+  private final @Nullable ReleaseUnderTest<?> older;
 
   /**
+   * Prepares the handlers and serializers that all runs share.
+   *
    * @param older the older release of an upgrade test, or null
    */
-  public MachineSimulationRunner(MachineSpec<S> spec, MachineSpec<?> older) {
+  public MachineSimulationRunner(MachineSpec<S> spec, @Nullable MachineSpec<?> older) {
     this.release = new ReleaseUnderTest<>(spec);
     this.older = older == null ? null : new ReleaseUnderTest<>(older);
     if (older != null && !older.type().name().equals(spec.type().name())) {
@@ -32,7 +35,9 @@ public final class MachineSimulationRunner<S> {
   }
 
   /**
-   * @throws AssertionError when a check fails
+   * Runs one simulation for each of the given number of seeds.
+   *
+   * @throws AssertionError if a run fails, or if no run has exercised one of the test's rules
    */
   public void run(int seeds) {
     forEachSeed(
@@ -46,6 +51,7 @@ public final class MachineSimulationRunner<S> {
     }
   }
 
+  /** Returns how many commands a run sends. It depends only on the seed, so that a run can be reproduced. */
   private static int commandsOf(long seed) {
     if (seed % 500 == 0) {
       return 1_500;
@@ -59,13 +65,10 @@ public final class MachineSimulationRunner<S> {
    */
   public static void forEachSeed(String what, int seeds, ObjLongConsumer<VirtualTime> run) {
     String only = System.getProperty(SEED);
-    // Start just after a multiple of 1,000, so that short runs come first. Their failures are
-    // easier to read.
-    long first =
-        only == null
-            ? ThreadLocalRandom.current().nextLong(1L << 30) * 1_000 + 1
-            : Long.parseLong(only);
-    for (int i = 0; i < (only == null ? seeds : 1); i++) {
+    
+    long first = only == null ? randomFirstSeed() : Long.parseLong(only);
+int runs = only == null ? seeds : 1;
+for (int i = 0; i < runs; i++) {
       long seed = first + i;
       VirtualTime time = new VirtualTime(seed);
       try {
@@ -78,4 +81,7 @@ public final class MachineSimulationRunner<S> {
       }
     }
   }
+
+/** Returns a random seed just after a multiple of 1,000, so that short runs come first. Their failures are easier to read. */
+private static long randomFirstSeed() { return ThreadLocalRandom.current().nextLong(1L << 30) * 1_000 + 1; }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.machine.MachineType;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.stream.Stream;
  * MachineSimulation}): the state machine type, the generators of random commands and queries, and
  * the invariants to check. An upgrade test has one instance for each release of the application.
  *
+ * @param commands generates commands, or is null if the test's own scenario sends them
  * @param queries generates queries, or is null to use every query class that has no fields
  * @param system provides the application's Akka serializers, or is null if all classes use
  *     Tidemark's built-in JSON serialization
@@ -20,19 +23,21 @@ import java.util.stream.Stream;
  */
 public record MachineSpec<S>(
     MachineType<?, S> type,
-    Function<Random, ?> commands,
-    Function<Random, ?> queries,
+    @Nullable Function<Random, ?> commands,
+    @Nullable Function<Random, ?> queries,
     List<Rule<S>> rules,
-    ActorSystem<?> system) {
-  /** A command or a query that has run. */
-  public record Step<S>(S before, Object call, Object reply, S after) {}
+    @Nullable ActorSystem<?> system) {
+  /** A command or query that has run, with its reply and the states before and after it. */
+  public record Step<S>(S before, Object call, @Nullable Object reply, S after) {}
 
   /** An invariant that must hold after every command or query of the given class. */
   public record Rule<S>(String name, Class<?> calls, Predicate<Step<S>> holds) {}
 
-  public static <S> MachineSpec<S> of(MachineType<?, S> type, Function<Random, ?> commands) {
-    return new MachineSpec<>(type, commands, null, List.of(), null);
-  }
+  public static <S> MachineSpec<S> of(MachineType<?, S> type, @Nullable Function<Random, ?> commands) {
+    return new MachineSpec<>(type, commands, /* queries= */ null, /* rules= */ List.of(), /* system= */ null); }
+
+/** Returns the generator of random commands, which every randomized test must have. */
+Function<Random, ?> requireCommands() { return requireNonNull(commands, "a randomized test needs a generator of commands"); }
 
   public MachineSpec<S> withRule(String name, Class<?> calls, Predicate<Step<S>> holds) {
     List<Rule<S>> all =

@@ -1,7 +1,8 @@
 package io.tidemark.testkit.internal.simulation;
 
-import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
 
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.machine.ExternalCalls;
@@ -42,15 +43,15 @@ import org.jspecify.annotations.Nullable;
 public final class ModelApplication {
   private static final Duration YEAR = Duration.ofDays(365);
 
-  /**
-   * Limits the clock jumps while waiting for work to finish, because periodic timers never do.
-   * After {@link #EXACT_ROUNDS} jumps, the minimum length of a jump doubles each time.
-   */
+  /** The maximum number of clock jumps while waiting for work to finish, which periodic timers never do. */
   private static final int ROUNDS = 64;
 
+  /** The number of clock jumps after which the minimum length of a jump doubles each time. */
   private static final int EXACT_ROUNDS = 24;
+  /** The maximum number of further clock jumps if a rule fails while timers are still pending. */
   private static final int EXTRA_ROUNDS = 2_000;
-  private static final int MAX_STATES_SHOWN = 50;
+  private static final long MIN_RETRY_JUMP_MS = 100;
+private static final int MAX_STATES_SHOWN = 50;
   private static final int MAX_PARKED_SHOWN = 5;
 
   private final VirtualTime time;
@@ -71,7 +72,7 @@ public final class ModelApplication {
     if (!time.isCalm) {
       partitions.forEach(it -> it.startFaults(400 * partitions.size()));
       if (time.random.nextBoolean()) {
-        time.repeat(1_500, () -> stubs.hasFaults, this::jumpToTimer);
+        time.repeat(1_500, stubs::hasFaults, this::jumpToTimer);
       }
     }
   }
@@ -87,7 +88,7 @@ public final class ModelApplication {
     CodecContext codec =
         ReleaseUnderTest.codecOf(system, Thread.currentThread().getContextClassLoader());
     List<ReleaseUnderTest<?>> releases = new ArrayList<>();
-    types.forEach(it -> releases.add(new ReleaseUnderTest<>(MachineSpec.of(it, null), codec)));
+    types.forEach(it -> releases.add(new ReleaseUnderTest<>(MachineSpec.of(it, /* commands= */ null), codec)));
     return (time, calls) -> new ModelApplication(time, releases, calls);
   }
 
@@ -109,9 +110,7 @@ public final class ModelApplication {
   }
 
   private <S> SampleReader<S> startRecording(HandlerChecks<S> checks) {
-    checks.samples = new SampleRecorder<>(checks.logic);
-    return new SampleReader<>(
-        checks.samples, call -> stubs.logicOf(checks.release).decodeRequest(call), checks::dump);
+    return new SampleReader<>(checks.startRecordingSamples(), call -> stubs.logicOf(checks.release).decodeRequest(call), checks::dump);
   }
 
   private static String missing(String type) {
@@ -119,7 +118,7 @@ public final class ModelApplication {
   }
 
   public Instant now() {
-    return Instant.ofEpochMilli(ModelNode.START_MS + time.now() / MS);
+    return Instant.ofEpochMilli(ModelNode.START_MS + time.nowMs());
   }
 
   /** Runs the pending work, and returns true unless an external call is still pending. */
@@ -139,7 +138,7 @@ public final class ModelApplication {
           "An external call never completes. Let its stub answer, limit its attempts and add an onFailure handler, or end it with a timer. "
               + parked());
     }
-    stubs.hasFaults = false;
+    stubs.stopFaults();
     for (ModelMachines<?> machines : types.values()) {
       machines.checks.repeatOnOtherDates();
       machines.checks.repeatInOtherOrders();
@@ -175,10 +174,11 @@ public final class ModelApplication {
     return hasCalls() || any(it -> it.timers() > 0);
   }
 
+  /** Runs the pending work, and then repeatedly advances the clock to the next timer or retry while the condition holds. It gives up after {@link #ROUNDS} jumps. */
   private void jumpWhile(BooleanSupplier waits) {
     runUntilIdle();
     for (int round = 0; round < ROUNDS && waits.getAsBoolean(); round++) {
-      stubs.hasFaults &= round < EXACT_ROUNDS;
+      if (round >= EXACT_ROUNDS) { stubs.stopFaults(); }
       long retryMs = hasCalls() ? 1_000L << Math.min(2 * round, 24) : Long.MAX_VALUE;
       long leastMs = 1L << Math.max(0, round - EXACT_ROUNDS);
       long ms = Math.max(leastMs, Math.min(retryMs, msToNextTimer()));
@@ -187,6 +187,7 @@ public final class ModelApplication {
     }
   }
 
+  /** Advances the clock by the duration, stopping at each timer and retry to run the resulting work. */
   public void advance(Duration duration) {
     if (duration.isNegative()
         || duration.compareTo(YEAR.multipliedBy(101).minusNanos(time.now())) > 0) {
@@ -196,14 +197,13 @@ public final class ModelApplication {
     runUntilIdle();
     // Add a millisecond because the runtime rounds deadlines up. A timer set for exactly this
     // duration would otherwise not fire.
-    long endMs = time.now() / MS + duration.toMillis() + 1;
-    for (long retryMs = 100; time.now() / MS < endMs; ) {
-      long ms = Math.max(1, Math.min(endMs - time.now() / MS, msToNextTimer()));
-      boolean retries = hasCalls() && retryMs < ms;
-      jump(retries ? retryMs : ms);
+    long endMs = time.nowMs() + duration.toMillis() + 1;
+    for (long retryMs = MIN_RETRY_JUMP_MS; time.nowMs() < endMs; ) {
+      long ms = Math.max(1, Math.min(endMs - time.nowMs(), msToNextTimer()));
+      if (hasCalls() && retryMs < ms) { jump(retryMs);
       // Lengthen the jumps between retries, so that an external call that fails for a month is not
       // attempted 40,000 times.
-      retryMs = retries ? retryMs + retryMs / 16 : 100;
+      retryMs += retryMs / 16; } else { jump(ms); retryMs = MIN_RETRY_JUMP_MS; }
       runUntilIdle();
     }
   }
@@ -220,22 +220,22 @@ public final class ModelApplication {
 
   private void jump(long ms) {
     time.step(() -> ms + " ms pass");
-    time.skip(Math.max(0, Math.min(ms * MS, Long.MAX_VALUE / 2 - time.now())));
+    time.skip(Math.max(0, Math.min(MILLISECONDS.toNanos(ms), time.maxSkipNanos())));
     types.values().forEach(ModelMachines::dropCallers);
   }
 
+  /** Returns the time until the earliest timer of any partition, or {@code Long.MAX_VALUE} if there is none. */
   private long msToNextTimer() {
     return leaders()
-        .filter(it -> it.host != null)
-        .mapToLong(it -> it.machines.msToNextTimer())
+        .filter(ModelNode::hasRuntime)
+        .mapToLong(it -> it.machineHost().msToNextTimer())
         .filter(it -> it >= 0)
         .min()
         .orElse(Long.MAX_VALUE);
   }
 
   /**
-   * Runs the simulation until only a clock jump or a stub's result can cause more work. Fails if
-   * anything other than an external call is parked.
+   * Runs the simulation until only a clock jump or a stub's result can cause more work. It throws if the runtime has parked anything other than an external call, that is, set it aside after a failure.
    */
   private void runUntilIdle() {
     stubs.collect();
@@ -248,6 +248,7 @@ public final class ModelApplication {
     }
   }
 
+  /** Returns whether no request, write or message is in flight. A message to a type that the kit does not run would wait forever, so it fails the test. */
   private boolean isIdle() {
     if (!stubs.isIdle() || !hasAllReplies() || !leaders().allMatch(ModelNode::leadsIdly)) {
       return false;
@@ -256,7 +257,7 @@ public final class ModelApplication {
     all.stream()
         .flatMap(it -> it.waiting().keySet().stream())
         .filter(it -> !types.containsKey(it))
-        .forEach(it -> time.fail(missing(it), null));
+        .forEach(it -> time.fail(missing(it)));
     return all.stream().allMatch(it -> it.pending() == 0);
   }
 
@@ -273,7 +274,7 @@ public final class ModelApplication {
   }
 
   private Stream<MachinesStatus> statuses() {
-    return leaders().map(it -> it.machines.status());
+    return leaders().map(it -> it.machineHost().status());
   }
 
   private Stream<ModelNode> leaders() {
@@ -281,11 +282,11 @@ public final class ModelApplication {
   }
 
   private Stream<ParkedWorkEntry> parkedWork() {
-    return leaders().flatMap(it -> it.machines.parkedWork().stream());
+    return leaders().flatMap(it -> it.machineHost().parkedWork().stream());
   }
 
   /**
-   * Describes the parked work for a failure message. External calls come last, because a test often
+   * Describes the failed timers, messages and external calls that the runtime has parked, for a failure message. External calls come last, because a test often
    * makes them fail on purpose.
    */
   private String parked() {

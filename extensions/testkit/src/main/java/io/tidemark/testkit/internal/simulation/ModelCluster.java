@@ -1,7 +1,12 @@
 package io.tidemark.testkit.internal.simulation;
 
-import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
 
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
@@ -39,7 +44,7 @@ import java.util.function.ObjLongConsumer;
  * generator, so a run can be reproduced.
  */
 public final class ModelCluster {
-  private static final long CALL_NANOS = 30_000 * MS;
+  private static final long CALL_NANOS = SECONDS.toNanos(30);
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
   /**
@@ -60,6 +65,8 @@ public final class ModelCluster {
   private int slowDeliveries;
 
   /**
+   * Starts three nodes for a topic with a single partition, and begins to inject faults.
+   *
    * @param logicOfNode returns the handlers for a node ID, starting at 1. It is called again after
    *     each restart, so that a node can change its release
    */
@@ -76,7 +83,7 @@ public final class ModelCluster {
       Map<PartitionId, ModelCluster> clusters,
       IntFunction<MachineLogic<?>> logicOfNode) {
     this.time = partition.topics.time;
-    this.topic = partition.topics.image.topicsById().get(partition.id.topicId()).name();
+    this.topic = partition.topics.image().requireTopic(partition.id.topicId()).name();
     this.partition = partition;
     this.clusters = clusters;
     clusters.put(partition.id, this);
@@ -92,6 +99,7 @@ public final class ModelCluster {
     time.repeat(maxIntervalMs, () -> hasFaults, this::injectFault);
   }
 
+  /** Adds a line to the trace that a failed test shows. The line names the partition if there are several. */
   private void step(String text) {
     String name = topic.substring(TopicName.MACHINES.length()) + "-" + partition.id.partition();
     time.step(() -> clusters.size() == 1 ? text : name + ": " + text);
@@ -146,12 +154,12 @@ public final class ModelCluster {
         fail(node, "crashes", "restarts", node::start);
       }
       case 2 -> {
-        node.isCutOff = true;
+        node.isolate();
         fail(
             node,
             "is isolated by a network partition",
             "is connected again",
-            () -> node.isCutOff = false);
+            node::reconnect);
       }
       case 3 -> elect();
       default -> {
@@ -161,6 +169,7 @@ public final class ModelCluster {
     }
   }
 
+  /** Records that a node has crashed or is isolated, and schedules its recovery. If the node is the leader, an election is scheduled, too. */
   private void fail(ModelNode node, String fault, String cure, Runnable end) {
     step("node " + node.id + " " + fault);
     if (node == leader()) {
@@ -179,6 +188,7 @@ public final class ModelCluster {
     elect(anyOf(healthy()).id);
   }
 
+  /** Makes the node the leader. The replicas, and the leaders of other partitions, learn of it after random delays. */
   void elect(int leader) {
     step("node " + leader + " becomes the leader");
     partition.elect(leader, time.random.nextBoolean());
@@ -200,10 +210,12 @@ public final class ModelCluster {
     return some.get(time.random.nextInt(some.size()));
   }
 
+  /** Returns true with the given probability while faults are enabled, and otherwise false. */
   private boolean happens(int percent) {
     return hasFaults && time.random.nextInt(100) < percent;
   }
 
+  /** Delivers a message after a random delay. While faults are enabled, it may be lost or duplicated. */
   private void transmit(Runnable message) {
     if (!happens(1)) {
       time.within(happens(5) ? 200 : 3, message);
@@ -234,7 +246,8 @@ public final class ModelCluster {
 
     @Override
     public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
-      ModelNode receiver = clusters.get(request.partition()).node(to);
+      ModelCluster targetCluster = requireNonNull(clusters.get(request.partition()), "every partition in the metadata has a cluster");
+ModelNode receiver = targetCluster.node(to);
       Runnable arrival =
           () -> {
             if (!from.isHealthy() || !receiver.isHealthy()) {
@@ -269,7 +282,9 @@ public final class ModelCluster {
     private boolean isTicking;
 
     /**
-     * @param node the ID of the node that should serve this client's reads
+     * Creates a client that has not opened a session yet.
+     *
+     * @param node the ID of the node that should serve this client's reads, or −1 for no preference
      */
     public Caller(int node) {
       core =
@@ -285,10 +300,12 @@ public final class ModelCluster {
     }
 
     /**
+     * Sends a command or query, and retries it for up to 30 seconds of virtual time.
+     *
      * @param result receives the reply and its log position, or null and −1 if the request has
      *     failed or timed out
      */
-    public void call(OperationKind kind, MachineCall call, ObjLongConsumer<MachineReply> result) {
+    public void call(OperationKind kind, MachineCall call, ObjLongConsumer<@Nullable MachineReply> result) {
       waiting++;
       SessionOperation.Callback callback =
           new SessionOperation.Callback() {
@@ -300,12 +317,12 @@ public final class ModelCluster {
             @Override
             public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
               if (error == ErrorCode.MESSAGE_TOO_LARGE) {
-                time.fail("A command is too large: " + reason, null);
+                time.fail("A command is too large: " + reason);
               }
               end(null, -1);
             }
 
-            private void end(MachineReply reply, long position) {
+            private void end(@Nullable MachineReply reply, long position) {
               time.after(
                   0,
                   () -> {
@@ -323,18 +340,20 @@ public final class ModelCluster {
       }
     }
 
+    /** Sends the queued requests, and schedules another flush if the session has held some back. */
     private void flush() {
       core.flush(time.now());
-      if (core.nextDeadline() != Long.MAX_VALUE) {
+      if (core.nextDeadline() != NEVER) {
         time.after(Math.max(1, core.nextDeadline() - time.now()), () -> core.flush(time.now()));
       }
     }
 
+    /** Lets the session handle its timeouts, every 20 ms for as long as requests are pending. */
     private void tick() {
       core.timePassed(time.now());
       isTicking = waiting > 0;
       if (isTicking) {
-        time.after(20 * MS, this::tick);
+        time.after(MILLISECONDS.toNanos(20), this::tick);
       }
     }
 

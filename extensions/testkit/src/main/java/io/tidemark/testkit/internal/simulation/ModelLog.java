@@ -1,5 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.BatchRewriter;
@@ -22,8 +24,11 @@ final class ModelLog {
   private final List<RecordBatch> batches = new ArrayList<>();
   private FetchResponse.Cleaned cleaned = FetchResponse.Cleaned.NONE;
 
-  /** Compaction keeps all records from this offset on. */
-  long compactionLimit;
+  /** The offset from which compaction keeps all records. */
+  private long compactionLimit;
+
+/** Makes compaction keep all records from the given offset on. */
+void limitCompaction(long offset) { compactionLimit = offset; }
 
   long end() {
     return batches.isEmpty() ? 0 : batches.get(batches.size() - 1).nextOffset();
@@ -35,13 +40,13 @@ final class ModelLog {
   }
 
   FetchResponse fetch(long offset, int maxBatches) {
-    FetchResponse empty = FetchResponse.of(end(), 0, -1, -1).with(cleaned);
+    FetchResponse empty = FetchResponse.of(end(), /* logStartOffset= */ 0, /* leaderId= */ -1, /* leaderEpoch= */ -1).with(cleaned);
     List<RecordBatch> found = from(offset).limit(maxBatches).toList();
     return found.isEmpty() ? empty : empty.withRecords(RecordBatches.join(found));
   }
 
-  /** Returns null when no batch covers the offset. */
-  RecordBatch batchAt(long offset) {
+  /** Returns the batch that contains the offset, or null if the log ends before that offset. */
+  @Nullable RecordBatch batchAt(long offset) {
     return from(offset).findFirst().orElse(null);
   }
 
@@ -69,7 +74,7 @@ final class ModelLog {
     }
     for (int i = 0; i < old.size(); i++) {
       BatchRewriter rewriter = new BatchRewriter(old.get(i).baseOffset(), Integer.MAX_VALUE);
-      rewriter.keepHeader(old.get(i), it -> it.offset() >= keepFrom.get(it.key()));
+      rewriter.keepHeader(old.get(i), it -> it.offset() >= requireNonNull(keepFrom.get(it.key()), "the first pass has seen every key"));
       batches.set(i, rewriter.take(Integer.MAX_VALUE).list().get(0));
     }
     cleaned = new FetchResponse.Cleaned(end(), cleaned.pass() + 1, 0, 0);

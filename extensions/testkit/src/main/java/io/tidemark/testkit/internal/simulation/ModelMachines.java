@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.security.Caller;
@@ -30,6 +31,7 @@ public final class ModelMachines<S> {
   private final List<ModelCluster> partitions = new ArrayList<>();
   private final Map<ModelCluster, ModelCluster.Caller> callers = new HashMap<>();
   private final SortedMap<String, S> states = new TreeMap<>();
+  /** For each partition, the offset up to which its events have been applied to {@link #states}. */
   private final Map<ModelCluster, Long> replayed = new HashMap<>();
   private int waiting;
 
@@ -44,7 +46,8 @@ public final class ModelMachines<S> {
         checks.logic.settings().withSnapshots(1 + time.random.nextInt(300), 64 << 10);
     // Messages overtake each other only if they travel between different pairs of partitions. Vary
     // the partition count, so that two IDs do not share a partition under every seed.
-    int count = time.isCalm ? 1 : 1 + time.random.nextInt(time.random.nextBoolean() ? 2 : 7);
+    int count = 1;
+if (!time.isCalm) { int maxCount = time.random.nextBoolean() ? 2 : 7; count += time.random.nextInt(maxCount); }
     for (ModelPartition partition : ModelPartition.create(topics, checks.logic.name(), count)) {
       partitions.add(
           new ModelCluster(
@@ -54,15 +57,17 @@ public final class ModelMachines<S> {
     }
   }
 
+  /** Returns whether each partition has an idle leader, and its replicas have agreed on the type's schema version. */
   boolean hasStarted() {
     int version = checks.logic.settings().version();
     return partitions.stream()
         .map(ModelCluster::leader)
-        .allMatch(it -> it.leadsIdly() && it.host.version() >= version);
+        .allMatch(it -> it.leadsIdly() && it.hasReachedVersion(version));
   }
 
-  public Object ask(String id, Object call) {
-    List<MachineReply> replies = new ArrayList<>();
+  /** Sends a command or query, runs the simulation until the reply arrives, and returns the reply. */
+  public @Nullable Object ask(String id, Object call) {
+    List<@Nullable MachineReply> replies = new ArrayList<>();
     send(id, call, replies::add);
     time.runUntil("state machine '" + id + "' replies", () -> !replies.isEmpty());
     MachineReply reply = replies.get(0);
@@ -72,18 +77,19 @@ public final class ModelMachines<S> {
     return checks.logic.decodeReply(call, reply.value());
   }
 
+  /** Sends a command without waiting for its reply. If the command fails later, the test fails. */
   public void tell(String id, Object command) {
     send(
         id,
         command,
         reply -> {
           if (reply == null || reply.value() == null) {
-            time.fail(failureOf(id, command, reply), null);
+            time.fail(failureOf(id, command, reply));
           }
         });
   }
 
-  private String failureOf(String id, Object call, MachineReply reply) {
+  private String failureOf(String id, Object call, @Nullable MachineReply reply) {
     return "%.200s to %s '%s' has failed: %s"
         .formatted(
             ObjectDump.of(call),
@@ -92,7 +98,7 @@ public final class ModelMachines<S> {
             reply == null ? "it has no reply" : reply.reason());
   }
 
-  private void send(String id, Object call, Consumer<MachineReply> then) {
+  private void send(String id, Object call, Consumer<@Nullable MachineReply> then) {
     var encoded =
         new MachineCall(MachineCall.checked("machine ID", id), "", checks.logic.encodeCall(call));
     ModelCluster partition = partitions.get(MachineCall.partitionOf(id, partitions.size()));
@@ -137,14 +143,9 @@ public final class ModelMachines<S> {
 
   /** Returns the IDs in the named list, by evaluating its condition on the current states. */
   public List<String> list(String name) {
-    var lists = checks.logic.lists();
-    if (!lists.containsKey(name)) {
-      throw new IllegalArgumentException(
-          "type '%s' has no list '%s'; it has %s"
-              .formatted(checks.logic.name(), name, lists.keySet()));
-    }
-    var ids =
-        states().keySet().stream().filter(it -> checks.isListed(name, states.get(it))).toList();
+    // Reject an unknown list even if there are no states.
+checks.conditionOf(name);
+var ids = states().entrySet().stream().filter(it -> checks.isListed(name, it.getValue())).map(Map.Entry::getKey).toList();
     time.requireNoFailure();
     return ids;
   }

@@ -1,7 +1,11 @@
 package io.tidemark.testkit.internal.simulation;
 
-import static io.tidemark.testkit.internal.simulation.VirtualTime.MS;
 
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import org.jspecify.annotations.Nullable;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import java.time.Instant;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.protocol.Response;
@@ -36,7 +40,7 @@ import java.util.function.Supplier;
  */
 final class ModelNode {
   /** The wall clock at the start of each run: the first day of 2030. */
-  static final long START_MS = 1_893_456_000_000L;
+  static final long START_MS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
 
   private static final int MAX_SKEW_MS = 200;
   private static final int MIN_TICK_MS = 50;
@@ -51,7 +55,7 @@ final class ModelNode {
   interface Network {
     void produce(ProduceRequest request, Consumer<? super Response> answer);
 
-    /** The request or its answer may be lost. */
+    /** Sends a request to another node. The request or its response may be lost. */
     void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer);
   }
 
@@ -59,20 +63,19 @@ final class ModelNode {
   final ModelLog log = new ModelLog();
 
   /** Whether a network partition isolates this node from the others. Clients can still reach it. */
-  boolean isCutOff;
+  private boolean isCutOff;
 
   /**
    * The status that the standby last reported, or null if it has reported none since the node
    * started or crashed.
    */
-  StandbyStatus status;
+  private @Nullable StandbyStatus status;
 
-  /**
-   * The state machine runtime that was loaded most recently. It is set together with {@link #host}.
-   */
-  MachineHost<?> machines;
+  /** The state machine runtime that was loaded most recently, or null if there has been none. It remains readable after a crash. */
+  private @Nullable MachineHost<?> machines;
 
-  ReplicatedStateContext host;
+  /** The context of {@link #machines}, or null if no runtime has been loaded since the node started or crashed. */
+  private @Nullable ReplicatedStateContext host;
 
   private final ModelPartition partition;
   private final VirtualTime time;
@@ -81,8 +84,8 @@ final class ModelNode {
   private final long skewMs;
   private final List<Runnable> waitingFetches = new ArrayList<>();
 
-  /** Null while the node is down. */
-  private Standby process;
+  /** The running standby, or null while the node is down. */
+  private @Nullable Standby process;
 
   private int responsesInFlight;
   private long deadline;
@@ -96,7 +99,26 @@ final class ModelNode {
     this.skewMs = time.isCalm ? 0 : time.random.nextInt(MAX_SKEW_MS);
   }
 
-  boolean isHealthy() {
+  /** Returns the status that the standby last reported, or null if it has reported none since its start. */
+@Nullable StandbyStatus status() { return status; }
+
+/** Returns the state machine runtime that was loaded most recently, even if the node has crashed since. */
+MachineHost<?> machineHost() {
+if (machines == null) { throw new IllegalStateException("node " + id + " has never loaded the state machines"); }
+return machines;
+}
+
+/** Returns whether the node is up and has created its state machine runtime. */
+boolean hasRuntime() { return host != null; }
+
+/** Returns whether this node knows that all replicas have run at least the given schema version. */
+boolean hasReachedVersion(int version) { return host != null && host.version() >= version; }
+
+void isolate() { isCutOff = true; }
+
+void reconnect() { isCutOff = false; }
+
+boolean isHealthy() {
     return process != null && !isCutOff;
   }
 
@@ -132,13 +154,12 @@ final class ModelNode {
    * response or standby deadline.
    */
   boolean leadsIdly() {
-    return isHealthy()
-        && responsesInFlight == 0
+    return process != null && !isCutOff && responsesInFlight == 0
         && host != null
         && partition.endsAt(host.applied())
-        && process.nextDeadline() == Long.MAX_VALUE
-        && host.image().partition(partition.id).equals(partition.state())
-        && machines.msToNextTimer() >= 0;
+        && process.nextDeadline() == NEVER
+        && host.image().requirePartition(partition.id).equals(partition.state())
+        && machineHost().msToNextTimer() >= 0;
   }
 
   void tickNow() {
@@ -152,12 +173,13 @@ final class ModelNode {
     waitingFetches.clear();
   }
 
+  /** Lets the standby handle its timeouts periodically, until the node crashes. */
   private void tick(Standby standby) {
     if (process == standby) {
       input(standby, Standby::timePassed);
       // Shorter ticks would only speed up a failover, and would take most of the test's time.
       time.after(
-          Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, standby.tickMs())) * MS, () -> tick(standby));
+          MILLISECONDS.toNanos(Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, standby.tickMs()))), () -> tick(standby));
     }
   }
 
@@ -171,9 +193,10 @@ final class ModelNode {
     }
   }
 
+  /** Passes the current metadata to the standby and copies the newly committed batches, unless the node is down or isolated. */
   void learn() {
     if (isHealthy()) {
-      input(process, it -> it.imageChanged(partition.topics.image));
+      input(process, it -> it.imageChanged(partition.topics.image()));
       follow();
     }
   }
@@ -186,13 +209,13 @@ final class ModelNode {
    * Passes an input to the standby, and performs the resulting effects. An input for a standby that
    * has since crashed is dropped.
    */
-  private void input(Standby standby, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
+  private void input(@Nullable Standby standby, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
     if (standby != null && standby == process) {
       input
-          .apply(standby.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.now() / MS)))
+          .apply(standby.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.nowMs())))
           .forEach(effect -> perform(standby, effect));
       long next = standby.nextDeadline();
-      if (next != deadline && next != Long.MAX_VALUE) {
+      if (next != deadline && next != NEVER) {
         time.after(Math.max(1, next - time.now()), () -> input(standby, Standby::deadlineReached));
       }
       deadline = next;
@@ -209,7 +232,7 @@ final class ModelNode {
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
       answerTo(standby, offload.requestId()).accept(offload.work().get());
     } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
-      log.compactionLimit = limit.offset();
+      log.limitCompaction(limit.offset());
     } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
       throw fault.cause();
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
@@ -219,6 +242,7 @@ final class ModelNode {
     }
   }
 
+  /** Returns a callback that delivers the response for this request to the standby after a short delay. */
   private Consumer<Response> answerTo(Standby standby, long requestId) {
     return response -> {
       responsesInFlight++;
@@ -247,6 +271,7 @@ final class ModelNode {
     }
   }
 
+  /** Responds with a random number of batches from the local log. At the end of the log, a fetch that may wait is held until new batches arrive. */
   private void fetch(FetchRequest fetch, Consumer<Response> answer) {
     if (fetch.fetchOffset() >= log.end() && fetch.maxWaitMs() > 0) {
       waitingFetches.add(() -> fetch(fetch, answer));

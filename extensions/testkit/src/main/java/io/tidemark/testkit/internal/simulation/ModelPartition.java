@@ -52,10 +52,12 @@ final class ModelPartition {
   }
 
   PartitionState state() {
-    return topics.image.partition(id);
+    return topics.image().requirePartition(id);
   }
 
   /**
+   * Starts a new leader epoch with the given leader, and fails the old leader's pending appends.
+   *
    * @param keepsAppends whether the new leader has the uncommitted batches of the old one
    */
   void elect(int leader, boolean keepsAppends) {
@@ -72,6 +74,7 @@ final class ModelPartition {
             id, new PartitionState(NODES, NODES, List.of(), leader, epoch, epoch, false)));
   }
 
+  /** Queues an append for the next {@link #commit}, or rejects it if it has an outdated leader epoch. */
   void produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
     if (request.leaderEpoch() == epoch) {
       appends.add(new Append(request, answer));
@@ -81,7 +84,7 @@ final class ModelPartition {
   }
 
   private static ProduceResponse notLeader() {
-    return ProduceResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, "another node leads");
+    return ProduceResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, /* leaderId= */ -1, /* leaderEpoch= */ -1, "another node leads");
   }
 
   void commit() {
@@ -105,6 +108,7 @@ final class ModelPartition {
     return offset;
   }
 
+  /** Returns whether no append is pending, and the committed log ends at the given offset. */
   boolean endsAt(long offset) {
     return appends.isEmpty() && end() == offset;
   }
@@ -118,7 +122,7 @@ final class ModelPartition {
         for (Record record : batch.records()) {
           Payload event = MachineRecords.eventOf(record.value(), record.headers());
           if (event != null && record.offset() >= from && record.offset() < until) {
-            events.accept(UTF_8.decode(record.key().duplicate()).toString(), event);
+            events.accept(UTF_8.decode(record.requireKey().duplicate()).toString(), event);
           }
         }
       }
@@ -129,6 +133,7 @@ final class ModelPartition {
     return committed.isEmpty() ? 0 : committed.get(committed.size() - 1).nextOffset();
   }
 
+  /** Returns a node's response to a request for the latest offset, which only the leader accepts. */
   ListOffsetsResponse latest(int node) {
     return node == state().leader()
         ? ListOffsetsResponse.of(end(), CurrentLeader.UNKNOWN)

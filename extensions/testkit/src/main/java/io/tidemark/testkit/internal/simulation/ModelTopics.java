@@ -15,13 +15,15 @@ import java.util.stream.IntStream;
  */
 final class ModelTopics {
   final VirtualTime time;
-  MetadataImage image = MetadataImage.EMPTY;
+  private MetadataImage image = MetadataImage.EMPTY;
 
   ModelTopics(VirtualTime time) {
     this.time = time;
   }
 
-  List<PartitionId> create(String type, int partitions) {
+  MetadataImage image() { return image; }
+
+List<PartitionId> create(String type, int partitions) {
     UUID id = new UUID(1, image.nextOffset() + 1);
     apply(new MetadataRecord.TopicCreated(TopicName.MACHINES + type, id, Map.of()));
     return IntStream.range(0, partitions).mapToObj(it -> new PartitionId(id, it)).toList();

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.machine.internal.reflect.DataFields;
 import io.tidemark.machine.internal.reflect.ValueConverters;
 import java.lang.reflect.Array;
@@ -51,7 +52,7 @@ public final class ObjectDump {
     this.converters = converters;
   }
 
-  public static String of(Object value) {
+  public static String of(@Nullable Object value) {
     return of(value, ValueConverters.NONE);
   }
 
@@ -59,20 +60,18 @@ public final class ObjectDump {
    * Renders a value, using the converted form of classes that have a converter. Their raw fields
    * may be caches, which would make equal values look different.
    */
-  static String of(Object value, ValueConverters converters) {
+  static String of(@Nullable Object value, ValueConverters converters) {
     return new ObjectDump(converters).text(value);
   }
 
-  private String text(Object value) {
+  private String text(@Nullable Object value) {
     if (value == null
         || value instanceof Integer
         || value instanceof Boolean
         || value instanceof Enum) {
       return String.valueOf(value);
     }
-    if (value instanceof String || value instanceof Long) {
-      return value instanceof Long ? value + "L" : "\"" + value + "\"";
-    }
+    if (value instanceof Long) { return value + "L"; } if (value instanceof String) { return "\"" + value + "\""; }
     if (!path.add(value)) {
       return "(cycle)";
     }
@@ -142,7 +141,7 @@ public final class ObjectDump {
     return name.startsWith("java.") || name.startsWith("scala.") || name.startsWith("akka.");
   }
 
-  private static Object read(Field field, Object value) {
+  private static @Nullable Object read(Field field, Object value) {
     try {
       return field.get(value);
     } catch (IllegalAccessException e) {

@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.machine.ExternalCalls;
 import io.tidemark.machine.internal.CodecContext;
@@ -28,7 +29,10 @@ import java.util.stream.Stream;
  * exercised yet, so that a test cannot pass without checking them.
  */
 final class ReleaseUnderTest<S> {
+  /** The size at which the remembered results are discarded, so that a long test does not run out of memory. */
   private static final int MAX_RESULT_CHARS = 10_000_000;
+
+private static final int ENTRY_OVERHEAD_CHARS = 200;
 
   private record Input(String state, Payload event) {}
 
@@ -53,7 +57,7 @@ final class ReleaseUnderTest<S> {
   private long resultChars;
 
   ReleaseUnderTest(MachineSpec<S> spec) {
-    this(spec, codecOf(spec.system(), spec.commands().getClass().getClassLoader()));
+    this(spec, codecOf(spec.system(), spec.requireCommands().getClass().getClassLoader()));
   }
 
   ReleaseUnderTest(MachineSpec<S> spec, CodecContext codec) {
@@ -68,7 +72,7 @@ final class ReleaseUnderTest<S> {
             .toList();
   }
 
-  static CodecContext codecOf(ActorSystem<?> system, ClassLoader loader) {
+  static CodecContext codecOf(@Nullable ActorSystem<?> system, ClassLoader loader) {
     return system == null ? new CodecContext(loader) : new CodecContext(system);
   }
 
@@ -77,6 +81,7 @@ final class ReleaseUnderTest<S> {
     return MachineTypeAccess.logicOf(spec.type(), calls, new CodecContext(codec.bindings()));
   }
 
+  /** Returns the instances of a query class that need no arguments: the constants of an enum, a Scala object, or a new instance of a class without fields. */
   private static Stream<?> withoutFields(Class<?> type) {
     if (type.isEnum()) {
       return Stream.of(type.getEnumConstants());
@@ -96,6 +101,7 @@ final class ReleaseUnderTest<S> {
     }
   }
 
+  /** Returns one query from the test's generator, or all queries without fields if there is no generator. */
   List<?> queries(Random random) {
     return spec.queries() == null ? plainQueries : List.of(spec.queries().apply(random));
   }
@@ -110,7 +116,8 @@ final class ReleaseUnderTest<S> {
       resultChars = 0;
     }
     String first = results.putIfAbsent(new Input(state, event), result);
-    resultChars += first == null ? 200 + state.length() + result.length() : 0;
-    return first == null ? result : first;
+    if (first != null) { return first; }
+resultChars += ENTRY_OVERHEAD_CHARS + state.length() + result.length();
+return result;
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Date;
@@ -13,7 +15,8 @@ import java.util.TimeZone;
 final class ThreadLocalTimeZone extends TimeZone {
   private final transient Thread thread = Thread.currentThread();
   private final TimeZone original;
-  private transient volatile TimeZone override;
+  /** The zone that {@link #thread} sees, or null while this instance is being installed as the default. */
+  private transient volatile @Nullable TimeZone override;
 
   private ThreadLocalTimeZone(TimeZone original) {
     this.original = original;
@@ -36,7 +39,8 @@ final class ThreadLocalTimeZone extends TimeZone {
   }
 
   private TimeZone current() {
-    return Thread.currentThread().equals(thread) ? override : original;
+    if (!Thread.currentThread().equals(thread)) { return original; }
+return requireNonNull(override, "the zone is chosen before any handler runs");
   }
 
   /**
@@ -45,7 +49,8 @@ final class ThreadLocalTimeZone extends TimeZone {
    */
   @Override
   public Object clone() {
-    return current() == null ? this : current().clone();
+    boolean isBeingInstalled = Thread.currentThread().equals(thread) && override == null;
+return isBeingInstalled ? this : current().clone();
   }
 
   @Override

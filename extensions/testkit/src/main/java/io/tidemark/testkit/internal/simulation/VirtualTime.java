@@ -1,5 +1,10 @@
 package io.tidemark.testkit.internal.simulation;
 
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -18,10 +23,10 @@ import java.util.function.Supplier;
  * <p>Invariant: the same seed produces the same run.
  */
 public final class VirtualTime {
-  public static final long MS = 1_000_000;
+  private static final long TIMEOUT_NANOS = MINUTES.toNanos(1);
   private static final int MAX_STEPS_SHOWN = 300;
   private static final int MAX_EVENTS = 2_000_000;
-  private static final long CALM_NANOS = 10_000;
+  private static final long CALM_NANOS = MICROSECONDS.toNanos(10);
 
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
@@ -42,22 +47,31 @@ public final class VirtualTime {
   private long now;
   private long order;
   private boolean hasStoryEnded;
-  private AssertionError failure;
+  /** The first failure that has not been thrown yet, or null. */
+  private @Nullable AssertionError failure;
 
   public VirtualTime(long seed) {
     this(seed, false);
   }
 
-  public VirtualTime(long seed, boolean isCalm) {
+  private VirtualTime(long seed, boolean isCalm) {
     this.isCalm = isCalm;
     // Scramble the seed, because Random starts with similar values for consecutive seeds.
     random = new Random(new SplittableRandom(seed).nextLong());
   }
 
+/** Creates a scheduler for a run that has no faults and almost no latency. */
+public static VirtualTime withoutFaults() { return new VirtualTime(0, true); }
+
   /** Returns the virtual time since the start of the run, in nanoseconds. */
   public long now() {
     return now;
   }
+
+long nowMs() { return NANOSECONDS.toMillis(now); }
+
+/** Returns how far the clock may still jump, leaving enough room that deadlines cannot overflow. */
+long maxSkipNanos() { return Long.MAX_VALUE / 2 - now; }
 
   public void after(long nanos, Runnable action) {
     events.add(new Event(now + nanos, order++, action));
@@ -65,7 +79,7 @@ public final class VirtualTime {
 
   /** Schedules the action after a random delay of up to {@code maxMs} milliseconds. */
   public void within(int maxMs, Runnable action) {
-    after(isCalm ? CALM_NANOS : 1 + random.nextLong(maxMs * MS), action);
+    after(isCalm ? CALM_NANOS : 1 + random.nextLong(MILLISECONDS.toNanos(maxMs)), action);
   }
 
   /** Repeats the action at random intervals of up to {@code maxMs}, while the condition holds. */
@@ -92,9 +106,10 @@ public final class VirtualTime {
   }
 
   /**
-   * Runs events until the condition holds.
+   * Runs the scheduled actions until the condition holds.
    *
-   * @throws AssertionError for the first {@link #fail}, or after a minute of virtual time
+   * @param what names the condition in the error message after a timeout
+   * @throws AssertionError if an action has recorded a failure, or after a minute of virtual time
    */
   public void runUntil(String what, BooleanSupplier condition) {
     for (long spent = 0, count = 0; failure == null && !condition.getAsBoolean(); count++) {
@@ -106,12 +121,11 @@ public final class VirtualTime {
       } catch (RuntimeException e) {
         fail("The simulation has failed: " + e, e);
       }
-      if (spent > 60_000 * MS) {
-        fail("Timed out after a minute of virtual time, waiting until: " + what, null);
+      if (spent > TIMEOUT_NANOS) {
+        fail("Timed out after a minute of virtual time, waiting until: " + what);
       } else if (count > MAX_EVENTS) {
         fail(
-            "Gave up after %s simulation steps, waiting until: %s".formatted(MAX_EVENTS, what),
-            null);
+            "Gave up after %s simulation steps, waiting until: %s".formatted(MAX_EVENTS, what));
       }
     }
     requireNoFailure();
@@ -130,19 +144,23 @@ public final class VirtualTime {
    * Records a failure, which ends the run after the current action. It does not throw, because the
    * state machine runtime would catch the exception.
    */
-  public void fail(String what, Throwable cause) {
+  public void fail(String what) { fail(what, null); }
+
+/** Records a failure as {@link #fail(String)} does, with the exception that caused it. */
+public void fail(String what, @Nullable Throwable cause) {
     if (failure == null) {
       step(() -> "FAILURE");
       failure = new AssertionError(what, cause);
     }
   }
 
-  /** Stops recording steps, because later ones would displace those that explain a failure. */
+  /** Adds a last step to the trace and ignores later ones, which would displace the steps that explain a failure. */
   void endStory(String lastStep) {
     step(() -> lastStep);
     hasStoryEnded = true;
   }
 
+  /** Adds a step to the trace that a failed test shows. The text is computed only if it is shown. */
   public void step(Supplier<String> text) {
     if (failure == null && !hasStoryEnded) {
       steps.add(new Step(now, text));
@@ -152,10 +170,10 @@ public final class VirtualTime {
     }
   }
 
-  /** The last steps, one in each line. */
+  /** Returns the most recent steps of the run with their virtual times, one per line. */
   public String story() {
     StringBuilder story = new StringBuilder();
-    steps.forEach(it -> story.append("%8s ms  %s%n".formatted(it.at() / MS, it.text().get())));
+    steps.forEach(it -> story.append("%8s ms  %s%n".formatted(NANOSECONDS.toMillis(it.at()), it.text().get())));
     return story.toString();
   }
 }

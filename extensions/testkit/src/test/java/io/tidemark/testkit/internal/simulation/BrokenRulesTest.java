@@ -1,5 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -70,7 +71,7 @@ class BrokenRulesTest {
   }
 
   private void pass() {
-    long end = time.now() + 3_000 * VirtualTime.MS;
+    long end = time.now() + SECONDS.toNanos(3);
     time.runUntil("time has passed", () -> time.now() >= end);
   }
 
@@ -95,7 +96,7 @@ class BrokenRulesTest {
 
   private MachinesStatus statusOn(int node) {
     pass();
-    return (MachinesStatus) cluster.node(node).status.state();
+    return (MachinesStatus) cluster.node(node).status().state();
   }
 
   private static void assertHas(String part, String text) {
