@@ -57,7 +57,7 @@ public final class ChaosChart {
     return svg.append("</svg>\n").toString();
   }
 
-  /** The label of a first fault begins at its start, and that of a second one at its end. */
+  /** Shades the period of a fault and labels it. An episode's first fault is labelled at its start and the second at its end, so that the labels do not overlap. */
   private void shade(ChaosRunLog.Span span, int bottom) {
     String color =
         switch (span.fault().kind().part()) {
@@ -136,6 +136,7 @@ public final class ChaosChart {
     return LEFT + log.secondsAt(time) * width / seconds;
   }
 
+  /** Returns the y coordinate at a fraction of the current panel's height, where 0 is the bottom. */
   private double yOf(double share) {
     return top + PANEL * (1 - Math.max(0, Math.min(1, share)));
   }

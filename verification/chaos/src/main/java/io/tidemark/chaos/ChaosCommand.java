@@ -229,7 +229,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
 
   private RunResults figuresOf(ChaosRunLog log) {
     RunResults figures = new RunResults().add("faults", "faults", log.faults(), 0);
-    boolean isChecked = countOf(log, ViolationKind.STUCK) == 0;
+    // A stuck run may have skipped the final checks, so report a count of 0 as unknown.
+boolean isChecked = countOf(log, ViolationKind.STUCK) == 0;
     for (ViolationKind check : ViolationKind.values()) {
       long count = countOf(log, check);
       figures.add(check.field(), check.label(), count > 0 || isChecked ? count : Double.NaN, 0);
@@ -256,7 +257,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     return log.findings().values().stream().mapToLong(it -> it.count(check)).sum();
   }
 
-  /** Faults may make requests fail, but an upgrade must not. */
+  /** Adds the number of failed requests to the report. They fail the run only in an upgrade test, because injected faults may make requests fail. */
   private void addFailures(ChaosRunLog log, RunResults figures) {
     figures.add(
         "failedRequests",
@@ -272,6 +273,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
                         .formatted(name, it.failures(), it.firstFailure())));
   }
 
+  /** Adds the longest times without progress to the report, and fails the run if a fault of a single node caused a stall above {@code --max-stall}. */
   private void addStalls(ChaosRunLog log, RunResults figures) {
     List<ChaosRunLog.Outcome> all = log.outcomes();
     long oneSick =

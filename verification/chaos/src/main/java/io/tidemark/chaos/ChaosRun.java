@@ -38,6 +38,8 @@ import java.util.stream.LongStream;
  */
 public final class ChaosRun {
   /**
+   * The parameters of one chaos test.
+   *
    * @param seconds no episode begins after this time
    * @param recoverySeconds how long the cluster and the workloads may take to recover from an
    *     episode
@@ -78,7 +80,7 @@ public final class ChaosRun {
   private NodeResourceSample.Source resources;
   private long sampledAt;
 
-  /** Prepares the nodes, which must not run yet. */
+  /** Gives the nodes their host names and the settings that the workloads need. The nodes must not have started yet. */
   public ChaosRun(Plan plan, List<ChaosWorkload> loads, NodeProcesses nodes, HostsFile names)
       throws IOException {
     this.plan = plan;
@@ -148,7 +150,7 @@ public final class ChaosRun {
 
   /** Runs episodes until the time is up. Returns false as soon as the cluster fails to recover. */
   private boolean playEpisodes() throws Exception {
-    // From here, because the first sample of the resources can take as long as a short run.
+    // Count the time from here, because sampling the nodes' resource usage can take as long as a short run.
     double end = log.secondsAt(System.nanoTime()) + plan.seconds();
     if (plan.plants()) {
       for (ChaosWorkload load : loads) {
@@ -171,6 +173,7 @@ public final class ChaosRun {
     return true;
   }
 
+  /** Injects and removes an episode's faults at their scheduled times. */
   private void play(FaultEpisode episode) throws Exception {
     long start = System.nanoTime();
     Map<ChaosFault, Nemesis.Cure> cures = new HashMap<>();
@@ -229,6 +232,7 @@ public final class ChaosRun {
     return recovered;
   }
 
+  /** Waits until the cluster has stayed healthy for {@link #CALM_NANOS} and all workloads make progress. After the recovery timeout, it records a violation and returns false. Time that a starting node spends waiting for a CPU extends the timeout. */
   private boolean awaitRecovery(String cause) throws Exception {
     long start = System.nanoTime();
     health.reset();
@@ -265,12 +269,13 @@ public final class ChaosRun {
     return false;
   }
 
-  /** Only when the run has failed: on busy cores, the pause can cost a node its lease. */
+  /** Appends a thread dump to each node's log. Call it only after the run has failed, because on a busy host the dump can pause a node until its lease expires. */
   private void dumpThreads() throws IOException, InterruptedException {
     nemesis.dumpThreads();
     report("  thread dumps are in the nodes' logs");
   }
 
+  /** Waits until the deadline, and meanwhile restarts nodes that have exited. */
   private void superviseUntil(long time) throws IOException, InterruptedException {
     do {
       nemesis.supervise();
@@ -285,7 +290,7 @@ public final class ChaosRun {
         log.resources.add(resources.of(id));
       }
     } catch (IllegalStateException | IOException e) {
-      // A node has just exited. The run must go on, so that it is counted.
+      // A node has just exited. The run must go on, so that the exit is counted.
       report("  no sample of the resources: " + e.getMessage());
     }
     // A stall that has ended before the next episode begins must not count for that episode.

@@ -15,7 +15,7 @@ import java.util.Set;
  * of {@link System#nanoTime}.
  */
 public final class ChaosRunLog {
-  /** A fault, as it took place. */
+  /** An injected fault with the times at which it began and was removed. */
   record Span(ChaosFault fault, long start, long end) {}
 
   /**
@@ -35,12 +35,12 @@ public final class ChaosRunLog {
   long start;
   long end;
 
-  /** By the name of the load. */
+  /** Returns the latencies and failures of each workload, by the workload's name. */
   public Map<String, OperationTimeline> timelines() {
     return timelines;
   }
 
-  /** By the name of the load, and for the cluster. */
+  /** Returns the violated guarantees by workload name. Those that concern no particular workload have the name {@code cluster}. */
   public Map<String, ViolationLog> findings() {
     return findings;
   }
@@ -61,7 +61,7 @@ public final class ChaosRunLog {
     return findings.computeIfAbsent(name, it -> new ViolationLog());
   }
 
-  /** Seconds since the first episode began. */
+  /** Converts a value of {@link System#nanoTime} to seconds since the workloads first ran successfully, just before the first fault. */
   double secondsAt(long time) {
     return (time - start) / 1e9;
   }

@@ -57,7 +57,7 @@ final class ClusterRecoveryCheck {
     return haveLoadsWorkedSince(since) ? null : "the workloads " + stalled(since) + " stall";
   }
 
-  /** Call it after each fault. */
+  /** Forgets which replicas have been in sync. Call it after each fault, so that every replica has to be seen in the ISR again. */
   void reset() {
     inSync.forget();
   }

@@ -14,7 +14,7 @@ import java.util.Set;
 final class InSyncReplicaTracker {
   private final Map<String, Set<Integer>> brokersByPartition = new HashMap<>();
 
-  /** Notes the in-sync replicas, and returns whether each replica has been among them. */
+  /** Records a partition's current ISR, and returns whether each of its replicas has been in the ISR since the last fault. */
   boolean hasRecovered(String partition, Collection<Integer> replicas, Collection<Integer> isr) {
     Set<Integer> seen = brokersByPartition.computeIfAbsent(partition, it -> new HashSet<>());
     seen.addAll(isr);

@@ -9,7 +9,7 @@ package io.tidemark.chaos;
  * @param openFiles the number of file descriptors, including sockets
  */
 public record NodeResourceSample(long at, int node, long heapBytes, long threads, long openFiles) {
-  /** Asks a running node. */
+  /** Measures the current resource usage of a running node. */
   public interface Source {
     NodeResourceSample of(int node) throws Exception;
   }

@@ -41,7 +41,7 @@ public final class RollingUpgrade {
   private static final long EXIT_SECONDS = 120;
 
   /**
-   * Starts the nodes that are down, and returns whether the cluster and the loads have recovered.
+   * Starts the nodes that are down, and returns whether the cluster and the workloads have recovered.
    */
   interface Recovery {
     boolean await() throws Exception;
@@ -56,19 +56,23 @@ public final class RollingUpgrade {
   private int oldLevel;
 
   /**
-   * @param olderClassPath with the older build's command line and benchmarks
+   * Creates a test in which all nodes begin with the older build.
+   *
+   * @param olderClassPath the older build's class path, including its command line and benchmarks
    */
   public RollingUpgrade(String olderClassPath) {
     this.olderClassPath = olderClassPath;
   }
 
-  /** Java takes the last class path of its options. */
+  /** Returns the JVM options that select a node's build. The older build's class path overrides the default, because Java uses the last {@code -cp} option. */
   List<String> jvmOptions(int id) {
     return upgraded.contains(id) ? List.of() : List.of("-cp", olderClassPath);
   }
 
   /**
-   * @throws IllegalStateException when a step has another result than the documented one
+   * Upgrades the cluster, rolls it back and upgrades it again, and then raises the feature level if this build has a higher one.
+   *
+   * @throws IllegalStateException if a step does not have its documented result
    */
   void play(ProcessCluster started, Nemesis nemesis, Recovery recovers, Consumer<String> reports)
       throws Exception {
@@ -107,7 +111,7 @@ public final class RollingUpgrade {
       Integer id = waiting.stream().filter(it -> it != controller).findFirst().orElse(controller);
       waiting.remove(id);
       restart(id, up);
-      // On a busy machine, the first node may win an election as soon as it has started.
+      // On a busy host, the first node may win an election as soon as it has started.
       for (int i = 0; waiting.size() == nodes.count() - 1 && controller() == id; i++) {
         require(i < 3, "node " + id + " became the controller after each start");
         restart(id, up);
@@ -138,6 +142,7 @@ public final class RollingUpgrade {
     }
   }
 
+  /** Checks that the cluster rejects a request that needs a higher feature level, and does not raise the level while the nodes run different builds. */
   private void checkThatTheLevelHolds() throws Exception {
     if (RequiredFeatureLevel.of(ControllerRequest.AlterSettings.pauseMoves(true)) > oldLevel) {
       requireTooEarly(admin().pauseMoves());
@@ -196,6 +201,11 @@ public final class RollingUpgrade {
     require(recovery.await(), "the cluster has not recovered after the refusals");
   }
 
+  /**
+   * Starts a node with the older build, and checks that it exits and logs that the feature level is too high.
+   *
+   * @param owner what the log must name as having the higher level, such as "the cluster"
+   */
   private void requireRefusal(int id, String owner) throws Exception {
     nodes.start(id);
     Process process = nodes.process(id);

@@ -23,13 +23,15 @@ final class StartupCpuWaitMeter {
   private long longest;
 
   /**
-   * @param proc Linux's {@code /proc}; without it, no node counts as waiting
+   * Creates a meter that reads Linux's scheduler statistics.
+   *
+   * @param proc the path of {@code /proc}. If it does not exist, no node counts as waiting
    */
   StartupCpuWaitMeter(Path proc) {
     this.proc = proc;
   }
 
-  /** The longest wait of a process since the first call with it, in nanoseconds. */
+  /** Returns the longest total time for which any process's main thread has waited for a CPU. Each process is measured from the first call that names it. */
   long longestWait(List<Long> pids) {
     for (long pid : pids) {
       long waited = waitOfMainThread(pid);
@@ -40,7 +42,7 @@ final class StartupCpuWaitMeter {
     return longest;
   }
 
-  /** −1 if it is unknown. Linux lists the launcher's thread first, and then the main thread. */
+  /** Returns how long the process's main thread has waited for a CPU, or −1 if that is unknown. Linux lists the launcher's thread first, and then the main thread. */
   private long waitOfMainThread(long pid) {
     try (Stream<Path> threads = Files.list(proc.resolve(pid + "/task"))) {
       Path main = threads.filter(it -> !it.endsWith(Long.toString(pid))).findFirst().orElse(null);

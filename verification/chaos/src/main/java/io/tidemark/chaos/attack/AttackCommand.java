@@ -160,6 +160,7 @@ public final class AttackCommand implements Callable<Integer> {
             !bad.isEmpty(), "an error, or a new controller: " + bad.stream().limit(5).toList());
   }
 
+  /** Creates the topic that the attacker may use, with its ACLs and a few records, and returns the topic's ID. */
   private static UUID createSandbox(BenchCluster bench) throws Exception {
     String guest = bench.security().principalOf(ClusterSecurity.GUEST);
     List<Acl> rules =
@@ -198,6 +199,7 @@ public final class AttackCommand implements Callable<Integer> {
     bench.processes().checkNodes();
   }
 
+  /** Alternates between seconds with and without an attack, and reports the producer's latencies for both. */
   private void compare(BenchCluster bench, Attacker attacker, AckRecorder tally, RunResults figures)
       throws InterruptedException {
     Histogram calm = new Histogram(3);

@@ -48,7 +48,7 @@ public final class Attacker implements AutoCloseable {
   private final ExtremeRequestGenerator requests;
   private final DataLeakCounter leaks = new DataLeakCounter();
 
-  /** Null without TLS. */
+  /** The TLS context with the guest user's certificate, or null if the cluster does not use TLS. */
   private final SSLContext tls;
 
   /** Contains each move once per percent of its probability. */
@@ -82,7 +82,7 @@ public final class Attacker implements AutoCloseable {
     moves.addAll(Collections.nCopies(percent, move));
   }
 
-  /** One random move against one node. */
+  /** Performs one random hostile action against a random node. */
   public void move() {
     attempt(moves.get(random.nextInt(moves.size())), anyNode());
   }
@@ -90,7 +90,7 @@ public final class Attacker implements AutoCloseable {
   /**
    * Tries to exhaust the memory and the connections of one node, as fast as it can.
    *
-   * @param hoarders connections that send the largest frame without its end
+   * @param hoarders how many connections send all but the last bytes of a frame of the maximum size, which the node then has to buffer
    */
   public void flood(int node, int hoarders) {
     for (int i = 0; i < hoarders; i++) {
@@ -143,12 +143,13 @@ public final class Attacker implements AutoCloseable {
     return socket;
   }
 
-  /** With TLS it claims to be the administrator, which must make no difference. */
+  /** Connects to a node's client port as the guest user. With TLS, the handshake claims the administrator's name, which the node must ignore in favour of the certificate. */
   private HostileSocket login(int node) throws IOException {
     return greet(
         node, PortKind.CLIENT, tls == null ? ClusterSecurity.GUEST : "CN=" + ClusterSecurity.ADMIN);
   }
 
+  /** Returns an authenticated connection to the node, and logs in again if the previous one was closed. */
   private HostileSocket session(int node) throws IOException {
     if (!sessions.containsKey(node) || sessions.get(node).isClosed()) {
       sessions.put(node, login(node));
@@ -188,7 +189,7 @@ public final class Attacker implements AutoCloseable {
     }
   }
 
-  /** Claims the address of a real node, or one on the host of its own certificate. */
+  /** Connects to a port that is meant for other nodes, and pretends to be a node. It claims either a real node's address, or an address on the host that the guest's certificate names. */
   private void impersonateNode(int node) throws IOException {
     String claimed =
         target.addressOf(anyNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
@@ -208,7 +209,7 @@ public final class Attacker implements AutoCloseable {
     socket.send(session(node).recorded());
   }
 
-  /** Asks for forbidden records as a reader and as a follower, and for its own in the same way. */
+  /** Tries to fetch the forbidden topic, both as a consumer and as a follower. It also fetches the permitted topic, to prove that such requests are well formed. */
   private void steal(int node) throws IOException {
     PartitionId forbidden = new PartitionId(target.forbidden(), 0);
     for (FetchRequest fetch :
@@ -226,6 +227,7 @@ public final class Attacker implements AutoCloseable {
     }
   }
 
+  /** Sends many large fetches and never reads the responses, so that they pile up on the node. */
   private void fetchWithoutReading(int node) throws IOException {
     HostileSocket socket = login(node);
     for (int i = 0; i < 2_000; i++) {

@@ -22,9 +22,9 @@ public final class DataLeakCounter {
   private final LongAdder admissions = new LongAdder();
 
   /**
-   * Reads on a thread of its own until the connection ends.
+   * Starts a thread that reads and counts the responses on a connection until it closes.
    *
-   * @param forged whether the node must reject its greeting
+   * @param forged whether the connection's handshake is forged, so that the node must reject it
    */
   void collect(HostileSocket socket, boolean forged) {
     Thread reader = new Thread(() -> read(socket, forged), "attack-reader");
@@ -60,17 +60,17 @@ public final class DataLeakCounter {
     }
   }
 
-  /** Requests of the attacker's user that got any answer. */
+  /** Returns how many responses the attacker has received while logged in, including errors. */
   public long answers() {
     return answers.sum();
   }
 
-  /** Fetched batches of the sandbox. They show that the attacker's fetches work. */
+  /** Returns how many batches the attacker has fetched from the topic that it may read. A positive number proves that its fetch requests work. */
   public long ownBatches() {
     return ownBatches.sum();
   }
 
-  /** Fetched batches of the honest writers. */
+  /** Returns how many of the legitimate producer's batches the attacker has fetched, which must be 0. */
   public long foreignBatches() {
     return foreignBatches.sum();
   }

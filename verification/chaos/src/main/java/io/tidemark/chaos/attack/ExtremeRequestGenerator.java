@@ -50,7 +50,7 @@ final class ExtremeRequestGenerator {
     this.target = target;
   }
 
-  /** A frame for the client port. */
+  /** Returns a random request, encoded as a frame for the client port. */
   byte[] next() {
     while (true) {
       try {
@@ -58,7 +58,7 @@ final class ExtremeRequestGenerator {
             ? frameOf((ReplicaRequest<?>) make(ReplicaRequest.class))
             : frameOf((BrokerMessage) make(BrokerMessage.class));
       } catch (ReflectiveOperationException | RuntimeException e) {
-        // This one cannot be built or encoded. Frames with changed bytes cover such values.
+        // This request cannot be built or encoded. The attacker's corrupted frames cover such values.
         continue;
       }
     }
@@ -79,7 +79,7 @@ final class ExtremeRequestGenerator {
         ByteBuffer.allocate(4 + body.remaining()).putInt(0).put(body).flip());
   }
 
-  /** Without a producer ID, unlike the batches of the cluster's honest writers. */
+  /** Builds a batch with one record. It has no producer ID, which distinguishes it from the legitimate producer's batches. */
   private static ByteBuffer batch(long timestamp) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
     batch.append(timestamp, null, ByteBuffer.allocate(10), List.of());

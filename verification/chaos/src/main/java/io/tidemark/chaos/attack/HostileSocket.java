@@ -55,7 +55,9 @@ final class HostileSocket implements AutoCloseable {
   }
 
   /**
-   * @param source the last number of the loopback address from which it connects
+   * Connects to a local port from the address {@code 127.0.0.x}, so that the attacker can appear as many hosts.
+   *
+   * @param source the last byte of that address
    */
   HostileSocket(int source, int port) throws IOException {
     plain.bind(new InetSocketAddress("127.0.0." + source, 0));
@@ -87,7 +89,7 @@ final class HostileSocket implements AutoCloseable {
     send(hello);
   }
 
-  /** Sends the first handshake frame, and answers the node's challenge with the secret. */
+  /** Sends the first handshake frame, and responds to the node's challenge with the secret. */
   void greet(byte[] hello, String secret) throws IOException {
     send(hello);
     try {
@@ -117,7 +119,7 @@ final class HostileSocket implements AutoCloseable {
     return ByteBuffer.wrap(frame);
   }
 
-  /** The first bytes that it has sent, as an eavesdropper sees them. */
+  /** Returns the first bytes that were sent on this connection, as an eavesdropper would see them. */
   byte[] recorded() {
     return recorded.toByteArray();
   }

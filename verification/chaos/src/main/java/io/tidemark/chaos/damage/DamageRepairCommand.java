@@ -52,7 +52,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
-  /** Small records: the nodes read all of them again every few seconds. */
+  /** The producer's options. Records are small by default, because the nodes verify all their files every few seconds. */
   @Mixin private LoadOptions load = new LoadOptions(4, 100);
 
   @Option(
@@ -132,7 +132,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
     return readers;
   }
 
-  /** Returns how long each repair took, in milliseconds, the shortest first. */
+  /** Corrupts one file after another until the time is up, and returns the duration of each repair in milliseconds, in ascending order. */
   private double[] damage(BenchCluster bench, TopicDescription topic) throws Exception {
     List<Double> repairs = new ArrayList<>();
     long began = System.nanoTime();
@@ -146,6 +146,7 @@ public final class DamageRepairCommand implements Callable<Integer> {
     return repairs.stream().mapToDouble(Double::doubleValue).sorted().toArray();
   }
 
+  /** Flips a bit on a random node, and returns the nanoseconds until the log was repaired and all replicas were in sync again. */
   private long damageOnce(BenchCluster bench, TopicDescription topic) throws Exception {
     int node = 1 + random.nextInt(bench.nodes().count());
     long damagedAt = System.nanoTime();

@@ -23,8 +23,9 @@ record FlippedBit(Path file, long position) {
   private static final int CHUNK = 64 * 1024;
 
   /**
-   * @param data a node's storage directory
-   * @param topicId names the logs that may be damaged
+   * Flips a random bit in a random segment or snapshot file of a topic, and returns the bit's location.
+   *
+   * @param data the storage directory of the node whose replica is corrupted
    */
   static FlippedBit in(Path data, String topicId, Random random) throws IOException {
     List<Path> files = new ArrayList<>();
@@ -73,7 +74,7 @@ record FlippedBit(Path file, long position) {
     throw new IOException("a file without content cannot be damaged");
   }
 
-  /** Whether the node has replaced the log, and has deleted the old one. */
+  /** Returns whether the node has replaced the corrupted log, and has deleted the quarantined copy. */
   boolean isRepaired(Path data) throws IOException {
     return !Files.exists(file) && list(data.resolve("aside")).isEmpty();
   }

@@ -18,7 +18,7 @@ public record ChaosFault(
     return kind.part() == FaultKind.Part.LINK ? Set.of(node, peer) : Set.of(node);
   }
 
-  /** Short enough for the chart. */
+  /** Returns a description of the fault that is short enough for the chart, such as {@code kill 2}. */
   public String label() {
     return switch (kind) {
       case CUT -> "cut %s-%s".formatted(node, peer);

@@ -53,7 +53,7 @@ public enum FaultKind {
     return part == Part.PROCESS || part == Part.LINK || part == Part.DISK;
   }
 
-  /** Its name on the command line. */
+  /** Returns the name that {@code --faults} accepts, such as {@code slow-disk}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -18,11 +18,14 @@ public final class FaultSchedule {
   private final SplittableRandom random;
   private final List<FaultKind> kinds;
   private final int nodes;
+  /** The kinds that have not yet been the main fault in the current cycle through all kinds. */
   private final List<FaultKind> deck = new ArrayList<>();
   private int episodes;
 
   /**
-   * @param kinds without any, the episodes are empty
+   * Creates the schedule for a seed.
+   *
+   * @param kinds the kinds of fault to choose from. If the list is empty, no episode has a fault
    */
   public FaultSchedule(long seed, List<FaultKind> kinds, int nodes) {
     this.random = new SplittableRandom(seed);
@@ -51,7 +54,7 @@ public final class FaultSchedule {
   }
 
   /**
-   * Some faults end near the broker session timeout, most outlast it, and a few outlast all
+   * Chooses how long a fault lasts. Some faults end near the broker session timeout, most outlast it, and a few outlast all
    * timeouts.
    */
   private long durationMs() {
@@ -67,6 +70,7 @@ public final class FaultSchedule {
     return new ChaosFault(kind, node, peer, amountMs(kind), startMs, endMs);
   }
 
+  /** Chooses the size of a clock jump, or the delay of a DNS lookup or flush. Other faults ignore it. */
   private long amountMs(FaultKind kind) {
     if (kind == FaultKind.CLOCK_JUMP) {
       // Less than an hour: beyond it, a topic rejects the clients' timestamps by design.

@@ -32,7 +32,7 @@ public final class Nemesis {
   private final Map<Integer, Process> stopping = new HashMap<>();
   private final Set<Integer> exited = new TreeSet<>();
 
-  /** The stopping nodes whose address becomes silent when they have exited. */
+  /** The nodes that are shutting down, and whose IP address must become unreachable once they have exited. */
   private final Set<Integer> leavingAddress = new HashSet<>();
 
   private final HostsFile names;
@@ -48,7 +48,9 @@ public final class Nemesis {
   }
 
   /**
-   * @param withAgent most faults need it, but it slows the start down
+   * Returns the JVM options that let the test inject faults into a node and observe its shutdowns.
+   *
+   * @param withAgent whether to load the Java agent, which most faults need but which slows the node's start
    */
   public List<String> jvmOptions(int id, boolean withAgent) {
     List<String> options = new ArrayList<>(withAgent ? faults.get(id).jvmOptions() : List.of());
@@ -57,6 +59,7 @@ public final class Nemesis {
     return options;
   }
 
+  /** Starts a fault, and returns the action that ends it. */
   public Cure inject(ChaosFault fault) throws IOException, InterruptedException {
     int id = fault.node();
     NodeFaults node = faults.get(id);
@@ -107,7 +110,7 @@ public final class Nemesis {
     return faults.get(from).cutLink(nodes.portsOf(from), faults.get(to), nodes.portsOf(to));
   }
 
-  /** Starts the nodes that should run and do not. Returns whether all were running. */
+  /** Restarts the nodes that have exited, unless a fault still keeps them down. Returns whether all nodes were already running. */
   public boolean supervise() throws IOException {
     stopping.values().removeIf(it -> !it.isAlive());
     boolean allRun = true;
@@ -139,14 +142,14 @@ public final class Nemesis {
         .toList();
   }
 
-  /** Explains why {@link #supervise} returned false. */
+  /** Describes why not all nodes are running, after {@link #supervise} has returned false. */
   public String missing() {
     return stopping.isEmpty()
         ? "a node is down"
         : "nodes %s are still stopping".formatted(stopping.keySet());
   }
 
-  /** Appends the threads of each process to its log, also of one that is stopping. */
+  /** Appends a thread dump to each node's log, including the nodes that are still shutting down. */
   public void dumpThreads() throws IOException, InterruptedException {
     for (int id : faults.keySet()) {
       Process process = stopping.getOrDefault(id, nodes.process(id));
@@ -156,7 +159,7 @@ public final class Nemesis {
     }
   }
 
-  /** The nodes whose process or actor system has ended by itself since the previous call. */
+  /** Returns the nodes whose process has exited or whose actor system has shut down since the previous call, without the test having stopped them. */
   public Set<Integer> takeEnded() {
     Set<Integer> ended = new TreeSet<>(exited);
     exited.clear();

@@ -31,7 +31,7 @@ final class NodeHosts implements Closeable {
   private final HostsFile names;
   private final Collection<NodeFaults> agents;
 
-  /** What keeps each node's previous address silent. */
+  /** By node ID, the sockets, suspended process and injected faults that keep the node's previous address unresponsive. */
   private final Map<Integer, List<Closeable>> previousHosts = new HashMap<>();
 
   /** The nodes whose names still point to a silent address. */
@@ -43,14 +43,14 @@ final class NodeHosts implements Closeable {
     this.agents = agents;
   }
 
-  /** Suspends the node for good, with all its connections open, and silences its address. */
+  /** Simulates a host that disappears. It suspends the node permanently with all its connections open, and makes new connection attempts time out. */
   void vanish(int id) throws IOException {
     Process suspended = nodes.abandon(id);
     silence(id);
     previousHosts.get(id).add(suspended::destroyForcibly);
   }
 
-  /** Silences the address of a node that has exited or is suspended. */
+  /** Makes connection attempts to all of a node's ports time out. The node must have exited or be suspended. */
   void silence(int id) throws IOException {
     releasePreviousHost(id);
     List<Closeable> resources = new ArrayList<>();
@@ -68,7 +68,7 @@ final class NodeHosts implements Closeable {
     }
   }
 
-  /** Gives the node a new address if its current one is silent. Call it before each start. */
+  /** Gives the node a new IP address if its current one was made unresponsive. Call it before each start. */
   void prepareStart(int id) throws IOException {
     if (moving.remove(id)) {
       names.changeAddress(id);

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ShutdownRecorder extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
-  /** The system property with the file. */
+  /** The system property that names the file to which the shutdown reasons are appended. */
   static final String FILE = "tidemark.bench.shutdowns";
 
   @Override

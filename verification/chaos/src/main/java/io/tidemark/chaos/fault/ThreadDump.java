@@ -13,7 +13,7 @@ final class ThreadDump {
 
   private ThreadDump() {}
 
-  /** Returns when the file has the dump, or the reason why there is none. */
+  /** Appends the JVM's thread dump, or the error message of {@code jcmd}, to the file. It waits for at most 20 seconds. */
   static void append(Process jvm, Path file) throws IOException, InterruptedException {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     Process dump =

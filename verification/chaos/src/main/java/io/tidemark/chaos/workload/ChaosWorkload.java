@@ -9,10 +9,10 @@ import java.io.IOException;
  * violated guarantees, such as a lost acknowledged write.
  */
 public interface ChaosWorkload {
-  /** One word in lower case, for {@code --loads}, the figures and the chart. */
+  /** Returns one lower-case word that identifies the workload in {@code --loads}, the report and the chart. */
   String name();
 
-  /** Settings that each node needs, in HOCON. It is called before the nodes start. */
+  /** Returns the HOCON settings that each node needs for this workload. It is called before the nodes start. */
   default String nodeSettings() throws IOException {
     return "";
   }

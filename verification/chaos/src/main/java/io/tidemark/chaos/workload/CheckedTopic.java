@@ -33,10 +33,10 @@ import java.util.stream.IntStream;
  * <p>A record's key is its sequence number within the partition, and its value is the send time.
  */
 final class CheckedTopic {
-  /** One for each node to lead. */
+  /** The number of partitions, which lets each node lead one. */
   static final int PARTITIONS = 3;
 
-  /** Longer than a group takes to replace a member. */
+  /** How long the final check waits for the consumer, which is longer than a group takes to replace a member. */
   private static final long DELIVERY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final ProcessCluster cluster;
@@ -78,7 +78,9 @@ final class CheckedTopic {
   }
 
   /**
-   * @param onAcknowledged gets the time of sending
+   * Sends a partition's next record, and records its outcome in the partition's history.
+   *
+   * @param onAcknowledged receives the time at which the record was sent, from {@link System#nanoTime}
    */
   void sendNext(
       Producer<String, String> producer,
@@ -112,12 +114,12 @@ final class CheckedTopic {
     history(record.partition()).delivered(Integer.parseInt(record.key()), record.offset());
   }
 
-  /** For a consumer that is never restarted, and so must get each record once, in order. */
+  /** Records a delivery to a consumer that is never restarted, and must therefore receive each record once and in order. */
   void deliveredOnce(ConsumerRecord<String, String> record) {
     history(record.partition()).deliveredOnce(Integer.parseInt(record.key()), record.offset());
   }
 
-  /** Call it when the producer has ended, while the consumer still runs. */
+  /** Reads the whole topic, and reports lost, duplicated, reordered and undelivered records, as well as replicas that differ. Call it after the producer has closed, while the consumer still runs. */
   void check(ViolationLog findings) throws Exception {
     for (int partition = 0; partition < PARTITIONS; partition++) {
       readBack(partition);
@@ -148,7 +150,7 @@ final class CheckedTopic {
     reader.stop();
   }
 
-  /** After {@link #check}: the numbers that some partitions have, and others not. */
+  /** Returns the sequence numbers that are stored in some partitions but not in all, which reveals a transaction that was not atomic. Call {@link #check} first. */
   BitSet storedInOnlySome() {
     BitSet some = new BitSet();
     for (PartitionHistory one : histories) {

@@ -76,7 +76,7 @@ final class CompactionWorkload implements ChaosWorkload {
     return new ProducerRecord<>(name(), key % PARTITIONS, String.valueOf(key), value);
   }
 
-  /** Brings the first deleted key back. */
+  /** Writes a value for the first deleted key without recording the write, so that the check must report a stale value. */
   @Override
   public void plant() throws Exception {
     await(producer.send(record(0, "planted")));

@@ -92,7 +92,7 @@ final class ConsumerGroupWorkload implements ChaosWorkload {
             });
   }
 
-  /** Commits a record that the application has not got. */
+  /** Sends a record whose offset the consumer commits without recording its delivery, so that the check must report it as missed. */
   @Override
   public synchronized void plant() throws Exception {
     int number = topic.history(0).next();

@@ -23,9 +23,7 @@ import org.slf4j.LoggerFactory;
  * or missed by the consumer. The reported latency is the time until a record is acknowledged.
  */
 final class KafkaClientWorkload implements ChaosWorkload {
-  /**
-   * The same as for the native producer. Kafka's own 30 s would hide how long the cluster takes.
-   */
+  /** The producer's request timeout, which equals that of Tidemark's own producer. Kafka's default of 30 s would hide how quickly the cluster fails over. */
   private static final int REQUEST_TIMEOUT_MS = 3_000;
 
   private CheckedTopic topic;
@@ -92,7 +90,7 @@ final class KafkaClientWorkload implements ChaosWorkload {
             it -> topic.history(it.partition()).delivered(Integer.parseInt(it.key()), it.offset()));
   }
 
-  /** Writes the first record again. */
+  /** Writes the first record again, so that the check must report a duplicate. */
   @Override
   public void plant() throws Exception {
     producer.send(record(0, 0)).get();

@@ -13,7 +13,7 @@ import java.util.Set;
  * outcome is unknown. Null stands for a deleted key. This class is thread-safe.
  */
 final class KeyHistory {
-  /** Compared by identity: a key can be deleted more than once. */
+  /** One write to a key. Writes are compared by identity, because two deletions have the same value. */
   private static final class Write {
     private final String value;
 
@@ -22,9 +22,10 @@ final class KeyHistory {
     }
   }
 
+  /** For each key, the last acknowledged write and all later writes, any of which may determine its value. */
   private final Map<String, List<Write>> possible = new HashMap<>();
 
-  /** Returns the action for the acknowledgement of this write. */
+  /** Records that a write was sent, and returns the action to run when it is acknowledged. */
   synchronized Runnable sent(String key, String value) {
     Write write = new Write(value);
     possible.computeIfAbsent(key, it -> new ArrayList<>(List.of(new Write(null)))).add(write);
@@ -36,6 +37,7 @@ final class KeyHistory {
     writes.subList(0, Math.max(0, writes.indexOf(write))).clear();
   }
 
+  /** Reports each key whose value in the table comes neither from its last acknowledged write nor from a later write. */
   synchronized void check(Map<String, String> table, String reader, ViolationLog findings) {
     Set<String> keys = new HashSet<>(possible.keySet());
     keys.addAll(table.keySet());

@@ -50,7 +50,7 @@ final class NativeClientWorkload implements ChaosWorkload {
             it -> topic.sendNext(producer, it, timeline, sentAt -> timeline.succeeded(it, sentAt)));
   }
 
-  /** Acknowledges a record that is not written, writes one twice, and swaps two. */
+  /** Fakes the acknowledgement of an unwritten record, writes one record twice and swaps two, so that the check must report a loss, a duplicate and a reordering. */
   @Override
   public synchronized void plant() throws Exception {
     topic.history(0).acknowledged(topic.history(0).next(), 0);

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  * operation is waiting and no operation of the same lane succeeds.
  */
 public final class OperationTimeline {
-  /** The operations that began in one interval. */
+  /** The number and the latencies of the successful operations that began in one interval of time. */
   public record Interval(long start, long count, long sumNanos, long maxNanos) {
     Interval plus(Interval other) {
       return new Interval(
@@ -41,9 +41,9 @@ public final class OperationTimeline {
   }
 
   /**
-   * An operation has just succeeded.
+   * Records the latency of an operation that has just succeeded, which also ends any stall of its lane.
    *
-   * @param startedAt of its first attempt
+   * @param startedAt when the operation's first attempt began
    */
   public synchronized void succeeded(int lane, long startedAt) {
     long now = clock.getAsLong();
@@ -54,12 +54,14 @@ public final class OperationTimeline {
     intervals.merge(start, new Interval(start, 1, latency, latency), Interval::plus);
   }
 
-  /** An operation has failed for the application, after all retries of the client. */
+  /** Counts an operation that has failed for the application, after all the client's retries. */
   public synchronized void failed(Object reason) {
     firstFailure = failures++ == 0 ? String.valueOf(reason) : firstFailure;
   }
 
   /**
+   * Counts a failed operation, unless the failure is null.
+   *
    * @param failure null for none
    */
   void failedIf(Throwable failure) {
@@ -76,18 +78,18 @@ public final class OperationTimeline {
     return firstFailure;
   }
 
-  /** Returns whether there are lanes, and each has had a success after this time. */
+  /** Returns whether an operation has succeeded in every known lane since the given time. Before the first success, it returns false. */
   public synchronized boolean hasWorkedSince(long time) {
     return !lastSuccess.isEmpty() && lastSuccess.values().stream().allMatch(it -> it - time > 0);
   }
 
-  /** For how long the lane with the oldest success has had none, in nanoseconds. */
+  /** Returns the longest time that has passed since any lane's last successful operation. */
   public synchronized long openStall() {
     long now = clock.getAsLong();
     return lastSuccess.values().stream().mapToLong(it -> now - it).max().orElse(0);
   }
 
-  /** The longest stall that has ended since the previous call, in nanoseconds. */
+  /** Returns the duration of the longest stall that has ended since the previous call. */
   public synchronized long takeLongestStall() {
     long longest = longestStall;
     longestStall = 0;

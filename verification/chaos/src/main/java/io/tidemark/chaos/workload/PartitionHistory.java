@@ -22,20 +22,20 @@ final class PartitionHistory {
   private final BitSet delivered = new BitSet();
   private final BitSet stored = new BitSet();
 
-  /** By number: the offset that the first acknowledgement or delivery has named. */
+  /** For each sequence number, the offset at which the record was first acknowledged or read. */
   private long[] offsets = new long[0];
 
   private int sent;
   private int highestStored = -1;
   private long lastDeliveredOffset = -1;
 
-  /** Anomalies go to the findings as soon as they show. */
+  /** Creates an empty history, which reports each violation as soon as it is detected. */
   PartitionHistory(String name, ViolationLog findings) {
     this.name = name;
     this.findings = findings;
   }
 
-  /** Returns the number of the record that is sent now. */
+  /** Assigns a sequence number to the record that is about to be sent. */
   synchronized int next() {
     if (sent == offsets.length) {
       offsets = Arrays.copyOf(offsets, 2 * sent + 1);
@@ -72,7 +72,7 @@ final class PartitionHistory {
     delivered(number, offset);
   }
 
-  /** Call it at the end, for each record of the log, in order. */
+  /** Notes that a record is in the log, and reports it if it is duplicated or out of order. Call it at the end of the test for each record, in offset order. */
   synchronized void stored(int number, long offset) {
     if (stored.get(number)) {
       report(ViolationKind.DUPLICATES, number, offset);
@@ -108,7 +108,7 @@ final class PartitionHistory {
     return (BitSet) stored.clone();
   }
 
-  /** Call it after {@link #stored}, when the consumer has caught up. */
+  /** Reports records that were acknowledged but lost, stored but not delivered, delivered but not stored, or aborted but readable. Call it after {@link #stored}, when the consumer has caught up. */
   synchronized void check() {
     report(ViolationKind.LOST, without(acknowledged, stored));
     report(ViolationKind.MISSED, without(stored, delivered));

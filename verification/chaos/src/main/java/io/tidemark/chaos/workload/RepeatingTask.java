@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 public final class RepeatingTask {
   private static final long STOP_SECONDS = 150;
 
-  /** An exception ends the repetition, and {@link #stop} throws it. */
+  /** The action to repeat. If it throws, the task ends, and {@link #stop} reports the exception. */
   public interface Step {
     void run() throws Exception;
   }
@@ -36,7 +36,7 @@ public final class RepeatingTask {
     thread.start();
   }
 
-  /** Waits for the current step. */
+  /** Stops the task, and waits until its current repetition has finished. */
   public void stop() throws InterruptedException, ExecutionException, TimeoutException {
     stopped = true;
     task.get(STOP_SECONDS, TimeUnit.SECONDS);

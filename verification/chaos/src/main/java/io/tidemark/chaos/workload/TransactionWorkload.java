@@ -100,7 +100,7 @@ final class TransactionWorkload implements ChaosWorkload {
     isRetry = hasFailed || !isCommitted && isRetry;
   }
 
-  /** Commits one record of a transaction that counts as aborted. */
+  /** Commits a record to only one partition and records it as aborted, so that the check must report a partial transaction and an unexpected record. */
   @Override
   public synchronized void plant() throws Exception {
     int number = nextNumber();

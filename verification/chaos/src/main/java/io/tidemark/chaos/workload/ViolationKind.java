@@ -27,7 +27,7 @@ public enum ViolationKind {
     this.label = label;
   }
 
-  /** Its name in JSON. */
+  /** Returns the name of this kind's count in the JSON report. */
   public String field() {
     return field;
   }

@@ -15,6 +15,8 @@ public final class ViolationLog {
   private final Map<ViolationKind, String> examples = new EnumMap<>(ViolationKind.class);
 
   /**
+   * Adds violations without an example. A count of 0 has no effect.
+   *
    * @param count may be 0
    */
   public void add(ViolationKind check, long count) {
@@ -40,7 +42,7 @@ public final class ViolationLog {
     return counts.getOrDefault(check, 0L);
   }
 
-  /** One line for each check that has failed. */
+  /** Returns one line for each kind of violation that has occurred, with its count and first example. */
   public synchronized List<String> describe() {
     List<String> lines = new ArrayList<>();
     counts.forEach(
