@@ -70,7 +70,7 @@ public final class TicketPod {
             () -> finishRequests(http, workers));
   }
 
-  /** Accepts no further requests, and closes the server when the running ones are answered. */
+  /** Stops accepting HTTP requests, and closes the server when the running requests have finished, or after a minute. */
   private static CompletionStage<Done> finishRequests(HttpServer http, ExecutorService workers) {
     workers.shutdown();
     CompletableFuture<Done> closed = new CompletableFuture<>();

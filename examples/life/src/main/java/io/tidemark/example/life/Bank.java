@@ -132,7 +132,7 @@ public final class Bank {
     http.start();
   }
 
-  /** The ID chooses the customer and the receiver. It is also a transfer's amount. */
+  /** Runs the named operation, such as {@code TRANSFER}, and returns its reply. The ID selects the customer, and for a transfer also the receiver and the amount. */
   private CompletionStage<?> run(String request, long id) {
     String name = "c" + id % CUSTOMERS;
     var customer = sharding.entityRefFor(Customer.TYPE, name);

@@ -72,15 +72,12 @@ public final class OrderService {
     return new OrderService(system, Tidemark.get(system).client());
   }
 
-  /** Completes when the order is acknowledged. A customer's orders all go to one partition. */
+  /** Writes an order to the topic, and returns a stage that completes when the write is acknowledged. A customer's orders all go to one partition. */
   public CompletionStage<RecordMetadata> place(Order order) {
     return orders.send(new ProducerRecord<>(ORDERS, order.customer(), order));
   }
 
-  /**
-   * Commits each order's offset after its receipt is acknowledged. If the stream fails, it restarts
-   * from the last committed offset.
-   */
+  /** Starts the stream that consumes orders and writes their receipts. It commits each order's offset after the receipt is acknowledged, and restarts from the last committed offset after a failure. */
   private void writeReceipts() {
     // Totals by partition. They need no locking, because mapAsync(1) handles one order at a time.
     Map<Integer, Totals> totals = new ConcurrentHashMap<>();
@@ -113,7 +110,7 @@ public final class OrderService {
   }
 
   /**
-   * Returns the totals before this order. If another node has processed the preceding orders, the
+   * Returns each customer's total of the orders that precede this order in its partition. If another node has processed the preceding orders, the
    * totals are rebuilt from the log.
    */
   private CompletionStage<Totals> totalsBefore(

@@ -17,7 +17,7 @@ final class Totals {
     return lastOffset == offset - 1;
   }
 
-  /** Counts the next order. */
+  /** Adds the partition's next order to its customer's total, and returns the order's receipt. */
   Receipt add(ConsumerRecord<String, Order> record) {
     Order order = record.value();
     lastOffset = record.offset();

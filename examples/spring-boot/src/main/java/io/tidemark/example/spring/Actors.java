@@ -16,7 +16,7 @@ public final class Actors implements AutoCloseable {
     return system;
   }
 
-  /** Ends the process after a downing or a failure, so that a supervisor restarts it. */
+  /** Exits the JVM if the actor system has terminated on its own, for example because the node was downed, so that a process supervisor restarts it. */
   private void exitUnlessClosing() {
     if (!closing) {
       // On a new thread, because Spring's shutdown hook calls close(), which waits for this one.
@@ -24,7 +24,7 @@ public final class Actors implements AutoCloseable {
     }
   }
 
-  /** Spring calls this after the last request. It waits until the node has closed its storage. */
+  /** Terminates the actor system, and waits until the node has closed its storage. Spring calls this after the last request. */
   @Override
   public void close() throws InterruptedException {
     closing = true;
