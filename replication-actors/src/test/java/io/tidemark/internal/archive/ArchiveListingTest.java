@@ -21,8 +21,8 @@ class ArchiveListingTest {
   private final PartitionFolder folder = new PartitionFolder(new MemoryStore(), "cluster/topic-0/");
 
   ArchiveListingTest() {
-    folder.put(new ObjectName(10, 0, 1, 0, 0, 0, null), List.of());
-    folder.put(new ObjectName(10, 4, 1, 0, 0, 0, new ObjectName.Base(10, 1, 1)), List.of());
+    folder.put(objectUpToOffset10(/* firstOffset= */ 0, /* base= */ null), List.of());
+    folder.put(objectUpToOffset10(/* firstOffset= */ 4, new ObjectName.Base(/* endOffset= */ 10, /* leaderEpoch= */ 1, /* compactedAtMs= */ 1)), List.of());
   }
 
   @Test
@@ -44,5 +44,9 @@ class ArchiveListingTest {
     CoveringObjects cover = ArchiveListing.list(folder).cover(OF_A_LATER_LEADER);
     assertTrue(cover.isComplete(), cover::toString);
     assertEquals(start, cover.start());
+  }
+
+private static ObjectName objectUpToOffset10(long firstOffset, ObjectName.Base base) {
+    return new ObjectName(/* end= */ 10, firstOffset, FIRST_LEADER.epoch(), /* maxTimestamp= */ 0, /* uploadedAt= */ 0, /* bytes= */ 0, base);
   }
 }

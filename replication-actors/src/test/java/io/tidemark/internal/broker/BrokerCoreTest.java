@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -38,8 +39,7 @@ class BrokerCoreTest {
   private static final PartitionId GOOD = new PartitionId(TOPIC, 1);
 
   private final RegisterBroker registration =
-      BrokerFixtures.registration(
-          SELF, new UUID(1, 1), new UUID(2, 2), null, "host:1", 0, "", 1 << 20, true, List.of());
+      BrokerFixtures.registration(SELF, new UUID(1, 1), new UUID(2, 2), "host:1");
   private final BrokerCore core =
       new BrokerCore(
           new BrokerCore.Setup(registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)));
@@ -52,8 +52,7 @@ class BrokerCoreTest {
     give(new BrokerInput.ControllerMoved(1, true));
     BrokerEffect.AskController ask = (BrokerEffect.AskController) effects.get(0);
     apply(
-        BrokerFixtures.registered(
-            SELF, registration.incarnation(), new UUID(2, 2), "host:1", 0, "", 1 << 20),
+        BrokerFixtures.registered(SELF, registration.incarnation(), new UUID(2, 2), "host:1"),
         new MetadataRecord.BrokerUnfenced(SELF, 0),
         new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()),
         led(BAD, 1, List.of()),
@@ -76,6 +75,14 @@ class BrokerCoreTest {
         partition,
         new PartitionState(
             List.of(SELF), isr, elr, leader, epoch, epoch, false, List.of(), List.of(), offline));
+  }
+
+  private static BrokerInput diskBusyFor(long nanos) {
+    return new BrokerInput.DiskChecked(nanos, /* full= */ false, /* freeBytes= */ 1 << 30);
+  }
+
+  private static BrokerInput fullDisk(long freeBytes) {
+    return new BrokerInput.DiskChecked(/* busyNanos= */ 0, /* full= */ true, freeBytes);
   }
 
   private void apply(MetadataRecord... records) {
@@ -105,7 +112,7 @@ class BrokerCoreTest {
     passTo(4_500);
     assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosToTick(now));
 
-    give(new BrokerInput.DiskChecked(1, false, 1 << 30));
+    give(diskBusyFor(1));
 
     assertEquals(BrokerCore.TICK_NANOS, core.nanosToTick(now));
   }
@@ -123,12 +130,12 @@ class BrokerCoreTest {
 
   @Test
   void a_failed_log_is_retried_as_soon_as_a_full_disk_has_more_space() {
-    give(new BrokerInput.DiskChecked(0, true, 0));
-    give(new ReplicaNotice.ReplicaFailed(BAD, -1, "No space left on device", false));
+    give(fullDisk(/* freeBytes= */ 0));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ -1, "No space left on device", /* damaged= */ false));
     passTo(100);
     assertEquals(List.of(), views());
 
-    give(new BrokerInput.DiskChecked(0, true, 2 << 20));
+    give(fullDisk(/* freeBytes= */ 2 << 20));
     give(new BrokerInput.TimePassed());
 
     assertEquals(List.of(BAD), views());
@@ -137,11 +144,11 @@ class BrokerCoreTest {
   @Test
   void
       a_hanging_disk_is_reported_only_at_the_second_check_so_that_a_process_pause_is_not_blamed_on_it() {
-    give(new BrokerInput.DiskChecked(6_000 * MS, false, 1 << 30));
+    give(diskBusyFor(6_000 * MS));
     assertEquals(
         List.of(), effects.stream().filter(BrokerEffect.Report.class::isInstance).toList());
 
-    give(new BrokerInput.DiskChecked(6_050 * MS, false, 1 << 30));
+    give(diskBusyFor(6_050 * MS));
 
     assertThat(effects.toString())
         .contains("hangs: a write or flush has not completed for 5000 ms");
@@ -149,13 +156,13 @@ class BrokerCoreTest {
 
   @Test
   void slow_writes_are_reported_as_a_slow_disk_only_if_the_disk_check_also_measures_high_latency() {
-    give(new BrokerInput.DiskChecked(20 * MS, false, 1 << 30));
+    give(diskBusyFor(20 * MS));
     give(new ReplicaNotice.DiskIsSlow());
-    give(new BrokerInput.DiskChecked(150 * MS, false, 1 << 30));
+    give(diskBusyFor(150 * MS));
     assertThat(effects.toString()).doesNotContain("is slow");
 
     give(new ReplicaNotice.DiskIsSlow());
-    give(new BrokerInput.DiskChecked(0, false, 1 << 30));
+    give(diskBusyFor(0));
     assertThat(effects.toString()).contains("is slow");
   }
 
@@ -186,7 +193,7 @@ class BrokerCoreTest {
 
   @Test
   void s38_one_failed_log_is_reported_at_once_and_the_broker_keeps_its_incarnation() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a bit flipped", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
@@ -200,7 +207,7 @@ class BrokerCoreTest {
 
   @Test
   void a_leader_whose_log_failed_never_leads_that_epoch_again() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a write failed", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "a write failed", /* damaged= */ false));
 
     passTo(10_000);
     assertEquals(List.of(), views());
@@ -211,7 +218,7 @@ class BrokerCoreTest {
 
   @Test
   void a_log_that_never_recovers_is_retried_with_backoff_and_reported_once() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a bit flipped", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
     apply(led(BAD, 2, List.of(SELF)));
     int tries = 0;
     while (now < 600_000 * MS) {
@@ -220,7 +227,7 @@ class BrokerCoreTest {
         confirmViews();
         effects.removeIf(BrokerEffect.TakeView.class::isInstance);
         tries++;
-        give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", false));
+        give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ -1, "a bit flipped", /* damaged= */ false));
       }
     }
 
@@ -232,7 +239,7 @@ class BrokerCoreTest {
   @Test
   void a_replica_reassigned_back_to_the_broker_starts_only_after_its_old_log_is_deleted() {
     PartitionState elsewhere =
-        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
+        partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
     give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
 
@@ -253,7 +260,7 @@ class BrokerCoreTest {
   @Test
   void a_removed_replica_keeps_its_files_if_it_has_committed_records_that_the_leader_lacks() {
     PartitionState elsewhere =
-        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
+        partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
 
     give(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ true));
@@ -268,8 +275,8 @@ class BrokerCoreTest {
   @Test
   void the_damaged_log_of_a_replica_that_was_reassigned_away_is_deleted() {
     PartitionState elsewhere =
-        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
-    give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", true));
+        partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ -1, "a bit flipped", /* damaged= */ true));
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
     assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
 
@@ -301,8 +308,7 @@ class BrokerCoreTest {
         new MetadataRecord.TopicRestored(BAD.topicId(), true),
         new MetadataRecord.PartitionChanged(
             BAD,
-            new PartitionState(
-                List.of(SELF), List.of(), List.of(), PartitionState.NO_LEADER, 2, 2, false)));
+            partitionOn(SELF).isr(List.of()).leader(PartitionState.NO_LEADER).leaderEpoch(2).partitionEpoch(2).build()));
     effects.clear();
 
     give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
@@ -316,10 +322,10 @@ class BrokerCoreTest {
   void repeatedly_detected_damage_is_reported_once_and_the_unrepairable_log_is_quarantined_once() {
     List<Integer> both = List.of(SELF, 4);
     apply(
-        BrokerFixtures.registered(4, new UUID(4, 4), new UUID(4, 5), "host:4", 0, "", 1 << 20),
+        BrokerFixtures.registered(/* id= */ 4, new UUID(4, 4), new UUID(4, 5), "host:4"),
         new MetadataRecord.BrokerUnfenced(4, image.nextOffset()),
         new MetadataRecord.PartitionChanged(
-            BAD, new PartitionState(both, both, List.of(), SELF, 2, 2, false)));
+            BAD, partitionOn(both).leader(SELF).leaderEpoch(2).partitionEpoch(2).build()));
     effects.clear();
 
     give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
@@ -336,8 +342,7 @@ class BrokerCoreTest {
     apply(
         new MetadataRecord.PartitionChanged(
             BAD,
-            new PartitionState(
-                both, List.of(4), List.of(), 4, 3, 3, false, List.of(), List.of(), List.of(SELF))));
+            partitionOn(both).isr(List.of(4)).leader(4).leaderEpoch(3).partitionEpoch(3).offline(List.of(SELF)).build()));
     cannotBeRepaired();
     give(new BrokerInput.TimePassed());
     give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
@@ -362,13 +367,12 @@ class BrokerCoreTest {
   void stale_metadata_does_not_cause_a_damaged_log_to_be_quarantined() {
     List<Integer> both = List.of(SELF, 4);
     PartitionState abandoned =
-        new PartitionState(
-            both, List.of(4), List.of(), 4, 2, 2, false, List.of(), List.of(), List.of(SELF));
+        partitionOn(both).isr(List.of(4)).leader(4).leaderEpoch(2).partitionEpoch(2).offline(List.of(SELF)).build();
     apply(new MetadataRecord.PartitionChanged(BAD, abandoned));
     MetadataImage older = image;
     apply(led(BAD, 3, List.of()));
 
-    give(new ReplicaNotice.ReplicaFailed(BAD, 3, "a bit flipped", true));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 3, "a bit flipped", /* damaged= */ true));
     cannotBeRepaired();
     give(new BrokerInput.MetadataChanged(MetadataChange.to(older)));
     passTo(10_000);
@@ -381,7 +385,7 @@ class BrokerCoreTest {
 
   @Test
   void a_recovered_replica_is_reported_repeatedly_until_the_metadata_shows_it_online() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
     apply(led(BAD, 2, List.of(SELF)));
     passTo(1_100);
     give(new ReplicaNotice.ReplicaRecovered(BAD));
@@ -402,11 +406,11 @@ class BrokerCoreTest {
 
   @Test
   void a_late_response_to_a_replica_report_allows_the_next_report_to_be_sent() {
-    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
     long first = ((BrokerEffect.AskController) effects.get(1)).requestId();
     passTo(1_200);
     effects.clear();
-    give(new ReplicaNotice.ReplicaFailed(GOOD, 1, "disk full", false));
+    give(new ReplicaNotice.ReplicaFailed(GOOD, /* ledEpoch= */ 1, "disk full", /* damaged= */ false));
 
     give(new BrokerInput.ControllerAnswered(first, new ControllerResponse.Done(ErrorCode.NONE)));
     passTo(1_400);

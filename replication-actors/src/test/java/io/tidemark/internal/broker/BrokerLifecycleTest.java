@@ -25,8 +25,7 @@ class BrokerLifecycleTest {
   private static final UUID FRESH = new UUID(9, 9);
 
   private final RegisterBroker registration =
-      BrokerFixtures.registration(
-          1, new UUID(1, 1), new UUID(2, 2), null, "127.0.0.1:1", 0, "", 2 << 20, true, List.of());
+      BrokerFixtures.registration(/* id= */ 1, new UUID(1, 1), new UUID(2, 2), /* clusterId= */ null, "127.0.0.1:1", /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 2 << 20, /* clean= */ true, /* lost= */ List.of());
   private final BrokerLifecycle broker =
       new BrokerLifecycle(registration, new RequestIdGenerator(1));
 
@@ -57,7 +56,7 @@ class BrokerLifecycleTest {
   void heartbeats_of_a_registered_broker_carry_its_metadata_offset() {
     register();
 
-    assertEquals(new Heartbeat(1, 5, 7, false, List.of(), ClockReading.NONE), ask(0).request());
+    assertEquals(new Heartbeat(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* metadataOffset= */ 7, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE), ask(0).request());
     assertEquals(Phase.ALIVE, broker.phase());
   }
 
@@ -124,7 +123,7 @@ class BrokerLifecycleTest {
 
     Ask wanting = ask(0);
     answer(wanting, new HeartbeatAnswered(ErrorCode.NONE, false, false, MedianTime.NONE), 0);
-    assertEquals(new Heartbeat(1, 5, 7, true, List.of(), ClockReading.NONE), wanting.request());
+    assertEquals(new Heartbeat(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* metadataOffset= */ 7, /* wantShutdown= */ true, /* loaded= */ List.of(), ClockReading.NONE), wanting.request());
     assertEquals(Phase.LEAVING, broker.phase());
     answer(ask(SECOND), new HeartbeatAnswered(ErrorCode.NONE, true, true, MedianTime.NONE), SECOND);
 

@@ -62,8 +62,7 @@ class ControllerRequestForwarderTest {
   }
 
   private static AlterPartition proposal(int partition) {
-    return new AlterPartition(
-        new PartitionId(new UUID(1, 1), partition), 3, 5, 1, 1, List.of(), false);
+    return new AlterPartition(new PartitionId(new UUID(1, 1), partition), /* leaderId= */ 3, /* brokerEpoch= */ 5, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* isr= */ List.of(), /* recovering= */ false);
   }
 
   private static BrokerEffect asks(long requestId, AlterPartition... proposals) {

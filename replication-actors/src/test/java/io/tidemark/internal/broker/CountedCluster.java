@@ -109,14 +109,7 @@ final class CountedCluster {
     long epoch = image.brokers().get(state.leader()).epoch();
     var alone = List.of(new ControllerRequest.IsrMember(state.leader(), epoch));
     ask(
-        new ControllerRequest.AlterPartition(
-            partition,
-            state.leader(),
-            epoch,
-            state.leaderEpoch(),
-            state.partitionEpoch(),
-            alone,
-            false),
+        new ControllerRequest.AlterPartition(partition, state.leader(), epoch, state.leaderEpoch(), state.partitionEpoch(), alone, /* recovering= */ false),
         answer -> {});
     runUntil(() -> !outOfSync.all().isEmpty());
     runUntil(() -> outOfSync.all().isEmpty());
@@ -205,8 +198,7 @@ final class CountedCluster {
       this.id = id;
       this.logs = logs;
       var registration =
-          BrokerFixtures.registration(
-              id, uuid(), new UUID(id, id), null, "host:" + id, 0, "", 1 << 20, true, List.of());
+          BrokerFixtures.registration(id, uuid(), new UUID(id, id), "host:" + id);
       this.core =
           new BrokerCore(
               new BrokerCore.Setup(
@@ -254,7 +246,7 @@ final class CountedCluster {
       if (replica == null) {
         answer.accept(ReplicaCore.refusedWithoutReplica(request));
       } else {
-        replica.step(new ReplicaInput.Asked(replica.askers.remember(answer), request, false, 0));
+        replica.step(new ReplicaInput.Asked(replica.askers.remember(answer), request, /* internal= */ false, /* wallClockMs= */ 0));
       }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -31,7 +32,7 @@ class DamagedLogRepairerTest {
   private static final int OTHER = 2;
   private static final PartitionId ID = new PartitionId(new UUID(7, 7), 0);
 
-  private static final MissingRange RANGE = new MissingRange(5, 9, 3);
+  private static final MissingRange RANGE = new MissingRange(/* fromOffset= */ 5, /* untilOffset= */ 9, /* epoch= */ 3);
   private static final BrokerEffect GO_ON =
       new BrokerEffect.RepairLog(ID, ReplacementBatches.NONE, false);
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
@@ -43,8 +44,7 @@ class DamagedLogRepairerTest {
 
   private void state(int leader, List<Integer> isr, List<Integer> elr, List<Integer> offline) {
     PartitionState state =
-        new PartitionState(
-            List.of(SELF, OTHER), isr, elr, leader, 1, 1, false, List.of(), List.of(), offline);
+        partitionOn(SELF, OTHER).isr(isr).elr(elr).leader(leader).leaderEpoch(1).partitionEpoch(1).offline(offline).build();
     image = image.apply(image.nextOffset(), new PartitionChanged(ID, state));
   }
 
@@ -54,8 +54,7 @@ class DamagedLogRepairerTest {
       image =
           image.apply(
               image.nextOffset(),
-              BrokerFixtures.registered(
-                  id, new UUID(id, 1), new UUID(id, 2), "host:" + id, 0, "", 1 << 20));
+              BrokerFixtures.registered(id, new UUID(id, 1), new UUID(id, 2), "host:" + id));
     }
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
   }
@@ -298,7 +297,7 @@ class DamagedLogRepairerTest {
     image =
         image.apply(
             image.nextOffset(),
-            BrokerFixtures.registered(9, new UUID(9, 1), new UUID(9, 2), "host:9", 0, "", 1 << 20));
+            BrokerFixtures.registered(/* id= */ 9, new UUID(9, 1), new UUID(9, 2), "host:9"));
 
     DamagedLogRepairer.supply(new BrokerInput.RangeRequested(ID, 9, RANGE), image, out);
     assertEquals(List.of(), out);

@@ -89,6 +89,6 @@ class ManyPartitionsTest {
 
   @Test
   void idle_replicas_send_no_messages_and_do_no_work_for_a_minute() {
-    assertEquals(new Counts(0, 0, 0), large.idleMinute());
+    assertEquals(new Counts(/* messages= */ 0, /* controllerRequests= */ 0, /* steps= */ 0), large.idleMinute());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,14 +41,7 @@ class PartitionViewTrackerTest {
 
   private void register(int broker, int frame) {
     apply(
-        BrokerFixtures.registered(
-            broker,
-            new UUID(broker, image.nextOffset()),
-            new UUID(broker, 0),
-            "h:1",
-            0,
-            "",
-            frame));
+        BrokerFixtures.registered(broker, new UUID(broker, image.nextOffset()), new UUID(broker, 0), "h:1", /* livenessPort= */ 0, /* rack= */ "", frame));
   }
 
   private void topic() {
@@ -61,7 +55,7 @@ class PartitionViewTrackerTest {
   private static PartitionChanged state(int partitionEpoch) {
     return new PartitionChanged(
         PARTITION,
-        new PartitionState(List.of(1, 2), List.of(1, 2), List.of(), 1, 0, partitionEpoch, false));
+        partitionOn(1, 2).leader(1).partitionEpoch(partitionEpoch).build());
   }
 
   @Test
@@ -71,7 +65,7 @@ class PartitionViewTrackerTest {
     PartitionView view = views.due(image, 0, 0).get(PARTITION);
     views.confirmed(PARTITION, view);
 
-    assertEquals(Map.of(2, new Peer(1, true, "")), view.peers());
+    assertEquals(Map.of(2, new Peer(/* brokerEpoch= */ 1, /* eligible= */ true, /* rack= */ "")), view.peers());
     assertEquals(0, view.brokerEpoch());
     assertTrue(views.due(image, 0, PartitionViewTracker.RESEND_NANOS * 5).isEmpty());
   }
@@ -140,7 +134,7 @@ class PartitionViewTrackerTest {
 
   private void moveAway(int partitionEpoch) {
     PartitionState elsewhere =
-        new PartitionState(List.of(2), List.of(2), List.of(), 2, 1, partitionEpoch, false);
+        partitionOn(2).leaderEpoch(1).partitionEpoch(partitionEpoch).build();
     apply(new PartitionChanged(PARTITION, elsewhere));
   }
 

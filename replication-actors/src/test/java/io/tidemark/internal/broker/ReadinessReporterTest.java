@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.broker.BrokerEffect.Report;
@@ -120,8 +121,7 @@ class ReadinessReporterTest {
   private long registers(int broker) {
     long epoch = image.nextOffset();
     apply(
-        BrokerFixtures.registered(
-            broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker, 0, "", 1 << 20));
+        BrokerFixtures.registered(broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker));
     apply(new BrokerUnfenced(broker, epoch));
     return epoch;
   }
@@ -133,7 +133,7 @@ class ReadinessReporterTest {
     apply(
         new PartitionChanged(
             new PartitionId(TOPIC, number),
-            new PartitionState(List.of(1, 2), isr, List.of(), 2, 0, 0, false)));
+            partitionOn(1, 2).isr(isr).leader(2).build()));
   }
 
   private void apply(MetadataRecord record) {

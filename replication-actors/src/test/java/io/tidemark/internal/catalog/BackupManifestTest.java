@@ -1,5 +1,6 @@
 package io.tidemark.internal.catalog;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
@@ -45,7 +46,7 @@ class BackupManifestTest {
 
   private static String writeEmptyBackup(BackupCatalog catalog) {
     catalog.write(new BackupManifest(BACKUP, MetadataImage.EMPTY, Map.of()));
-    return catalog.store().list("", "", 1).get(0);
+    return catalog.store().list(/* folder= */ "", /* startAfter= */ "", /* limit= */ 1).get(0);
   }
 
   @Test
@@ -89,7 +90,7 @@ class BackupManifestTest {
   /** Replaces the metadata of an empty backup, and corrects the checksum. */
   private static BackupCatalog catalogWithOnePartition(Compression compression, int partition) {
     UUID topic = new UUID(2, 2);
-    var state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+    var state = partitionOn(1).build();
     var batch = new RecordBatchBuilder(compression, 256);
     for (MetadataRecord record :
         List.of(

@@ -54,7 +54,7 @@ class ControllerCoreTest {
     ControllerFixture controller = new ControllerFixture();
     controller.send(new Deactivated());
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(new InitProducerId()));
-    assertEquals(ErrorCode.NOT_CONTROLLER, controller.register(1, 1, true).error());
+    assertEquals(ErrorCode.NOT_CONTROLLER, controller.register(1, /* incarnation= */ 1, /* clean= */ true).error());
   }
 
   @Test
@@ -63,19 +63,19 @@ class ControllerCoreTest {
     UUID foreign = new UUID(9, 9);
     assertEquals(
         ErrorCode.INCONSISTENT_CLUSTER_ID,
-        controller.error(ControllerFixture.registration(1, 1, true, 1, foreign)));
+        controller.error(ControllerFixture.registration(1, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 1, foreign)));
     assertNull(controller.image.clusterId());
 
-    controller.register(1, 1, true);
+    controller.register(1, /* incarnation= */ 1, /* clean= */ true);
     UUID own = controller.image.clusterId();
 
     assertEquals(new UUID(1, 1), own);
     assertEquals(
         ErrorCode.INCONSISTENT_CLUSTER_ID,
-        controller.error(ControllerFixture.registration(2, 1, true, 2, foreign)));
+        controller.error(ControllerFixture.registration(2, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 2, foreign)));
     assertEquals(
-        ErrorCode.NONE, controller.error(ControllerFixture.registration(2, 1, true, 2, own)));
-    controller.register(1, 2, true);
+        ErrorCode.NONE, controller.error(ControllerFixture.registration(2, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 2, own)));
+    controller.register(1, /* incarnation= */ 2, /* clean= */ true);
     assertEquals(own, controller.image.clusterId());
   }
 
@@ -105,10 +105,10 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
     controller.holdCommits();
     controller.post(new InitProducerId());
-    assertEquals(answered(false, false), controller.beat(1));
+    assertEquals(answered(/* fenced= */ false, /* mayStop= */ false), controller.beat(1));
     assertNull(controller.leave(1));
     assertNull(controller.leave(1), "the repeated one tells of the same record");
-    assertEquals(answered(false, false), controller.beat(2));
+    assertEquals(answered(/* fenced= */ false, /* mayStop= */ false), controller.beat(2));
   }
 
   @Test
@@ -189,7 +189,7 @@ class ControllerCoreTest {
     assertTrue(controller.image.brokers().get(2).expired(), "until it registers again");
     controller.start(1);
     assertTrue(controller.image.brokers().get(1).interrupted(), "the same incarnation");
-    controller.restart(1, 2, true);
+    controller.restartCleanly(1, /* incarnation= */ 2);
     assertFalse(controller.image.brokers().get(1).interrupted());
   }
 
@@ -219,7 +219,7 @@ class ControllerCoreTest {
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(new InitProducerId()));
     controller.now += SECOND;
     assertEquals(
-        ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat(1, controller.epoch(1), 0)));
+        ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat(1, controller.epoch(1), /* offset= */ 0)));
     controller.tickAt(controller.now + 2 * SECOND);
     assertEquals(false, controller.image.brokers().get(1).fenced());
   }
@@ -243,8 +243,8 @@ class ControllerCoreTest {
   @Test
   void a_repeated_registration_of_the_same_incarnation_is_idempotent() {
     ControllerFixture controller = new ControllerFixture();
-    BrokerRegistered first = (BrokerRegistered) controller.register(1, 1, true);
-    assertEquals(first, controller.register(1, 1, true));
+    BrokerRegistered first = (BrokerRegistered) controller.register(1, /* incarnation= */ 1, /* clean= */ true);
+    assertEquals(first, controller.register(1, /* incarnation= */ 1, /* clean= */ true));
     assertEquals(1, controller.batches.size());
     assertEquals(1, first.brokerEpoch());
   }
@@ -253,9 +253,9 @@ class ControllerCoreTest {
   void a_registration_with_another_directory_is_rejected_while_the_broker_is_alive() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     assertEquals(
-        ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(1, 2, true, 9).error());
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9).error());
     controller.now += 3 * SECOND;
-    assertEquals(ErrorCode.NONE, controller.register(1, 2, true, 9).error());
+    assertEquals(ErrorCode.NONE, controller.register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9).error());
   }
 
   @Test
@@ -263,8 +263,7 @@ class ControllerCoreTest {
       a_duplicate_broker_id_is_rejected_permanently_once_the_original_stays_alive_for_a_full_session() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     var copy =
-        BrokerFixtures.registration(
-            1, new UUID(1, 2), new UUID(9, 0), null, "other:1", 0, "", 1 << 20, true, List.of());
+        BrokerFixtures.registration(/* id= */ 1, new UUID(1, 2), new UUID(9, 0), "other:1");
 
     for (int tenths = 0; tenths <= 20; tenths++) {
       assertEquals(ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(copy).error());
@@ -282,7 +281,7 @@ class ControllerCoreTest {
     controller.die(1);
     assertEquals(List.of(1), controller.state(partition).elr());
     controller.tickAt(controller.now + 3 * SECOND);
-    controller.register(1, 2, true, 9);
+    controller.register(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 9);
     assertEquals(List.of(), controller.state(partition).elr());
   }
 
@@ -291,7 +290,7 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
     PartitionState before = controller.state(partition);
-    controller.register(1, 2, true);
+    controller.register(1, /* incarnation= */ 2, /* clean= */ true);
     List<MetadataRecord> batch = controller.batches.get(controller.batches.size() - 1);
     assertEquals(3, batch.size(), "fenced, partition changed and registered in one batch");
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
@@ -304,19 +303,19 @@ class ControllerCoreTest {
   @Test
   void heartbeats_of_unknown_and_old_incarnations_are_rejected() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(heartbeat(7, 0, 99)));
+    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(heartbeat(7, /* epoch= */ 0, /* offset= */ 99)));
     long old = controller.epoch(1);
-    controller.register(1, 2, true);
-    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(heartbeat(1, old, 99)));
+    controller.register(1, /* incarnation= */ 2, /* clean= */ true);
+    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(heartbeat(1, old, /* offset= */ 99)));
   }
 
   @Test
   void a_broker_stays_fenced_until_it_has_read_its_registration() {
     ControllerFixture controller = new ControllerFixture();
-    controller.register(1, 1, true);
+    controller.register(1, /* incarnation= */ 1, /* clean= */ true);
     long epoch = controller.epoch(1);
-    assertEquals(answered(true, false), controller.ask(heartbeat(1, epoch, epoch)));
-    assertEquals(answered(false, false), controller.ask(heartbeat(1, epoch, epoch + 1)));
+    assertEquals(answered(/* fenced= */ true, /* mayStop= */ false), controller.ask(heartbeat(1, epoch, epoch)));
+    assertEquals(answered(/* fenced= */ false, /* mayStop= */ false), controller.ask(heartbeat(1, epoch, epoch + 1)));
   }
 
   @Test
@@ -356,7 +355,7 @@ class ControllerCoreTest {
   void a_crash_report_for_an_older_incarnation_is_ignored() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     UUID old = controller.image.brokers().get(1).incarnation();
-    controller.restart(1, 2, true);
+    controller.restartCleanly(1, /* incarnation= */ 2);
     assertEquals(ErrorCode.NONE, controller.error(new BrokerDied(1, old)));
     assertEquals(false, controller.image.brokers().get(1).fenced());
   }
@@ -377,7 +376,7 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
-    assertEquals(answered(false, true), controller.leave(leader));
+    assertEquals(answered(/* fenced= */ false, /* mayStop= */ true), controller.leave(leader));
     assertNotEquals(leader, controller.state(partition).leader());
     assertEquals(false, controller.state(partition).isr().contains(leader));
     controller.beat(leader);
@@ -389,12 +388,12 @@ class ControllerCoreTest {
   void the_only_isr_member_may_shut_down_and_joins_the_elr_once_it_is_fenced() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
-    assertEquals(answered(false, true), controller.leave(1));
+    assertEquals(answered(/* fenced= */ false, /* mayStop= */ true), controller.leave(1));
     assertEquals(List.of(1), controller.state(partition).isr());
     assertEquals(1, controller.state(partition).leader());
     controller.die(1);
     assertEquals(List.of(1), controller.state(partition).elr());
-    controller.restart(1, 2, true);
+    controller.restartCleanly(1, /* incarnation= */ 2);
     controller.compareEqualLogs(1);
     assertEquals(1, controller.state(partition).leader());
   }
@@ -413,7 +412,7 @@ class ControllerCoreTest {
   }
 
   private static Heartbeat heartbeat(int broker, long epoch, long offset) {
-    return new Heartbeat(broker, epoch, offset, false, List.of(), ClockReading.NONE);
+    return new Heartbeat(broker, epoch, offset, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE);
   }
 
   private static HeartbeatAnswered answered(boolean fenced, boolean mayStop) {

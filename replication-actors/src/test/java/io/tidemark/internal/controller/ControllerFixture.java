@@ -128,7 +128,7 @@ public final class ControllerFixture {
   public ControllerFixture withAkkaClusterOf(int id) {
     long uid = image.brokers().get(id).uid();
     long epoch = image.nodes().recognized().epoch();
-    ask(new ControllerRequest.ClaimRecognition(uid, epoch, false, List.of(), 30_000, true));
+    ask(new ControllerRequest.ClaimRecognition(uid, epoch, /* hasJoined= */ false, /* refusingConnections= */ List.of(), /* downingTimeMs= */ 30_000, /* hasFastFailover= */ true));
     return this;
   }
 
@@ -321,22 +321,18 @@ public final class ControllerFixture {
       int directory,
       UUID clusterId,
       List<PartitionId> lost) {
-    return BrokerFixtures.registration(
-        id,
-        new UUID(id, incarnation),
-        new UUID(directory, 0),
-        clusterId,
-        "host" + id + ":1",
-        0,
-        "",
-        1 << 20,
-        clean,
-        lost);
+    return BrokerFixtures.registration(id, new UUID(id, incarnation), new UUID(directory, 0), clusterId, "host" + id + ":1", /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, clean, lost);
   }
 
   public void start(int id) {
-    restart(id, 1, true);
+    restartCleanly(id, /* incarnation= */ 1);
   }
+
+  /** Starts a new process of a broker whose logs have all acknowledged writes. */
+  public void restartCleanly(int id, int incarnation) { restart(id, incarnation, /* clean= */ true); }
+
+  /** Starts a new process of a broker that may have lost unflushed writes. */
+  public void restartUncleanly(int id, int incarnation) { restart(id, incarnation, /* clean= */ false); }
 
   public void restart(int id, int incarnation, boolean clean) {
     register(id, incarnation, clean);
@@ -355,12 +351,12 @@ public final class ControllerFixture {
 
   public HeartbeatAnswered beat(int id) {
     return (HeartbeatAnswered)
-        ask(new Heartbeat(id, epoch(id), image.nextOffset(), false, List.of(), ClockReading.NONE));
+        ask(new Heartbeat(id, epoch(id), image.nextOffset(), /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE));
   }
 
   public HeartbeatAnswered leave(int id) {
     return (HeartbeatAnswered)
-        ask(new Heartbeat(id, epoch(id), image.nextOffset(), true, List.of(), ClockReading.NONE));
+        ask(new Heartbeat(id, epoch(id), image.nextOffset(), /* wantShutdown= */ true, /* loaded= */ List.of(), ClockReading.NONE));
   }
 
   public void die(int id) {
@@ -394,14 +390,7 @@ public final class ControllerFixture {
   /** What the leader would propose now. */
   public AlterPartition proposal(PartitionId partition, List<Integer> isr) {
     PartitionState state = state(partition);
-    return new AlterPartition(
-        partition,
-        state.leader(),
-        epoch(state.leader()),
-        state.leaderEpoch(),
-        state.partitionEpoch(),
-        isr.stream().map(id -> new IsrMember(id, epoch(id))).toList(),
-        false);
+    return new AlterPartition(partition, state.leader(), epoch(state.leader()), state.leaderEpoch(), state.partitionEpoch(), isr.stream().map(id -> new IsrMember(id, epoch(id))).toList(), /* recovering= */ false);
   }
 
   public ErrorCode propose(PartitionId partition, List<Integer> isr) {

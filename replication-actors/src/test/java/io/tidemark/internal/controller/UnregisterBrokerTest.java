@@ -27,7 +27,7 @@ class UnregisterBrokerTest {
     assertEquals(ErrorCode.NONE, cluster.error(request));
     assertEquals(Set.of(1), cluster.image.brokers().keySet());
 
-    cluster.restart(2, 2, true);
+    cluster.restartCleanly(2, /* incarnation= */ 2);
     assertTrue(cluster.image.brokers().get(2).eligible());
   }
 

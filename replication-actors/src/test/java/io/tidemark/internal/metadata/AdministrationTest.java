@@ -33,8 +33,7 @@ class AdministrationTest {
   private final PartitionId orders = new PartitionId(creation.topicId(), 0);
 
   private CreateTopic assigned(String name, List<Integer> replicas, boolean validateOnly) {
-    return new CreateTopic(
-        cluster.topicId(), name, 1, replicas.size(), Map.of(), List.of(replicas), validateOnly);
+    return new CreateTopic(cluster.topicId(), name, /* partitions= */ 1, replicas.size(), Map.of(), List.of(replicas), validateOnly);
   }
 
   private void succeeds(ControllerRequest request) {
@@ -152,7 +151,7 @@ class AdministrationTest {
   @Test
   void the_preferred_leader_is_elected_only_when_it_is_in_sync() {
     ElectLeader election = new ElectLeader("orders", 0, false);
-    cluster.restart(1, 2, true);
+    cluster.restartCleanly(1, /* incarnation= */ 2);
     changesNothing(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, election);
     cluster.propose(orders, List.of(1, 2));
     succeeds(election);
@@ -165,16 +164,16 @@ class AdministrationTest {
     cluster.die(1);
     cluster.die(2);
     changesNothing(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, election);
-    cluster.restartWithout(1, 2, List.of(orders));
-    cluster.restart(2, 2, false);
-    cluster.logEnds(1, 0, 5);
-    cluster.logEnds(2, 0, 9);
+    cluster.restartWithout(1, /* incarnation= */ 2, List.of(orders));
+    cluster.restartUncleanly(2, /* incarnation= */ 2);
+    cluster.logEnds(1, /* lastEpoch= */ 0, /* endOffset= */ 5);
+    cluster.logEnds(2, /* lastEpoch= */ 0, /* endOffset= */ 9);
     changesNothing(ErrorCode.LEADER_NOT_AVAILABLE, election);
     cluster.tick();
     succeeds(election);
     assertEquals(2, cluster.state(orders).leader());
 
-    cluster.restartWithout(2, 3, List.of(orders));
+    cluster.restartWithout(2, /* incarnation= */ 3, List.of(orders));
     cluster.tick();
     assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
   }
@@ -198,7 +197,7 @@ class AdministrationTest {
     succeeds(set("remote.storage.enable", "true"));
     succeeds(set("remote.storage.enable", "false"));
     succeeds(set("remote.storage.enable", "true"));
-    cluster.decide(BackupChanges.report(new BackupStatus(1, 0, 0, 0, "")));
+    cluster.decide(BackupChanges.report(new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ 0, /* overdueMs= */ 0, /* holdMs= */ 0, /* problem= */ "")));
 
     changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
     changesNothing(

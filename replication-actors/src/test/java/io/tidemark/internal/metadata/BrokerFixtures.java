@@ -8,9 +8,18 @@ import io.tidemark.internal.version.BuildVersion;
 import java.util.List;
 import java.util.UUID;
 
-/** Brokers without ports for clients. */
+/** Creates the registrations and metadata of brokers that have no ports for clients. */
 public final class BrokerFixtures {
+  private static final int NO_PORT = 0;
+  private static final String NO_RACK = "";
+  private static final int MAX_MESSAGE_BYTES = 1 << 20;
+
   private BrokerFixtures() {}
+
+  /** Returns a broker that is not shutting down, and whose broker epoch equals its ID. */
+  public static RegisteredBroker brokerInRack(int id, String rack, boolean fenced) {
+    return broker(id, /* epoch= */ id, new UUID(id, 1), new UUID(id, 0), "h:1", NO_PORT, rack, MAX_MESSAGE_BYTES, fenced, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false);
+  }
 
   public static RegisteredBroker broker(
       int id,
@@ -25,23 +34,12 @@ public final class BrokerFixtures {
       boolean shuttingDown,
       boolean interrupted,
       boolean expired) {
-    return new RegisteredBroker(
-        id,
-        epoch,
-        incarnation,
-        directoryId,
-        address,
-        livenessPort,
-        rack,
-        maxMessageBytes,
-        fenced,
-        shuttingDown,
-        interrupted,
-        expired,
-        "",
-        0,
-        false,
-        false);
+    return new RegisteredBroker(id, epoch, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, fenced, shuttingDown, interrupted, expired, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
+  }
+
+  /** Returns the request of a broker that has lost no data, and knows no cluster ID yet. */
+  public static RegisterBroker registration(int id, UUID incarnation, UUID directoryId, String address) {
+    return registration(id, incarnation, directoryId, /* clusterId= */ null, address, NO_PORT, NO_RACK, MAX_MESSAGE_BYTES, /* clean= */ true, /* lost= */ List.of());
   }
 
   public static RegisterBroker registration(
@@ -55,25 +53,12 @@ public final class BrokerFixtures {
       int maxMessageBytes,
       boolean clean,
       List<PartitionId> lost) {
-    return new RegisterBroker(
-        id,
-        incarnation,
-        directoryId,
-        clusterId,
-        address,
-        livenessPort,
-        rack,
-        maxMessageBytes,
-        clean,
-        lost,
-        "",
-        0,
-        false,
-        Long.MAX_VALUE,
-        BuildVersion.CURRENT.version(),
-        BuildVersion.CURRENT.minLevel(),
-        BuildVersion.CURRENT.maxLevel(),
-        RestoreOrder.NONE);
+    return new RegisterBroker(id, incarnation, directoryId, clusterId, address, livenessPort, rack, maxMessageBytes, clean, lost, /* kafkaAddress= */ "", /* clientPort= */ 0, /* withoutStorage= */ false, /* metadataOffset= */ Long.MAX_VALUE, BuildVersion.CURRENT.version(), BuildVersion.CURRENT.minLevel(), BuildVersion.CURRENT.maxLevel(), RestoreOrder.NONE);
+  }
+
+  /** Returns the metadata record that registers a broker without a rack. */
+  public static BrokerRegistered registered(int id, UUID incarnation, UUID directoryId, String address) {
+    return registered(id, incarnation, directoryId, address, NO_PORT, NO_RACK, MAX_MESSAGE_BYTES);
   }
 
   public static BrokerRegistered registered(
@@ -84,19 +69,7 @@ public final class BrokerFixtures {
       int livenessPort,
       String rack,
       int maxMessageBytes) {
-    return new BrokerRegistered(
-        id,
-        incarnation,
-        directoryId,
-        address,
-        livenessPort,
-        rack,
-        maxMessageBytes,
-        "",
-        0,
-        "",
-        0,
-        0);
+    return new BrokerRegistered(id, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
   }
 
   public static RegisterBroker withoutStorage(RegisterBroker r) {
@@ -113,24 +86,6 @@ public final class BrokerFixtures {
 
   private static RegisterBroker changed(
       RegisterBroker r, boolean withoutStorage, BuildVersion build, RestoreOrder order) {
-    return new RegisterBroker(
-        r.brokerId(),
-        r.incarnation(),
-        r.directoryId(),
-        r.clusterId(),
-        r.address(),
-        r.livenessPort(),
-        r.rack(),
-        r.maxMessageBytes(),
-        r.clean(),
-        r.lost(),
-        "",
-        0,
-        withoutStorage,
-        r.metadataOffset(),
-        build.version(),
-        build.minLevel(),
-        build.maxLevel(),
-        order);
+    return new RegisterBroker(r.brokerId(), r.incarnation(), r.directoryId(), r.clusterId(), r.address(), r.livenessPort(), r.rack(), r.maxMessageBytes(), r.clean(), r.lost(), /* kafkaAddress= */ "", /* clientPort= */ 0, withoutStorage, r.metadataOffset(), build.version(), build.minLevel(), build.maxLevel(), order);
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -42,8 +43,8 @@ class MetadataImageTest {
     MetadataImage image = fold(registered(1, 100), new TopicCreated("t", TOPIC, Map.of()));
     refused(image, 1, new LeaderStarted(1, 1));
     refused(image, 3, new LeaderStarted(1, 1));
-    refused(image, 2, new BrokerFenced(1, 5, false));
-    refused(image, 2, new BrokerFenced(2, 0, false));
+    refused(image, 2, new BrokerFenced(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* expired= */ false));
+    refused(image, 2, new BrokerFenced(/* brokerId= */ 2, /* brokerEpoch= */ 0, /* expired= */ false));
     refused(image, 2, new TopicCreated("t", new UUID(8, 8), Map.of()));
     refused(image, 2, new TopicCreated("u", TOPIC, Map.of()));
     refused(image, 2, new PartitionChanged(new PartitionId(new UUID(8, 8), 0), on(1)));
@@ -95,12 +96,11 @@ class MetadataImageTest {
   }
 
   private static BrokerRegistered registered(int id, int maxMessageBytes) {
-    return BrokerFixtures.registered(
-        id, new UUID(id, 1), new UUID(id, 0), "host:1", 0, null, maxMessageBytes);
+    return BrokerFixtures.registered(id, new UUID(id, 1), new UUID(id, 0), "host:1", /* livenessPort= */ 0, /* rack= */ null, maxMessageBytes);
   }
 
   private static PartitionState on(Integer... replicas) {
     List<Integer> all = List.of(replicas);
-    return new PartitionState(all, all, List.of(), all.get(0), 0, 0, false);
+    return partitionOn(all).build();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -48,31 +49,13 @@ class MetadataRecordCodecTest {
   private static final List<MetadataRecord> ONE_OF_EACH =
       List.of(
           new LeaderStarted(3, 7),
-          BrokerFixtures.registered(1, ID, new UUID(1, 2), "host:25520", 7001, "rack-a", 2 << 20),
-          new BrokerFenced(1, Long.MAX_VALUE, true),
+          BrokerFixtures.registered(/* id= */ 1, ID, new UUID(1, 2), "host:25520", /* livenessPort= */ 7001, "rack-a", /* maxMessageBytes= */ 2 << 20),
+          new BrokerFenced(/* brokerId= */ 1, /* brokerEpoch= */ Long.MAX_VALUE, /* expired= */ true),
           new BrokerUnfenced(1, 0),
           new BrokerShuttingDown(2, 1L << 40),
           new MetadataRecord.BrokerUnregistered(2, 5),
           new ClusterNamed(new UUID(6, 7)),
-          new BrokerSnapshot(
-              1,
-              9,
-              ID,
-              new UUID(1, 2),
-              "host:25520",
-              7001,
-              "rack-a",
-              2 << 20,
-              true,
-              false,
-              true,
-              true,
-              "k:9092",
-              7002,
-              true,
-              "1.2.3",
-              1,
-              2),
+          new BrokerSnapshot(/* brokerId= */ 1, /* brokerEpoch= */ 9, ID, new UUID(1, 2), "host:25520", /* livenessPort= */ 7001, "rack-a", /* maxMessageBytes= */ 2 << 20, /* fenced= */ true, /* shuttingDown= */ false, /* interrupted= */ true, /* expired= */ true, "k:9092", /* clientPort= */ 7002, /* revoked= */ true, "1.2.3", /* minLevel= */ 1, /* maxLevel= */ 2),
           new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)),
           new MetadataRecord.LeaseRevoked(2, 9),
           new MetadataRecord.SessionExpired(2, 9),
@@ -81,17 +64,7 @@ class MetadataRecordCodecTest {
           new TopicCreated("orders", ID, Map.of("min-insync-replicas", "2")),
           new PartitionChanged(
               new PartitionId(ID, 5),
-              new PartitionState(
-                  List.of(1, 2, 3),
-                  List.of(1),
-                  List.of(3),
-                  1,
-                  4,
-                  9,
-                  true,
-                  List.of(2),
-                  List.of(3),
-                  List.of(2))),
+              new PartitionState(List.of(1, 2, 3), List.of(1), List.of(3), /* leader= */ 1, /* leaderEpoch= */ 4, /* partitionEpoch= */ 9, /* recovering= */ true, List.of(2), List.of(3), List.of(2))),
           new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")),
           new MetadataRecord.TopicDeleted(ID),
           new MetadataRecord.NodeChanged(
@@ -103,7 +76,7 @@ class MetadataRecordCodecTest {
           new MetadataRecord.QuorumRecovered(3),
           new MetadataRecord.RecognizedClusterChanged(
               new RecognizedCluster(2, List.of(-5L, 6L), List.of(7L), true)),
-          new MetadataRecord.BackupsChanged(new BackupStatus(1, 2, 3, 4, "away")),
+          new MetadataRecord.BackupsChanged(new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ 2, /* overdueMs= */ 3, /* holdMs= */ 4, "away")),
           new MetadataRecord.StoreWriterChanged(
               StoreOwnership.NONE.admitting(List.of(7L), List.of(8), "staging:2551")),
           new MetadataRecord.RestoreOrdered(1, RestoreOrder.NONE),
@@ -113,7 +86,7 @@ class MetadataRecordCodecTest {
               "__machines.cart",
               new StateMachineHosts(
                   1,
-                  new DeclaredRetention(2, 3, 4),
+                  new DeclaredRetention(/* version= */ 2, /* eventsMs= */ 3, /* idempotencyMs= */ 4),
                   List.of(new StateMachineHosts.Host(5, new UUID(6, 7), DeclaredRetention.NONE)))),
           new MetadataRecord.TopicRestored(ID, true),
           new NoOperation(),
@@ -139,14 +112,7 @@ class MetadataRecordCodecTest {
   @Test
   void changes_to_the_maximum_number_of_partitions_fit_one_batch_of_two_mebibytes() {
     PartitionState large =
-        new PartitionState(
-            List.of(1_001, 1_002, 1_003),
-            List.of(1_001, 1_002),
-            List.of(),
-            1_001,
-            70_000,
-            70_000,
-            false);
+        partitionOn(1_001, 1_002, 1_003).isr(List.of(1_001, 1_002)).leader(1_001).leaderEpoch(70_000).partitionEpoch(70_000).build();
     int size =
         MetadataRecordCodec.encode(new PartitionChanged(new PartitionId(ID, 999), large)).length;
     int overheadOfARecord = 16;

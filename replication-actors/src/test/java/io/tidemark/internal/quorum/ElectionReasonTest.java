@@ -1,10 +1,12 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
-import static io.tidemark.internal.quorum.LoneMember.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -29,16 +31,16 @@ class ElectionReasonTest {
 
   private static LoneMember answerFetch(LoneMember member) {
     long id = member.sent(FetchRequest.class).get(0).requestId();
-    return member.give(new QuorumInput.Answered(id, FetchResponse.of(0, 0, 3, 5)));
+    return member.give(new QuorumInput.Answered(id, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5)));
   }
 
   /** Lets member 2 elect a member that has asked for pre-votes, and follow it. */
   private static ElectionReason win(LoneMember member) {
     int epoch = member.core.epoch() + 1;
-    member.give(new QuorumInput.VoteAnswered(answer(2, epoch - 1, true, true)));
-    member.give(new QuorumInput.VoteAnswered(answer(2, epoch, true, false)));
+    member.give(preVoteGrantedBy(2, epoch - 1));
+    member.give(voteGrantedBy(2, epoch));
     long end = member.core.log().endOffset();
-    member.give(new QuorumInput.Asked(9, fetch(2, directory(2), epoch, end, epoch)));
+    member.give(new QuorumInput.Asked(9, fetchBy(2, epoch, end, epoch)));
     return member.only(QuorumEffect.BecameLeader.class).reason();
   }
 
@@ -78,17 +80,17 @@ class ElectionReasonTest {
   void a_refused_connection_is_dropped_as_the_election_reason_when_the_leader_responds_again() {
     LoneMember member = follower().give(new QuorumInput.Suspected(3)).pass(100);
     member.give(
-        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 3, 5, 3, false, true)));
+        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, /* voter= */ 3, /* epoch= */ 5, /* leaderId= */ 3, /* granted= */ false, /* preVote= */ true)));
 
     answerFetch(member).pass(1_400);
 
-    assertEquals(new ElectionReason.LeaderSilent(3, 1_400, 1_000), win(member));
+    assertEquals(new ElectionReason.LeaderSilent(/* leaderId= */ 3, /* silenceMs= */ 1_400, /* fetchTimeoutMs= */ 1_000), win(member));
   }
 
   @Test
   void a_failed_election_of_another_voter_is_reported_as_a_newer_epoch() {
     LoneMember member = follower();
-    member.vote(request(6, 2, 5, 0, false));
+    member.vote(candidate(2).inEpoch(6).lastEpoch(5).endOffset(0).voteRequest());
 
     assertEquals(new ElectionReason.NewerEpoch(), win(member.pass(1_100)));
   }

@@ -88,7 +88,7 @@ class ElectionStallReporterTest {
   }
 
   private static HelloResponse blank(int id, String address) {
-    return new HelloResponse(id, directory(id), address, true, List.of(), -1, 0);
+    return new HelloResponse(id, directory(id), address, /* blank= */ true, /* voters= */ List.of(), /* leaderId= */ -1, /* epoch= */ 0);
   }
 
   private static List<String> reportsOf(LoneMember member, int seconds) {

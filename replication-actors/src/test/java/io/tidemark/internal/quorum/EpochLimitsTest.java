@@ -1,10 +1,11 @@
 package io.tidemark.internal.quorum;
 
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
-import static io.tidemark.internal.quorum.LoneMember.request;
 import static io.tidemark.internal.quorum.LoneMember.votedFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -46,7 +47,7 @@ class EpochLimitsTest {
         new QuorumInput.Answered(
             sent, FetchSnapshotResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
     member.give(
-        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 2, 6, 2, false, false)));
+        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, /* voter= */ 2, /* epoch= */ 6, /* leaderId= */ 2, /* granted= */ false, /* preVote= */ false)));
     member.give(new QuorumInput.HelloAnswered(hello(6)));
 
     assertEquals(5, member.core.epoch());
@@ -54,7 +55,7 @@ class EpochLimitsTest {
   }
 
   private static HelloResponse hello(int epoch) {
-    return new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 2, epoch);
+    return new HelloResponse(/* id= */ 2, directory(2), "host2:1", /* blank= */ false, LoneMember.VOTERS, /* leaderId= */ 2, epoch);
   }
 
   @Test
@@ -83,13 +84,13 @@ class EpochLimitsTest {
       assertEquals(5, member.core.epoch(), message.toString());
     }
     assertEquals(
-        ErrorCode.INVALID_REQUEST, member.vote(request(NEAR_THE_END, 2, 9, 9, false)).error());
-    assertFalse(member.vote(request(NEAR_THE_END, 2, 9, 9, true)).granted());
+        ErrorCode.INVALID_REQUEST, member.vote(candidate(2).inEpoch(NEAR_THE_END).lastEpoch(9).endOffset(9).voteRequest()).error());
+    assertFalse(member.vote(candidate(2).inEpoch(NEAR_THE_END).lastEpoch(9).endOffset(9).preVoteRequest()).granted());
 
     member.pass(10_000);
     member.give(
         new QuorumInput.VoteAnswered(
-            new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, 2, NEAR_THE_END, 2, false, true)));
+            new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, /* voter= */ 2, NEAR_THE_END, /* leaderId= */ 2, /* granted= */ false, /* preVote= */ true)));
     member.pass(10_000).give(new QuorumInput.HelloAnswered(hello(NEAR_THE_END)));
 
     assertEquals(5, member.disk.state().vote().epoch());
@@ -119,7 +120,7 @@ class EpochLimitsTest {
 
   @Test
   void a_member_with_a_damaged_epoch_reports_it_and_does_not_become_a_candidate() {
-    LoneMember member = LoneMember.restartedWith(records(7, 0, 1, 1), knewLeader(NEAR_THE_END, 2));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 7, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1), knewLeader(NEAR_THE_END, 2));
     String report = member.replica(Report.class).get(0).message();
     assertTrue(report.contains("epoch " + NEAR_THE_END), report);
     assertTrue(report.contains("tidemark quorum repair"), report);
@@ -132,16 +133,16 @@ class EpochLimitsTest {
   @Test
   void the_epoch_does_not_overflow_beyond_integer_max_value() {
     int highest = Integer.MAX_VALUE;
-    LoneMember voted = LoneMember.restartedWith(records(highest, 0, 1, 1), votedFor(highest, 2));
+    LoneMember voted = LoneMember.restartedWith(records(highest, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1), votedFor(highest, 2));
     LoneMember led =
         LoneMember.restartedWith(
-            records(highest, 0, 1, 1),
-            new VoteRecorded(new QuorumVote(highest, 1, 1, directory(1))));
+            records(highest, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 1),
+            new VoteRecorded(new QuorumVote(highest, /* leaderId= */ 1, /* votedFor= */ 1, directory(1))));
 
     assertEquals(highest, voted.pass(10_000).core.epoch());
     assertEquals(highest, led.pass(10_000).core.epoch());
-    assertFalse(led.vote(request(highest, 2, highest, 9, false)).granted());
-    led.give(new QuorumInput.Asked(1, fetch(2, directory(2), highest, 1, highest)));
+    assertFalse(led.vote(candidate(2).inEpoch(highest).lastEpoch(highest).endOffset(9).voteRequest()).granted());
+    led.give(new QuorumInput.Asked(1, fetchBy(2, highest, /* offset= */ 1, highest)));
     assertEquals(-1, led.core.leaderId());
   }
 
@@ -149,7 +150,7 @@ class EpochLimitsTest {
   private static void damage(QuorumSimulation simulation, int id) {
     Node node = simulation.node(id);
     simulation.crash(id);
-    node.disk.write(new VoteRecorded(new QuorumVote(NEAR_THE_END, 2, -1, null)));
+    node.disk.write(new VoteRecorded(new QuorumVote(NEAR_THE_END, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null)));
     node.disk.flush();
   }
 
@@ -163,7 +164,7 @@ class EpochLimitsTest {
   }
 
   private static QuorumSimulation withRecords() {
-    QuorumSimulation simulation = new QuorumSimulation(31, 3, 0);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 31, /* voters= */ 3, /* observers= */ 0);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.append(simulation.leader());
     simulation.run(500);

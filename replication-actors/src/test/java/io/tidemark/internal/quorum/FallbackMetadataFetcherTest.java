@@ -41,7 +41,7 @@ class FallbackMetadataFetcherTest {
   private void answer(Send send) {
     FetchResponse response =
         send.to() == LEADER
-            ? FetchResponse.of(0, 0, LEADER, EPOCH)
+            ? FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, LEADER, EPOCH)
             : FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, LEADER, EPOCH);
     member.give(new QuorumInput.Answered(send.requestId(), response));
   }
@@ -89,13 +89,13 @@ class FallbackMetadataFetcherTest {
   @Test
   void a_voter_whose_vote_is_not_flushed_yet_refers_an_observer_to_the_new_leader() {
     LoneMember slow = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
-    answerFetch(slow, FetchResponse.of(0, 0, LEADER, EPOCH));
+    answerFetch(slow, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, LEADER, EPOCH));
     slow.core.applied(1);
     slow.flushesAtOnce = false;
     answerFetch(slow, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, EPOCH + 1));
     answerFetch(
         slow.pass(500), FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, EPOCH + 1));
-    answerFetch(slow.pass(100), FetchResponse.of(0, 0, 2, EPOCH + 1));
+    answerFetch(slow.pass(100), FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 2, EPOCH + 1));
 
     assertEquals(List.of(new CurrentLeader(2, EPOCH + 1)), toldToObserver(slow));
   }
@@ -106,7 +106,7 @@ class FallbackMetadataFetcherTest {
   }
 
   private static List<CurrentLeader> toldToObserver(LoneMember voter) {
-    voter.give(new QuorumInput.Asked(9, LoneMember.fetch(4, LoneMember.directory(4), 1, 0, -1)));
+    voter.give(new QuorumInput.Asked(9, LoneMember.fetchBy(4, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1)));
     return voter.answers(FetchResponse.class).stream().map(FetchResponse::currentLeader).toList();
   }
 
@@ -126,8 +126,7 @@ class FallbackMetadataFetcherTest {
 
     ByteBuffer half = ByteBuffer.allocate(4);
     var part =
-        new FetchSnapshotResponse(
-            ErrorCode.NONE, needed.currentLeader(), 90, 3, LoneMember.VOTERS, 8, 0, half);
+        new FetchSnapshotResponse(ErrorCode.NONE, needed.currentLeader(), /* snapshotEnd= */ 90, /* snapshotEpoch= */ 3, LoneMember.VOTERS, /* size= */ 8, /* position= */ 0, half);
     member.give(new QuorumInput.Answered(slow, part));
 
     assertEquals(1, member.sent(FetchSnapshotRequest.class).size());

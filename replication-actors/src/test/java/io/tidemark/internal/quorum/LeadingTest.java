@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
@@ -28,12 +31,12 @@ import org.junit.jupiter.api.Test;
 class LeadingTest {
 
   private static QuorumInput append(int epoch, int count) {
-    BatchesAppended batches = (BatchesAppended) records(-1, 0, count, 0);
+    BatchesAppended batches = (BatchesAppended) records(/* epoch= */ -1, /* from= */ 0, count, /* highWatermark= */ 0);
     return new QuorumInput.AppendRequested(epoch, batches.batches());
   }
 
   private static QuorumInput fetched(int id, UUID directory, long offset) {
-    return new QuorumInput.Asked(9, fetch(id, directory, 1, offset, offset == 0 ? -1 : 1));
+    return new QuorumInput.Asked(9, fetch(id, directory, /* epoch= */ 1, offset, offset == 0 ? -1 : 1));
   }
 
   @Test
@@ -61,13 +64,13 @@ class LeadingTest {
 
   @Test
   void records_of_an_older_epoch_are_not_committed_by_a_majority_alone() {
-    LoneMember leader = LoneMember.restartedWith(knewLeader(1, 3), records(1, 0, 5, 0));
+    LoneMember leader = LoneMember.restartedWith(knewLeader(1, 3), records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 0));
     leader.pass(1_300);
-    leader.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 1, true, true)));
-    leader.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 2, true, false)));
-    leader.give(new QuorumInput.Asked(9, fetch(2, directory(2), 2, 5, 1)));
+    leader.give(preVoteGrantedBy(2, /* epoch= */ 1));
+    leader.give(voteGrantedBy(2, /* epoch= */ 2));
+    leader.give(new QuorumInput.Asked(9, fetchBy(2, /* epoch= */ 2, /* offset= */ 5, /* lastEpoch= */ 1)));
     assertEquals(0, leader.core.highWatermark());
-    leader.give(new QuorumInput.Asked(9, fetch(2, directory(2), 2, 6, 2)));
+    leader.give(new QuorumInput.Asked(9, fetchBy(2, /* epoch= */ 2, /* offset= */ 6, /* lastEpoch= */ 2)));
     assertEquals(6, leader.core.highWatermark());
   }
 
@@ -177,8 +180,8 @@ class LeadingTest {
 
   @Test
   void a_truncation_below_the_high_watermark_is_fatal() {
-    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(5, 0, 5, 4));
-    FetchResponse diverging = FetchResponse.of(2, 0, 3, 5).divergingAt(4, 2);
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(/* epoch= */ 5, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 4));
+    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 2, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5).divergingAt(4, 2);
     member.give(new QuorumInput.Answered(1, diverging));
     assertThat(member.only(QuorumEffect.Fatal.class).message())
         .contains("committed up to offset 4");
@@ -188,8 +191,8 @@ class LeadingTest {
 
   @Test
   void a_truncation_above_the_high_watermark_is_applied() {
-    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(4, 0, 5, 3));
-    FetchResponse diverging = FetchResponse.of(3, 0, 3, 5).divergingAt(4, 4);
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(/* epoch= */ 4, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 3));
+    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 3, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5).divergingAt(4, 4);
     member.give(new QuorumInput.Answered(1, diverging));
     assertEquals(new LogTruncated(4), member.replica(Persist.class).get(0).event());
     assertEquals(4, member.core.log().endOffset());
@@ -199,7 +202,7 @@ class LeadingTest {
   void a_fetch_for_another_partition_is_rejected() {
     LoneMember leader = LoneMember.leading();
     PartitionId other = new PartitionId(new UUID(5, 5), 0);
-    FetchRequest own = fetch(2, directory(2), 1, 0, -1);
+    FetchRequest own = fetchBy(2, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1);
     leader.give(
         new QuorumInput.Asked(
             9,

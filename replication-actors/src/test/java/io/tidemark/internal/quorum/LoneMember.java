@@ -97,17 +97,17 @@ public final class LoneMember {
   public static LoneMember leading() {
     LoneMember member = restartedWith();
     member.pass(1_000);
-    member.give(new QuorumInput.VoteAnswered(answer(2, 0, true, true)));
-    member.give(new QuorumInput.VoteAnswered(answer(2, 1, true, false)));
+    member.give(preVoteGrantedBy(2, /* epoch= */ 0));
+    member.give(voteGrantedBy(2, /* epoch= */ 1));
     return member;
   }
 
   static LogEvent votedFor(int epoch, int candidate) {
-    return new VoteRecorded(new QuorumVote(epoch, -1, candidate, directory(candidate)));
+    return new VoteRecorded(new QuorumVote(epoch, /* leaderId= */ -1, candidate, directory(candidate)));
   }
 
   public static LogEvent knewLeader(int epoch, int leader) {
-    return new VoteRecorded(new QuorumVote(epoch, leader, -1, null));
+    return new VoteRecorded(new QuorumVote(epoch, leader, /* votedFor= */ -1, /* votedDirectory= */ null));
   }
 
   public static LogEvent records(int epoch, long from, int count, long highWatermark) {
@@ -118,15 +118,18 @@ public final class LoneMember {
     return new BatchesAppended(builder.build(from, epoch), highWatermark);
   }
 
-  public static VoteRequest request(
-      int epoch, int candidate, int lastEpoch, long end, boolean preVote) {
-    return new VoteRequest(
-        epoch, candidate, directory(candidate), 1, directory(1), lastEpoch, end, preVote);
+  public static QuorumInput preVoteGrantedBy(int voter, int epoch) { return voteResponse(voter, epoch, /* granted= */ true, /* preVote= */ true); }
+
+  public static QuorumInput voteGrantedBy(int voter, int epoch) { return voteResponse(voter, epoch, /* granted= */ true, /* preVote= */ false); }
+
+  static QuorumInput voteRejectedBy(int voter, int epoch) { return voteResponse(voter, epoch, /* granted= */ false, /* preVote= */ false); }
+
+  private static QuorumInput voteResponse(int voter, int epoch, boolean granted, boolean preVote) {
+    return new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, voter, epoch, /* leaderId= */ -1, granted, preVote));
   }
 
-  static VoteResponse answer(int voter, int epoch, boolean granted, boolean preVote) {
-    return new VoteResponse(ErrorCode.NONE, voter, epoch, -1, granted, preVote);
-  }
+  /** Returns the fetch request of a member that still has its original directory. */
+  public static FetchRequest fetchBy(int id, int epoch, long offset, int lastEpoch) { return fetch(id, directory(id), epoch, offset, lastEpoch); }
 
   public static FetchRequest fetch(int id, UUID directory, int epoch, long offset, int lastEpoch) {
     return new FetchRequest(

@@ -76,7 +76,6 @@ class ManualBootstrapTest {
   }
 
   private static HelloResponse answer(int id, List<Voter> voters) {
-    return new HelloResponse(
-        id, directory(id), "host" + id + ":1", voters.isEmpty(), voters, -1, 0);
+    return new HelloResponse(id, directory(id), "host" + id + ":1", voters.isEmpty(), voters, /* leaderId= */ -1, /* epoch= */ 0);
   }
 }

@@ -168,17 +168,10 @@ final class QuorumFaultInjector {
                       ResignationCause.SHUTDOWN));
           case 3 ->
               new QuorumInput.VoteAnswered(
-                  new VoteResponse(ErrorCode.NONE, from, epoch, from, false, random.nextBoolean()));
+                  new VoteResponse(ErrorCode.NONE, from, epoch, from, /* granted= */ false, random.nextBoolean()));
           default ->
               new QuorumInput.HelloAnswered(
-                  new HelloResponse(
-                      from,
-                      voter.directoryId(),
-                      voter.address(),
-                      false,
-                      simulation.agreedVoters(),
-                      from,
-                      epoch));
+                  new HelloResponse(from, voter.directoryId(), voter.address(), /* blank= */ false, simulation.agreedVoters(), from, epoch));
         });
   }
 }

@@ -1,8 +1,9 @@
 package io.tidemark.internal.quorum;
 
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
-import static io.tidemark.internal.quorum.LoneMember.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -43,7 +44,7 @@ class QuorumScenariosTest {
 
   @Test
   void s44_a_wiped_voter_returns_as_an_observer_whose_fetches_do_not_count() {
-    QuorumSimulation simulation = withLeader(44, 3, 0);
+    QuorumSimulation simulation = withLeader(/* seed= */ 44, /* voters= */ 3, /* observers= */ 0);
     Node wiped = simulation.leader();
     simulation.append(wiped);
     simulation.run(500);
@@ -70,13 +71,13 @@ class QuorumScenariosTest {
   @Test
   void s45_a_restarted_leader_neither_leads_nor_votes_again_in_its_old_epoch() {
     LoneMember member =
-        LoneMember.restartedWith(new VoteRecorded(new QuorumVote(7, 1, 1, directory(1))));
-    VoteResponse response = member.vote(request(7, 2, 99, 99, false));
+        LoneMember.restartedWith(new VoteRecorded(new QuorumVote(/* epoch= */ 7, /* leaderId= */ 1, /* votedFor= */ 1, directory(1))));
+    VoteResponse response = member.vote(candidate(2).inEpoch(7).lastEpoch(99).endOffset(99).voteRequest());
     assertFalse(response.granted());
     assertEquals(-1, response.leaderId());
     member.give(new QuorumInput.AppendRequested(7, ByteBuffer.allocate(0)));
     assertEquals(List.of(), member.replica(Persist.class));
-    member.give(new QuorumInput.Asked(1, fetch(2, directory(2), 7, 0, -1)));
+    member.give(new QuorumInput.Asked(1, fetchBy(2, /* epoch= */ 7, /* offset= */ 0, /* lastEpoch= */ -1)));
     assertEquals(
         ErrorCode.NOT_LEADER_OR_FOLLOWER, member.answers(FetchResponse.class).get(0).error());
     assertEquals(7, member.core.epoch());
@@ -88,7 +89,7 @@ class QuorumScenariosTest {
 
   @Test
   void s45_after_all_voters_restart_the_new_leader_has_a_higher_epoch() {
-    QuorumSimulation simulation = withLeader(45, 3, 0);
+    QuorumSimulation simulation = withLeader(/* seed= */ 45, /* voters= */ 3, /* observers= */ 0);
     int epoch = simulation.leader().core.epoch();
     for (int id = 1; id <= 3; id++) {
       simulation.crash(id);
@@ -101,10 +102,10 @@ class QuorumScenariosTest {
   @Test
   void s46_an_isolated_leader_resigns_and_answers_its_parked_fetches() {
     LoneMember leader = LoneMember.leading();
-    leader.give(new QuorumInput.Asked(5, fetch(2, directory(2), 1, 1, 1)));
-    leader.give(new QuorumInput.Asked(6, fetch(9, directory(9), 1, 1, 1)));
+    leader.give(new QuorumInput.Asked(5, fetchBy(2, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
+    leader.give(new QuorumInput.Asked(6, fetchBy(9, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     leader.flushesAtOnce = false;
-    leader.pass(1_400).give(new QuorumInput.Asked(7, fetch(9, directory(9), 1, 1, 1)));
+    leader.pass(1_400).give(new QuorumInput.Asked(7, fetchBy(9, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     leader.pass(100);
 
     List<Answer> answers = leader.replica(Answer.class);
@@ -117,7 +118,7 @@ class QuorumScenariosTest {
 
   @Test
   void s46_appends_of_an_isolated_leader_are_not_committed_and_are_truncated_when_it_returns() {
-    QuorumSimulation simulation = withLeader(46, 3, 0);
+    QuorumSimulation simulation = withLeader(/* seed= */ 46, /* voters= */ 3, /* observers= */ 0);
     Node isolated = simulation.leader();
     long before = isolated.core.highWatermark();
     simulation.isolate(isolated.id);
@@ -138,7 +139,7 @@ class QuorumScenariosTest {
 
   @Test
   void s47_a_long_isolated_follower_returns_without_disturbing_the_leader() {
-    QuorumSimulation simulation = withLeader(47, 3, 0);
+    QuorumSimulation simulation = withLeader(/* seed= */ 47, /* voters= */ 3, /* observers= */ 0);
     Node leader = simulation.leader();
     Node stale = follower(simulation);
     int epoch = leader.core.epoch();
@@ -160,7 +161,7 @@ class QuorumScenariosTest {
   @Test
   void a_dead_leader_is_replaced_within_one_and_a_half_seconds() {
     for (long seed = 0; seed < 50; seed++) {
-      QuorumSimulation simulation = withLeader(seed, 3, 0);
+      QuorumSimulation simulation = withLeader(seed, /* voters= */ 3, /* observers= */ 0);
       simulation.crash(simulation.leader().id);
       assertTrue(simulation.runUntil(1_500, () -> simulation.leader() != null), "seed " + seed);
     }
@@ -170,7 +171,7 @@ class QuorumScenariosTest {
   void a_leader_whose_crash_is_detected_is_almost_always_replaced_within_250_ms() {
     int late = 0;
     for (long seed = 0; seed < 50; seed++) {
-      QuorumSimulation simulation = withLeader(seed, 3, 0);
+      QuorumSimulation simulation = withLeader(seed, /* voters= */ 3, /* observers= */ 0);
       int dead = simulation.leader().id;
       simulation.crash(dead);
       for (Node node : simulation.nodes()) {
@@ -187,7 +188,7 @@ class QuorumScenariosTest {
 
   @Test
   void a_false_crash_report_about_the_leader_causes_no_leader_change() {
-    QuorumSimulation simulation = withLeader(48, 3, 1);
+    QuorumSimulation simulation = withLeader(/* seed= */ 48, /* voters= */ 3, /* observers= */ 1);
     Node leader = simulation.leader();
     simulation.give(follower(simulation), new QuorumInput.Suspected(leader.id));
     simulation.run(3_000);
@@ -197,7 +198,7 @@ class QuorumScenariosTest {
 
   @Test
   void a_single_voter_forms_the_quorum_and_leads_it() {
-    QuorumSimulation simulation = new QuorumSimulation(1, 1, 1);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 1, /* voters= */ 1, /* observers= */ 1);
     simulation.run(QuorumSettings.DEFAULT.singleNodeBootstrapDelayMs() - 1);
     assertNull(simulation.leader());
     assertTrue(simulation.runUntil(100, () -> simulation.leader() != null));
@@ -210,7 +211,7 @@ class QuorumScenariosTest {
 
   @Test
   void no_quorum_forms_until_all_voters_are_present() {
-    QuorumSimulation simulation = new QuorumSimulation(2, 3, 1);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 2, /* voters= */ 3, /* observers= */ 1);
     simulation.crash(3);
     simulation.run(10_000);
     assertNull(simulation.leader());
@@ -222,7 +223,7 @@ class QuorumScenariosTest {
 
   @Test
   void an_observer_follows_the_leader_through_elections() {
-    QuorumSimulation simulation = withLeader(3, 3, 1);
+    QuorumSimulation simulation = withLeader(/* seed= */ 3, /* voters= */ 3, /* observers= */ 1);
     Node observer = simulation.node(4);
     simulation.run(1_000);
     assertEquals(simulation.leader().id, observer.core.leaderId());
@@ -236,7 +237,7 @@ class QuorumScenariosTest {
 
   @Test
   void a_voter_that_has_moved_to_another_address_is_elected_and_all_members_follow_it() {
-    QuorumSimulation simulation = withLeader(5, 3, 1);
+    QuorumSimulation simulation = withLeader(/* seed= */ 5, /* voters= */ 3, /* observers= */ 1);
     Node oldLeader = simulation.leader();
     Node moved = follower(simulation);
     int thirdVoter = 6 - oldLeader.id - moved.id;
@@ -269,7 +270,7 @@ class QuorumScenariosTest {
 
   @Test
   void a_leader_that_resigns_gracefully_is_replaced_within_200_ms() {
-    QuorumSimulation simulation = withLeader(4, 3, 0);
+    QuorumSimulation simulation = withLeader(/* seed= */ 4, /* voters= */ 3, /* observers= */ 0);
     Node stopping = simulation.leader();
     simulation.give(stopping, new QuorumInput.ResignRequested());
     assertTrue(simulation.runUntil(200, () -> simulation.leader() != null));

@@ -1,5 +1,8 @@
 package io.tidemark.internal.quorum;
 
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
@@ -45,15 +48,7 @@ class SnapshotTest {
   }
 
   private static FetchSnapshotResponse piece(long end, int position, int length) {
-    return new FetchSnapshotResponse(
-        ErrorCode.NONE,
-        new CurrentLeader(2, 4),
-        end,
-        3,
-        LoneMember.VOTERS,
-        CONTENT.length,
-        position,
-        ByteBuffer.wrap(CONTENT, position, length).slice());
+    return new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(2, 4), end, /* snapshotEpoch= */ 3, LoneMember.VOTERS, CONTENT.length, position, ByteBuffer.wrap(CONTENT, position, length).slice());
   }
 
   /** All from that position on. */
@@ -68,7 +63,7 @@ class SnapshotTest {
 
   /** Member 1 follows 2, which has just answered that its log starts behind member 1's end. */
   private static LoneMember sentToTheSnapshot() {
-    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 2), knewLeader(4, 2));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 2), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
     return member.give(new QuorumInput.Answered(id, needed));
@@ -81,13 +76,13 @@ class SnapshotTest {
     assertEquals(FetchSnapshotRequest.LATEST, first.snapshotEnd());
     assertEquals(0, first.position());
 
-    answered(member, piece(90, 0, 2));
+    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
     FetchSnapshotRequest second = member.asked(FetchSnapshotRequest.class);
     assertEquals(90, second.snapshotEnd());
     assertEquals(2, second.position());
     assertEquals(5, member.disk.state().endOffset(), "nothing is dropped before it is whole");
 
-    answered(member, rest(90, 2));
+    answered(member, rest(/* end= */ 90, /* position= */ 2));
     assertEquals(90, member.disk.state().startOffset());
     assertEquals(90, member.disk.state().endOffset());
     assertEquals(ByteBuffer.wrap(CONTENT), member.disk.state().snapshot().content());
@@ -101,9 +96,9 @@ class SnapshotTest {
   @Test
   void a_snapshot_chunk_for_another_position_is_ignored() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(90, 0, 2));
+    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
 
-    answered(member, rest(90, 3));
+    answered(member, rest(/* end= */ 90, /* position= */ 3));
     assertEquals(List.of(), member.sent(FetchSnapshotRequest.class));
 
     member.pass(50);
@@ -113,9 +108,9 @@ class SnapshotTest {
   @Test
   void a_chunk_of_another_snapshot_is_ignored() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(90, 0, 2));
+    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
 
-    answered(member, rest(95, 2));
+    answered(member, rest(/* end= */ 95, /* position= */ 2));
 
     assertEquals(5, member.disk.state().endOffset());
   }
@@ -123,7 +118,7 @@ class SnapshotTest {
   @Test
   void a_snapshot_fetch_restarts_when_the_leader_has_a_different_snapshot() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(90, 0, 2));
+    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
     answered(member, FetchSnapshotResponse.failed(ErrorCode.SNAPSHOT_NOT_FOUND, 2, 4));
 
     member.pass(50);
@@ -136,7 +131,7 @@ class SnapshotTest {
   @Test
   void an_unanswered_request_for_a_snapshot_chunk_is_repeated() {
     LoneMember member = sentToTheSnapshot();
-    answered(member, piece(90, 0, 2));
+    answered(member, piece(/* end= */ 90, /* position= */ 0, /* length= */ 2));
 
     member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
 
@@ -149,19 +144,19 @@ class SnapshotTest {
     long first = member.sent(FetchSnapshotRequest.class).get(0).requestId();
     member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
 
-    member.give(new QuorumInput.Answered(first, rest(90, 0)));
+    member.give(new QuorumInput.Answered(first, rest(/* end= */ 90, /* position= */ 0)));
 
     assertEquals(90, member.disk.state().endOffset());
   }
 
   @Test
   void a_snapshot_below_the_local_high_watermark_is_fatal() {
-    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
     member.give(new QuorumInput.Answered(id, needed));
 
-    answered(member, rest(3, 0));
+    answered(member, rest(/* end= */ 3, /* position= */ 0));
 
     assertThat(member.only(QuorumEffect.Fatal.class).message())
         .contains("this log is committed up to offset 5");
@@ -173,7 +168,7 @@ class SnapshotTest {
         new QuorumLogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
 
     LoneMember member =
-        LoneMember.restartedWith(records(1, 0, 5, 4), new SnapshotTaken(snapshot, 0));
+        LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 4), new SnapshotTaken(snapshot, 0));
 
     assertEquals(snapshot, member.only(SnapshotLoaded.class).snapshot());
   }
@@ -186,15 +181,15 @@ class SnapshotTest {
         new QuorumLogSnapshot(4, 0, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
     LoneMember member =
         LoneMember.restartedWith(
-            records(0, 0, 5, 5), new SnapshotTaken(older, 0), new SnapshotTaken(newer, 2));
+            records(/* epoch= */ 0, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5), new SnapshotTaken(older, 0), new SnapshotTaken(newer, 2));
     member.pass(1_000);
-    member.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 0, true, true)));
-    member.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 1, true, false)));
+    member.give(preVoteGrantedBy(2, /* epoch= */ 0));
+    member.give(voteGrantedBy(2, /* epoch= */ 1));
     return member;
   }
 
   private static ErrorCode errorOfFetch(LoneMember leader, long offset, int lastEpoch) {
-    leader.give(new QuorumInput.Asked(9, fetch(2, directory(2), 1, offset, lastEpoch)));
+    leader.give(new QuorumInput.Asked(9, fetchBy(2, /* epoch= */ 1, offset, lastEpoch)));
     return leader.answers(FetchResponse.class).stream()
         .map(FetchResponse::error)
         .findFirst()
@@ -222,7 +217,7 @@ class SnapshotTest {
   void a_leader_answers_with_the_requested_snapshot_chunk() {
     LoneMember leader = leadingWithSnapshot();
 
-    leader.give(new QuorumInput.Asked(3, new FetchSnapshotRequest(2, directory(2), 1, 4, 0, 2, 2)));
+    leader.give(new QuorumInput.Asked(3, new FetchSnapshotRequest(/* replicaId= */ 2, directory(2), /* leaderEpoch= */ 1, /* snapshotEnd= */ 4, /* snapshotEpoch= */ 0, /* position= */ 2, /* maxBytes= */ 2)));
 
     FetchSnapshotResponse response = leader.answers(FetchSnapshotResponse.class).get(0);
     assertEquals(ErrorCode.NONE, response.error());
@@ -236,17 +231,17 @@ class SnapshotTest {
     LoneMember leader = leadingWithSnapshot();
     leader.give(
         new QuorumInput.Asked(
-            3, new FetchSnapshotRequest(2, directory(2), epoch, end, 0, position, 2)));
+            3, new FetchSnapshotRequest(/* replicaId= */ 2, directory(2), epoch, end, /* snapshotEpoch= */ 0, position, /* maxBytes= */ 2)));
     return leader.answers(FetchSnapshotResponse.class).get(0).error();
   }
 
   @Test
   void a_leader_rejects_a_snapshot_fetch_with_a_wrong_epoch_snapshot_id_or_position() {
-    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, errorOfPiece(0, 4, 0));
-    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, errorOfPiece(2, 4, 0));
-    assertEquals(ErrorCode.SNAPSHOT_NOT_FOUND, errorOfPiece(1, 2, 0));
-    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(1, 4, CONTENT.length));
-    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(1, 4, -1));
+    assertEquals(ErrorCode.FENCED_LEADER_EPOCH, errorOfPiece(/* epoch= */ 0, /* end= */ 4, /* position= */ 0));
+    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, errorOfPiece(/* epoch= */ 2, /* end= */ 4, /* position= */ 0));
+    assertEquals(ErrorCode.SNAPSHOT_NOT_FOUND, errorOfPiece(/* epoch= */ 1, /* end= */ 2, /* position= */ 0));
+    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(/* epoch= */ 1, /* end= */ 4, CONTENT.length));
+    assertEquals(ErrorCode.POSITION_OUT_OF_RANGE, errorOfPiece(/* epoch= */ 1, /* end= */ 4, /* position= */ -1));
   }
 
   @Test
@@ -254,24 +249,8 @@ class SnapshotTest {
       a_snapshot_with_a_newer_epoch_than_the_leader_or_without_voters_is_rejected_and_fetched_again() {
     for (FetchSnapshotResponse wrong :
         List.of(
-            new FetchSnapshotResponse(
-                ErrorCode.NONE,
-                new CurrentLeader(2, 4),
-                90,
-                5,
-                LoneMember.VOTERS,
-                CONTENT.length,
-                0,
-                ByteBuffer.wrap(CONTENT)),
-            new FetchSnapshotResponse(
-                ErrorCode.NONE,
-                new CurrentLeader(2, 4),
-                90,
-                3,
-                List.of(),
-                CONTENT.length,
-                0,
-                ByteBuffer.wrap(CONTENT)))) {
+            new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(2, 4), /* snapshotEnd= */ 90, /* snapshotEpoch= */ 5, LoneMember.VOTERS, CONTENT.length, /* position= */ 0, ByteBuffer.wrap(CONTENT)),
+            new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(2, 4), /* snapshotEnd= */ 90, /* snapshotEpoch= */ 3, /* voters= */ List.of(), CONTENT.length, /* position= */ 0, ByteBuffer.wrap(CONTENT)))) {
       LoneMember member = sentToTheSnapshot();
 
       answered(member, wrong);
@@ -284,7 +263,7 @@ class SnapshotTest {
   @Test
   void a_damaged_snapshot_is_not_installed_but_fetched_again() {
     LoneMember member = sentToTheSnapshot();
-    FetchSnapshotResponse piece = rest(90, 0);
+    FetchSnapshotResponse piece = rest(/* end= */ 90, /* position= */ 0);
     byte[] damaged = CONTENT.clone();
     damaged[damaged.length - 1] ^= 1;
 
@@ -306,7 +285,7 @@ class SnapshotTest {
 
   @Test
   void a_snapshot_beyond_the_high_watermark_is_not_stored() {
-    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 3));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 3));
 
     member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
     assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
@@ -324,7 +303,7 @@ class SnapshotTest {
         new BatchesAppended(
             ParsedBatches.stampBuffer(VotersRecord.batch(LoneMember.VOTERS.subList(0, 2)), 3, 1),
             3);
-    LoneMember member = LoneMember.restartedWith(records(1, 0, 3, 0), change, records(1, 4, 1, 4));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0), change, records(/* epoch= */ 1, /* from= */ 4, /* count= */ 1, /* highWatermark= */ 4));
 
     member.give(new QuorumInput.SnapshotMade(2, ByteBuffer.wrap(CONTENT)));
     assertEquals(QuorumLogSnapshot.NONE, member.disk.state().snapshot());
@@ -336,7 +315,7 @@ class SnapshotTest {
   @Test
   void a_leader_takes_its_snapshot_even_if_its_disk_is_always_busy() {
     LoneMember leader = LoneMember.leading();
-    leader.give(new QuorumInput.Asked(1, fetch(2, directory(2), 1, 1, 1)));
+    leader.give(new QuorumInput.Asked(1, fetchBy(2, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     leader.flushesAtOnce = false;
     ByteBuffer batch = ByteBuffer.wrap(CONTENT);
     leader.give(new QuorumInput.AppendRequested(1, batch));
@@ -350,10 +329,10 @@ class SnapshotTest {
 
   @Test
   void a_follower_does_not_advance_its_log_start_to_that_of_the_leader() {
-    LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 5), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();
 
-    member.give(new QuorumInput.Answered(id, FetchResponse.of(5, 3, 2, 4)));
+    member.give(new QuorumInput.Answered(id, FetchResponse.of(/* highWatermark= */ 5, /* logStartOffset= */ 3, /* leaderId= */ 2, /* leaderEpoch= */ 4)));
 
     assertEquals(0, member.disk.state().startOffset());
   }
@@ -371,7 +350,7 @@ class SnapshotTest {
             /* fetchMaxBytes= */ 64,
             /* snapshotIntervalBytes= */ 500,
             /* singleNodeBootstrapDelayMs= */ 0);
-    QuorumSimulation simulation = new QuorumSimulation(630, 3, 1, settings);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 630, /* voters= */ 3, /* observers= */ 1, settings);
     simulation.crash(4);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     for (int i = 0; i < 60; i++) {

@@ -1,11 +1,14 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.voteRejectedBy;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
-import static io.tidemark.internal.quorum.LoneMember.request;
 import static io.tidemark.internal.quorum.LoneMember.votedFor;
 
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -29,7 +32,7 @@ class UncheckedQuorumScenariosTest {
 
   private final LoneMember member =
       LoneMember.restartedWith(
-          votedFor(EPOCH, PEER), records(EPOCH, 0, LOG_END, /* highWatermark= */ 0));
+          votedFor(EPOCH, PEER), records(EPOCH, /* from= */ 0, LOG_END, /* highWatermark= */ 0));
 
   @Test
   void competing_candidates_cause_no_violation() {
@@ -49,16 +52,13 @@ class UncheckedQuorumScenariosTest {
   void winning_an_election_with_uncommitted_records_causes_no_violation() {
     becomeCandidate();
     member.give(
-        new QuorumInput.VoteAnswered(
-            answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ false)));
+        voteGrantedBy(PEER, EPOCH));
     member.give(
-        new QuorumInput.VoteAnswered(
-            answer(OTHER_PEER, EPOCH + 1, /* granted= */ false, /* preVote= */ false)));
+        voteRejectedBy(OTHER_PEER, EPOCH + 1));
     member.give(
-        new QuorumInput.VoteAnswered(
-            answer(PEER, EPOCH + 1, /* granted= */ true, /* preVote= */ false)));
+        voteGrantedBy(PEER, EPOCH + 1));
 
-    member.give(new QuorumInput.Asked(1, fetch(PEER, directory(PEER), EPOCH + 1, LOG_END, EPOCH)));
+    member.give(new QuorumInput.Asked(1, fetchBy(PEER, EPOCH + 1, LOG_END, EPOCH)));
     member.give(
         new QuorumInput.Asked(
             2, fetch(OTHER_PEER, new UUID(9, 9), EPOCH + 1, LOG_END + 1, EPOCH + 1)));
@@ -68,12 +68,12 @@ class UncheckedQuorumScenariosTest {
   void a_leader_whose_disk_lost_committed_records_causes_no_violation() {
     LoneMember follower =
         LoneMember.restartedWith(
-            knewLeader(EPOCH + 1, PEER), records(EPOCH, 0, LOG_END, /* highWatermark= */ LOG_END));
+            knewLeader(EPOCH + 1, PEER), records(EPOCH, /* from= */ 0, LOG_END, /* highWatermark= */ LOG_END));
     long requestId = follower.sent(FetchRequest.class).get(0).requestId();
 
     follower.give(
         new QuorumInput.Answered(
-            requestId, FetchResponse.of(0, 0, PEER, EPOCH + 1).divergingAt(EPOCH, 0)));
+            requestId, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, EPOCH + 1).divergingAt(EPOCH, 0)));
   }
 
   @Test
@@ -81,15 +81,14 @@ class UncheckedQuorumScenariosTest {
     becomeCandidate();
     member.flushesAtOnce = false;
     member.give(
-        new QuorumInput.VoteAnswered(
-            answer(PEER, EPOCH + 1, /* granted= */ true, /* preVote= */ false)));
+        voteGrantedBy(PEER, EPOCH + 1));
     // Only the election's result and the start of the epoch become durable.
     member.flush().flush();
 
     for (int peer : List.of(PEER, OTHER_PEER)) {
       member.give(
           new QuorumInput.Asked(
-              peer, fetch(peer, directory(peer), EPOCH + 1, LOG_END + 1, EPOCH + 1)));
+              peer, fetchBy(peer, EPOCH + 1, LOG_END + 1, EPOCH + 1)));
     }
 
     member.only(QuorumEffect.HighWatermarkMoved.class);
@@ -98,13 +97,12 @@ class UncheckedQuorumScenariosTest {
   private void becomeCandidate() {
     member.pass(2L * QuorumSettings.DEFAULT.electionTimeoutMs());
     member.give(
-        new QuorumInput.VoteAnswered(
-            answer(PEER, EPOCH, /* granted= */ true, /* preVote= */ true)));
+        preVoteGrantedBy(PEER, EPOCH));
   }
 
   private void requestVote(int candidate, int epoch, int lastEpoch, long endOffset) {
     member.give(
         new QuorumInput.VoteArrived(
-            1, request(epoch, candidate, lastEpoch, endOffset, /* preVote= */ false)));
+            1, candidate(candidate).inEpoch(epoch).lastEpoch(lastEpoch).endOffset(endOffset).voteRequest()));
   }
 }

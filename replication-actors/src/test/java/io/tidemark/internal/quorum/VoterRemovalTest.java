@@ -1,6 +1,8 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class VoterRemovalTest {
 
   private static QuorumSimulation withLeader(int voters) {
-    QuorumSimulation simulation = new QuorumSimulation(2091, voters, 1);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 2091, voters, /* observers= */ 1);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(500);
     return simulation;
@@ -91,7 +93,7 @@ class VoterRemovalTest {
             ParsedBatches.stampBuffer(VotersRecord.batch(others), 3, 2),
             Math.min(3, highWatermark));
     return LoneMember.restartedWith(
-        records(1, 0, 3, 0), record, records(2, 4, 1, highWatermark), knewLeader(2, 2));
+        records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0), record, records(/* epoch= */ 2, /* from= */ 4, /* count= */ 1, highWatermark), knewLeader(2, 2));
   }
 
   @Test
@@ -100,13 +102,13 @@ class VoterRemovalTest {
 
     member.pass(10_000);
     assertEquals(2, member.all(SendVote.class).size());
-    member.give(new QuorumInput.VoteAnswered(answer(2, 2, true, true)));
+    member.give(preVoteGrantedBy(2, /* epoch= */ 2));
     assertEquals(2, member.core.epoch(), "one of two voters is no majority");
-    member.give(new QuorumInput.VoteAnswered(answer(3, 2, true, true)));
+    member.give(preVoteGrantedBy(3, /* epoch= */ 2));
     assertEquals(3, member.core.epoch());
-    member.give(new QuorumInput.VoteAnswered(answer(2, 3, true, false)));
+    member.give(voteGrantedBy(2, /* epoch= */ 3));
     assertEquals(-1, member.core.leaderId());
-    member.give(new QuorumInput.VoteAnswered(answer(3, 3, true, false)));
+    member.give(voteGrantedBy(3, /* epoch= */ 3));
     assertEquals(1, member.core.leaderId());
   }
 
@@ -145,14 +147,14 @@ class VoterRemovalTest {
   void a_voter_suspected_of_a_crash_blocks_the_removal_of_another_voter_until_it_fetches_again() {
     LoneMember leader = LoneMember.leading();
     for (int id = 2; id <= 3; id++) {
-      leader.give(new QuorumInput.Asked(id, fetch(id, directory(id), 1, 1, 1)));
+      leader.give(new QuorumInput.Asked(id, fetchBy(id, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     }
     leader.give(new QuorumInput.Suspected(3));
     QuorumInput removal = new QuorumInput.VoterChangeRequested(7, new VoterChange.Remove(2));
 
     assertFalse(leader.give(removal).only(AnswerVoterChange.class).message().isEmpty());
 
-    leader.give(new QuorumInput.Asked(4, fetch(3, directory(3), 1, 1, 1)));
+    leader.give(new QuorumInput.Asked(4, fetchBy(3, /* epoch= */ 1, /* offset= */ 1, /* lastEpoch= */ 1)));
     assertEquals(List.of(), leader.give(removal).all(AnswerVoterChange.class));
     assertEquals(2, leader.core.voters().size());
   }

@@ -1,11 +1,14 @@
 package io.tidemark.internal.quorum;
 
-import static io.tidemark.internal.quorum.LoneMember.answer;
+import static io.tidemark.internal.quorum.LoneMember.fetchBy;
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.voteRejectedBy;
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
-import static io.tidemark.internal.quorum.LoneMember.request;
 import static io.tidemark.internal.quorum.LoneMember.votedFor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -37,9 +40,9 @@ class VotingTest {
   void a_vote_response_is_sent_only_after_the_vote_is_flushed() {
     LoneMember member = LoneMember.restartedWith();
     member.flushesAtOnce = false;
-    member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
+    member.give(new QuorumInput.VoteArrived(1, candidate(2).inEpoch(3).voteRequest()));
     assertEquals(List.of(), member.all(QuorumEffect.AnswerVote.class));
-    member.give(new QuorumInput.VoteArrived(2, request(3, 3, -1, 0, false)));
+    member.give(new QuorumInput.VoteArrived(2, candidate(3).inEpoch(3).voteRequest()));
     assertEquals(List.of(), member.all(QuorumEffect.AnswerVote.class));
     member.flush();
     List<QuorumEffect.AnswerVote> answers = member.all(QuorumEffect.AnswerVote.class);
@@ -54,7 +57,7 @@ class VotingTest {
   void the_election_timeout_of_a_voter_begins_when_its_vote_is_durable() {
     LoneMember member = LoneMember.restartedWith();
     member.flushesAtOnce = false;
-    member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
+    member.give(new QuorumInput.VoteArrived(1, candidate(2).inEpoch(3).voteRequest()));
     member.pass(2_000).flush();
 
     assertEquals(List.of(), member.pass(499).all(QuorumEffect.SendVote.class));
@@ -65,8 +68,8 @@ class VotingTest {
   void a_candidate_wins_and_keeps_leading_although_a_voter_takes_3_seconds_for_each_vote() {
     LoneMember member = LoneMember.restartedWith().pass(1_000);
     for (int epoch = 1; epoch <= 5 && member.core.leaderId() != 1; epoch++) {
-      member.give(new QuorumInput.VoteAnswered(answer(2, epoch - 1, true, true)));
-      member.pass(3_000).give(new QuorumInput.VoteAnswered(answer(2, epoch, true, false)));
+      member.give(preVoteGrantedBy(2, epoch - 1));
+      member.pass(3_000).give(voteGrantedBy(2, epoch));
     }
     assertEquals(1, member.core.leaderId());
 
@@ -79,39 +82,39 @@ class VotingTest {
     for (int round = 0; round < 5; round++) {
       long id = member.sent(FetchRequest.class).get(0).requestId();
       assertEquals(1, member.pass(800).sent(FetchRequest.class).size());
-      member.give(new QuorumInput.Answered(id, FetchResponse.of(0, 0, 3, 5)));
+      member.give(new QuorumInput.Answered(id, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5)));
     }
 
-    assertFalse(member.vote(request(5, 2, 9, 9, true)).granted());
+    assertFalse(member.vote(candidate(2).inEpoch(5).lastEpoch(9).endOffset(9).preVoteRequest()).granted());
   }
 
   @Test
   void after_a_restart_a_voter_grants_its_vote_again_only_to_the_same_candidate() {
     LoneMember member = LoneMember.restartedWith(votedFor(3, 2));
-    assertTrue(member.vote(request(3, 2, -1, 0, false)).granted());
-    assertFalse(member.vote(request(3, 3, -1, 0, false)).granted());
+    assertTrue(member.vote(candidate(2).inEpoch(3).voteRequest()).granted());
+    assertFalse(member.vote(candidate(3).inEpoch(3).voteRequest()).granted());
   }
 
   @Test
   void a_vote_request_with_an_older_epoch_is_rejected_with_the_current_epoch_and_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
-    VoteResponse response = member.vote(request(4, 2, -1, 0, false));
-    assertEquals(new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, 1, 5, 3, false, false), response);
+    VoteResponse response = member.vote(candidate(2).inEpoch(4).voteRequest());
+    assertEquals(new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, /* voter= */ 1, /* epoch= */ 5, /* leaderId= */ 3, /* granted= */ false, /* preVote= */ false), response);
   }
 
   @Test
   void a_candidate_with_a_shorter_log_is_rejected_but_its_epoch_is_adopted() {
-    LoneMember member = LoneMember.restartedWith(votedFor(2, 2), records(2, 0, 5, 0));
-    assertFalse(member.vote(request(3, 3, 2, 4, false)).granted());
+    LoneMember member = LoneMember.restartedWith(votedFor(2, 2), records(/* epoch= */ 2, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 0));
+    assertFalse(member.vote(candidate(3).inEpoch(3).lastEpoch(2).endOffset(4).voteRequest()).granted());
     assertEquals(3, member.core.epoch());
-    assertFalse(member.vote(request(4, 3, 1, 9, false)).granted());
-    assertTrue(member.vote(request(5, 3, 2, 5, false)).granted());
+    assertFalse(member.vote(candidate(3).inEpoch(4).lastEpoch(1).endOffset(9).voteRequest()).granted());
+    assertTrue(member.vote(candidate(3).inEpoch(5).lastEpoch(2).endOffset(5).voteRequest()).granted());
   }
 
   @Test
   void a_vote_request_addressed_to_another_directory_id_is_rejected() {
     LoneMember member = LoneMember.restartedWith();
-    VoteRequest request = new VoteRequest(3, 2, directory(2), 1, new UUID(9, 9), -1, 0, false);
+    VoteRequest request = candidate(2).inEpoch(3).toDirectory(new UUID(9, 9)).voteRequest();
     assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request).error());
     assertEquals(0, member.core.epoch());
   }
@@ -119,7 +122,7 @@ class VotingTest {
   @Test
   void no_vote_is_granted_in_an_epoch_with_a_known_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
-    assertFalse(member.vote(request(5, 2, 9, 9, false)).granted());
+    assertFalse(member.vote(candidate(2).inEpoch(5).lastEpoch(9).endOffset(9).voteRequest()).granted());
     assertEquals(3, member.core.leaderId());
   }
 
@@ -127,8 +130,8 @@ class VotingTest {
   void granting_a_pre_vote_neither_changes_the_epoch_nor_writes_to_disk() {
     LoneMember member = LoneMember.restartedWith(votedFor(2, 2));
     long before = member.disk.state().sequenceNr();
-    assertTrue(member.vote(request(2, 3, -1, 0, true)).granted());
-    assertTrue(member.vote(request(9, 3, -1, 0, true)).granted());
+    assertTrue(member.vote(candidate(3).inEpoch(2).preVoteRequest()).granted());
+    assertTrue(member.vote(candidate(3).inEpoch(9).preVoteRequest()).granted());
     assertEquals(2, member.core.epoch());
     assertEquals(before, member.disk.state().sequenceNr());
   }
@@ -137,11 +140,11 @@ class VotingTest {
   void
       a_follower_rejects_pre_votes_after_a_fetch_response_until_it_suspects_that_the_leader_crashed() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
-    assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
-    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
-    assertFalse(member.vote(request(5, 2, -1, 0, true)).granted());
+    assertTrue(member.vote(candidate(2).inEpoch(5).preVoteRequest()).granted());
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5)));
+    assertFalse(member.vote(candidate(2).inEpoch(5).preVoteRequest()).granted());
     member.give(new QuorumInput.Suspected(3));
-    assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
+    assertTrue(member.vote(candidate(2).inEpoch(5).preVoteRequest()).granted());
   }
 
   @Test
@@ -161,10 +164,10 @@ class VotingTest {
 
     member.give(
         new QuorumInput.VoteAnswered(
-            new VoteResponse(ErrorCode.INCONSISTENT_VOTER_SET, 2, 5, 3, false, true)));
+            new VoteResponse(ErrorCode.INCONSISTENT_VOTER_SET, /* voter= */ 2, /* epoch= */ 5, /* leaderId= */ 3, /* granted= */ false, /* preVote= */ true)));
     assertEquals(-1, member.core.leaderId());
 
-    member.give(new QuorumInput.VoteAnswered(answer(2, 5, true, true)));
+    member.give(preVoteGrantedBy(2, /* epoch= */ 5));
     assertEquals(6, member.core.epoch());
   }
 
@@ -201,7 +204,7 @@ class VotingTest {
     List<Voter> voters = List.of(LoneMember.VOTERS.get(0), new Voter(4, directory(4), "host4:1"));
     member.give(
         new QuorumInput.HelloAnswered(
-            new HelloResponse(2, directory(2), "host2:1", false, voters, 4, 6)));
+            new HelloResponse(/* id= */ 2, directory(2), "host2:1", /* blank= */ false, voters, /* leaderId= */ 4, /* epoch= */ 6)));
 
     assertEquals("host4:1", member.core.addressOf(4));
     assertEquals(4, member.only(QuorumEffect.LeaderKnown.class).leaderId());
@@ -220,10 +223,10 @@ class VotingTest {
   @Test
   void a_losing_candidate_waits_for_its_election_timeout() {
     LoneMember member = LoneMember.restartedWith();
-    member.pass(1_000).give(new QuorumInput.VoteAnswered(answer(2, 0, true, true)));
+    member.pass(1_000).give(preVoteGrantedBy(2, /* epoch= */ 0));
     assertEquals(1, member.core.epoch());
-    member.give(new QuorumInput.VoteAnswered(answer(2, 1, false, false)));
-    member.give(new QuorumInput.VoteAnswered(answer(3, 1, false, false)));
+    member.give(voteRejectedBy(2, /* epoch= */ 1));
+    member.give(voteRejectedBy(3, /* epoch= */ 1));
     member.pass(499);
     assertEquals(List.of(), member.all(QuorumEffect.SendVote.class));
     member.pass(501);
@@ -235,7 +238,7 @@ class VotingTest {
   void a_member_with_a_higher_epoch_than_the_live_leader_starts_a_real_election() {
     LoneMember member = LoneMember.restartedWith(votedFor(6, 1));
     member.pass(1_000);
-    VoteResponse refusal = new VoteResponse(ErrorCode.NONE, 2, 5, 3, false, true);
+    VoteResponse refusal = new VoteResponse(ErrorCode.NONE, /* voter= */ 2, /* epoch= */ 5, /* leaderId= */ 3, /* granted= */ false, /* preVote= */ true);
     member.give(new QuorumInput.VoteAnswered(refusal));
     assertEquals(7, member.core.epoch());
     assertFalse(member.all(QuorumEffect.SendVote.class).get(0).request().preVote());
@@ -243,7 +246,7 @@ class VotingTest {
 
   @Test
   void a_stored_epoch_below_the_epoch_of_the_log_is_raised_to_it() {
-    LoneMember member = LoneMember.restartedWith(knewLeader(2, 3), records(4, 0, 1, 0));
+    LoneMember member = LoneMember.restartedWith(knewLeader(2, 3), records(/* epoch= */ 4, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0));
     assertEquals(4, member.core.epoch());
     assertEquals(-1, member.core.leaderId());
     assertEquals(4, member.disk.state().vote().epoch());
@@ -263,7 +266,7 @@ class VotingTest {
   void a_wiped_voter_neither_grants_nor_requests_votes() {
     LoneMember member = LoneMember.restarted(new UUID(8, 8));
     assertEquals(
-        ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request(3, 2, -1, 0, false)).error());
+        ErrorCode.INCONSISTENT_VOTER_SET, member.vote(candidate(2).inEpoch(3).voteRequest()).error());
     member.pass(5_000);
     assertEquals(List.of(), member.all(QuorumEffect.SendVote.class));
     assertEquals(2, member.all(QuorumEffect.SendHello.class).size());
@@ -272,11 +275,11 @@ class VotingTest {
   @Test
   void a_non_leader_includes_the_current_leader_in_its_rejection() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
-    member.give(new QuorumInput.Asked(1, fetch(2, directory(2), 5, 0, -1)));
+    member.give(new QuorumInput.Asked(1, fetchBy(2, /* epoch= */ 5, /* offset= */ 0, /* lastEpoch= */ -1)));
     FetchResponse response = member.answers(FetchResponse.class).get(0);
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, response.error());
     assertEquals(new FetchResponse.CurrentLeader(3, 5), response.currentLeader());
-    member.give(new QuorumInput.Asked(1, fetch(2, directory(2), 4, 0, -1)));
+    member.give(new QuorumInput.Asked(1, fetchBy(2, /* epoch= */ 4, /* offset= */ 0, /* lastEpoch= */ -1)));
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, member.answers(FetchResponse.class).get(0).error());
   }
 
@@ -289,7 +292,7 @@ class VotingTest {
     member.pass(2_000);
     member.give(
         new QuorumInput.HelloAnswered(
-            new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 2, 6)));
+            new HelloResponse(/* id= */ 2, directory(2), "host2:1", /* blank= */ false, LoneMember.VOTERS, /* leaderId= */ 2, /* epoch= */ 6)));
     assertEquals(6, member.core.epoch());
     assertEquals(2, member.sent(FetchRequest.class).get(0).to());
   }
@@ -313,7 +316,7 @@ class VotingTest {
     member.pass(2_000);
     member.give(
         new QuorumInput.HelloAnswered(
-            new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 3, 5)));
+            new HelloResponse(/* id= */ 2, directory(2), "host2:1", /* blank= */ false, LoneMember.VOTERS, /* leaderId= */ 3, /* epoch= */ 5)));
     assertEquals(
         List.of(
             new QuorumEffect.SendEnd(
@@ -327,11 +330,11 @@ class VotingTest {
   void the_high_watermark_of_a_write_in_flight_is_applied_even_after_the_voter_stops_following() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.flushesAtOnce = false;
-    var written = (LogEvent.BatchesAppended) records(5, 0, 3, 3);
+    var written = (LogEvent.BatchesAppended) records(/* epoch= */ 5, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 3);
     member.give(
-        new QuorumInput.Answered(1, FetchResponse.of(3, 0, 3, 5).withRecords(written.batches())));
+        new QuorumInput.Answered(1, FetchResponse.of(/* highWatermark= */ 3, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5).withRecords(written.batches())));
 
-    member.give(new QuorumInput.VoteArrived(1, request(6, 2, -1, 0, false))).flush().flush();
+    member.give(new QuorumInput.VoteArrived(1, candidate(2).inEpoch(6).voteRequest())).flush().flush();
 
     assertEquals(3, member.disk.state().highWatermark());
     assertEquals(3, member.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
@@ -341,8 +344,8 @@ class VotingTest {
   void a_new_voter_that_still_acts_as_an_observer_grants_a_pre_vote_once_the_leader_times_out() {
     UUID added = new UUID(8, 8);
     LoneMember member = LoneMember.restarted(added, knewLeader(5, 3));
-    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
-    VoteRequest preVote = new VoteRequest(5, 2, directory(2), 1, added, 5, 9, true);
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5)));
+    VoteRequest preVote = candidate(2).inEpoch(5).lastEpoch(5).endOffset(9).toDirectory(added).preVoteRequest();
 
     assertFalse(member.vote(preVote).granted());
     assertTrue(member.pass(2_000).vote(preVote).granted());
@@ -381,7 +384,7 @@ class VotingTest {
   void a_newly_elected_leader_gets_three_fetch_timeouts_to_become_the_active_controller() {
     LoneMember member = LoneMember.restartedWith(votedFor(5, 3));
     member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(5, 3, directory(1))));
-    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 3, /* leaderEpoch= */ 5)));
 
     assertEquals(List.of(), member.pass(2_900).all(QuorumEffect.SendVote.class));
     assertEquals(2, member.pass(400).all(QuorumEffect.SendVote.class).size());

@@ -143,7 +143,7 @@ class ActorTrapsTest {
                 10,
                 "",
                 ReplicaTopicConfig.keepingAll(1, 1 << 20),
-                Map.of(PEER, new Peer(20, true, "")))));
+                Map.of(PEER, new Peer(/* brokerEpoch= */ 20, /* eligible= */ true, /* rack= */ "")))));
   }
 
   private void lead(int epoch, Integer... isr) {
@@ -278,11 +278,11 @@ class ActorTrapsTest {
   @Test
   void a_follower_with_a_full_disk_still_adopts_the_log_start_offset_of_its_leader() {
     tell(PEER, 0, SELF, PEER);
-    respondTo(ownFetch(), FetchResponse.of(2, 0, PEER, 0).withRecords(stored(0, 0, "m0", "m1")));
+    respondTo(ownFetch(), FetchResponse.of(/* highWatermark= */ 2, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0", "m1")));
     ReplicaMessage.Ask fetchAfterAppend = ownFetch();
     diskFull = "9 MiB left";
 
-    respondTo(fetchAfterAppend, FetchResponse.of(2, 1, PEER, 0).withRecords(stored(0, 2, "m2")));
+    respondTo(fetchAfterAppend, FetchResponse.of(/* highWatermark= */ 2, /* logStartOffset= */ 1, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 2, "m2")));
     FetchRequest fetchAfterDeletion = (FetchRequest) ownFetch().request();
 
     assertEquals(2, fetchAfterDeletion.fetchOffset(), "the new record was not appended");
@@ -293,7 +293,7 @@ class ActorTrapsTest {
   void a_follower_with_a_full_disk_appends_no_records_until_space_is_available() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
-    FetchResponse records = FetchResponse.of(1, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    FetchResponse records = FetchResponse.of(/* highWatermark= */ 1, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
     diskFull = "9 MiB left";
 
     respondTo(fetch, records);
@@ -314,16 +314,16 @@ class ActorTrapsTest {
     produce(Acks.LEADER, batch("m"));
     awaitHeldWrite();
 
-    FetchResponse shown = fetchedByPeer(0, 0, 0);
+    FetchResponse shown = fetchedByPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ 0);
     assertTrue(shown.records().hasRemaining());
     assertEquals(0, shown.highWatermark());
-    assertEquals(0, fetchedByPeer(0, 1, 0).highWatermark());
+    assertEquals(0, fetchedByPeer(/* epoch= */ 0, /* offset= */ 1, /* lastEpoch= */ 0).highWatermark());
     assertEquals(0, describe().endOffset());
     produced.expectNoMessage(Duration.ZERO);
     disk.release();
     assertEquals(0, answer().baseOffset());
     assertEquals(1, describe().endOffset());
-    assertTrue(fetchedByPeer(0, 0, 0).records().hasRemaining());
+    assertTrue(fetchedByPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ 0).records().hasRemaining());
   }
 
   /** Checks rule (b) of "Rules for actors" in docs/internals/protocol.md. */
@@ -332,7 +332,7 @@ class ActorTrapsTest {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     disk.hold();
-    FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    FetchResponse records = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
     respondTo(fetch, records);
     awaitHeldWrite();
 
@@ -355,7 +355,7 @@ class ActorTrapsTest {
     kit.stop(replica);
     spawnWithRequestTimeout(200);
     lead(0, SELF);
-    fetchAsPeer(0, 0, -1);
+    fetchAsPeer(/* epoch= */ 0, /* offset= */ 0, /* lastEpoch= */ -1);
     BrokerMessage.AskController ask = expectSent(BrokerMessage.AskController.class);
     assertEquals(2, ((AlterPartition) ask.request()).isr().size());
 
@@ -371,7 +371,7 @@ class ActorTrapsTest {
     assertEquals(ask.request(), again.request());
     assertEquals(0, describe().highWatermark());
     produced.expectNoMessage(Duration.ZERO);
-    fetchAsPeer(0, 1, 0);
+    fetchAsPeer(/* epoch= */ 0, /* offset= */ 1, /* lastEpoch= */ 0);
     assertEquals(ErrorCode.NONE, answer().error());
   }
 
@@ -380,7 +380,7 @@ class ActorTrapsTest {
   void stale_and_duplicate_fetch_responses_are_ignored() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
-    FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    FetchResponse records = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
 
     fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId() - 1, records));
     assertEquals(0, describe().endOffset());
@@ -396,20 +396,20 @@ class ActorTrapsTest {
   @Tag("long")
   void recovery_restores_leader_epochs_producer_state_and_the_high_watermark() {
     lead(3, SELF);
-    produce(Acks.ALL, batchOf(9, 0, 0, "once"));
+    produce(Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
     assertEquals(0, answer().baseOffset());
     kit.stop(replica);
 
     spawn();
     lead(4, SELF);
-    produce(Acks.ALL, batchOf(9, 0, 0, "once"));
+    produce(Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
 
     assertEquals(0, answer().baseOffset());
     ReplicaMessage.Described now = describe();
     assertEquals(1, now.endOffset());
     assertEquals(1, now.highWatermark());
     assertEquals(
-        new FetchResponse.Diverging(3, 1), fetchedByPeer(4, 2, 3).diverging(), "epoch 3 ends at 1");
+        new FetchResponse.Diverging(3, 1), fetchedByPeer(/* epoch= */ 4, /* offset= */ 2, /* lastEpoch= */ 3).diverging(), "epoch 3 ends at 1");
   }
 
   /** Checks rule (f) of "Rules for actors" in docs/internals/protocol.md. */
@@ -435,7 +435,7 @@ class ActorTrapsTest {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     disk.fail();
-    FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
+    FetchResponse records = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, PEER, /* leaderEpoch= */ 0).withRecords(stored(0, 0, "m0"));
     respondTo(fetch, records);
 
     assertEquals(-1, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
@@ -535,7 +535,7 @@ class ActorTrapsTest {
             kit.system(),
             () -> {
               for (int offset : new int[] {0, 1, 0, 1}) {
-                assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, fetchedByPeer(1, offset, 0).error());
+                assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, fetchedByPeer(/* epoch= */ 1, offset, /* lastEpoch= */ 0).error());
               }
               return null;
             });

@@ -1,5 +1,11 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ArchivedPartition.baseObjectBetween;
+import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
+import static io.tidemark.internal.replica.ArchivedPartition.compacted;
+import static io.tidemark.internal.replica.ArchivedPartition.keepingAll;
 import static io.tidemark.internal.replica.ArchivedPartition.ALL;
 import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
 import static io.tidemark.internal.replica.ArchivedPartition.rules;
@@ -58,10 +64,9 @@ class ArchiveScenariosTest {
     scenario = partition.scenario;
   }
 
-  private void lead(int leader, int epoch, Integer... isr) {
-    scenario.elect(leader, epoch, isr);
-    partition.pump();
-  }
+  private void leadAlone(int leader, int epoch) { scenario.electAlone(leader, epoch); partition.pump(); }
+
+  private void leadWithBothInSync(int leader, int epoch) { scenario.elect(leader, epoch, /* isr...= */ 1, 2); partition.pump(); }
 
   private void writeAndUpload(String... values) {
     partition.write(values);
@@ -81,47 +86,47 @@ class ArchiveScenariosTest {
 
   @Test
   void a_leader_uploads_after_the_interval_or_when_an_object_is_full() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
 
     partition.write("a", "b");
     partition.pass(INTERVAL_MS - 100);
-    assertEquals("", partition.objects());
+    assertEquals(List.of(), partition.objects());
     partition.pass(100);
-    assertEquals("0-2@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
     partition.write("x".repeat(1 << 10));
     partition.pump();
 
-    assertEquals("0-2@1 2-3@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)), partition.objects());
   }
 
   @Test
   void an_open_transaction_holds_back_the_upload() {
-    given(rules(ALL, null, null), 1);
-    store(1, builder("a").build(0, -1), inTransaction(7, 0, "b"));
+    given(keepingAll(), 1);
+    store(1, builder("a").build(0, -1), inTransaction(/* producerId= */ 7, /* sequence= */ 0, "b"));
 
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.pass(3 * INTERVAL_MS);
 
-    assertEquals("0-1@0", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 0)), partition.objects());
   }
 
   /** Checks scenario a04 of docs/internals/archive.md. */
   @Test
   void a_late_upload_by_a_deposed_leader_does_not_change_the_records_that_readers_get() {
     given(tiered(), 1, 2);
-    lead(1, 1, 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     partition.write("a", "b");
     scenario.pass(INTERVAL_MS);
     ArchivedPartition.Task late = partition.tasks.poll();
     partition.write("c");
 
-    lead(2, 2, 1, 2);
+    leadWithBothInSync(2, /* epoch= */ 2);
     writeAndUpload("d");
     scenario.input(1, partition.run(late));
     writeAndUpload("e");
 
-    assertEquals("0-2@1 0-3@1 3-4@2 4-5@2", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(0, 3, /* epoch= */ 1), objectBetween(3, 4, /* epoch= */ 2), objectBetween(4, 5, /* epoch= */ 2)), partition.objects());
     assertEquals(3, partition.coverOf(2).objects().size());
     assertEquals(5, partition.log(1).localStartOffset());
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.readAll(1));
@@ -131,10 +136,10 @@ class ArchiveScenariosTest {
   @Test
   void after_an_unclean_election_no_reader_gets_the_lost_records_from_the_store() {
     given(tiered(), 1, 2);
-    lead(1, 1, 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     partition.write("a");
     scenario.crash(2);
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     writeAndUpload("lost", "lost");
     assertEquals(3, partition.log(1).localStartOffset());
     scenario.crash(1);
@@ -147,7 +152,7 @@ class ArchiveScenariosTest {
     partition.pass(2 * INTERVAL_MS);
 
     List<String> kept = List.of("0@1 a", "1@3 b", "2@3 c", "3@3 d");
-    assertEquals("0-1@1 1-3@2 1-4@3", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 3, /* epoch= */ 2), objectBetween(1, 4, /* epoch= */ 3)), partition.objects());
     assertEquals(4, partition.log(1).localStartOffset());
     assertEquals(kept, partition.readAll(2));
     assertEquals(kept, partition.readAll(1));
@@ -156,11 +161,11 @@ class ArchiveScenariosTest {
   @Test
   void an_uncleanly_elected_leader_skips_the_offsets_whose_objects_were_deleted() {
     given(tiered(), 1, 2);
-    lead(1, 1, 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     writeAndUpload("a");
     writeAndUpload("b");
     scenario.crash(2);
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     scenario.deleteBefore(1, 1);
     partition.pump();
     LogRange backup = LogRange.of(partition.log(1), 2);
@@ -177,8 +182,8 @@ class ArchiveScenariosTest {
   /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
   void while_the_object_store_is_unreachable_producers_continue_and_nothing_is_deleted() {
-    given(rules(1, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)), 1, 2);
-    lead(1, 1, 1, 2);
+    given(rules(/* retentionMs= */ 1, /* compaction= */ null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)), 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     partition.storeIsAway = true;
 
     for (int minutes = 0; minutes < 60; minutes++) {
@@ -202,7 +207,7 @@ class ArchiveScenariosTest {
   @Test
   void a_hanging_object_store_gets_only_one_task_at_a_time_and_blocks_no_commit() {
     given(tiered(), 1, 2);
-    lead(1, 1, 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
 
     for (int i = 0; i < 10; i++) {
       partition.write("x".repeat(1 << 10));
@@ -217,7 +222,7 @@ class ArchiveScenariosTest {
   @Test
   void an_upload_whose_response_is_lost_creates_no_second_object() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.write("a");
     scenario.pass(INTERVAL_MS);
     ArchivedPartition.Task upload = partition.tasks.poll();
@@ -226,7 +231,7 @@ class ArchiveScenariosTest {
     scenario.input(1, new ReplicaInput.ArchiveUsed(upload.task(), null, "no answer"));
     partition.pass(2 * INTERVAL_MS);
 
-    assertEquals("0-1@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1)), partition.objects());
     assertEquals(1, partition.log(1).localStartOffset());
   }
 
@@ -234,7 +239,7 @@ class ArchiveScenariosTest {
   @Test
   void on_a_nearly_full_disk_a_requested_deletion_proceeds_without_waiting_for_the_upload() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.storeIsAway = true;
     partition.write("a", "b", "c");
     long deletion = scenario.deleteBefore(1, 1);
@@ -252,14 +257,14 @@ class ArchiveScenariosTest {
 
   @Test
   void deleting_records_that_are_not_uploaded_yet_triggers_their_upload() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.write("a", "b");
 
     long deletion = scenario.deleteBefore(1, 1);
     partition.pump();
 
-    assertEquals("0-2@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
     assertEquals(ErrorCode.NONE, scenario.deletion(deletion).error());
   }
 
@@ -269,24 +274,24 @@ class ArchiveScenariosTest {
       a_new_replica_copies_only_local_records_but_leads_with_the_full_transaction_and_producer_state() {
     given(tiered(), 1, 2);
     ByteBuffer last = builder("c").producer(9, (short) 0, 0).build(0, -1);
-    store(1, inTransaction(7, 0, "a"), marker(7, 0, false), inTransaction(8, 0, "b"));
-    store(1, marker(8, 0, true), last);
+    store(1, inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a"), abortMarker(/* producerId= */ 7), inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b"));
+    store(1, commitMarker(/* producerId= */ 8), last);
     scenario.isolate(2);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.write("local");
     scenario
         .ruledBy(
-            rules(ALL, null, new TieredStorageConfig(/* localBytes= */ ALL, /* localMs= */ ALL)))
+            rules(ALL, /* compaction= */ null, new TieredStorageConfig(/* localBytes= */ ALL, /* localMs= */ ALL)))
         .sendViews();
 
     scenario.heal(2);
     partition.pass(5 * INTERVAL_MS);
     assertEquals(List.of(1, 2), scenario.state().isr());
-    lead(2, 2, 2);
+    leadAlone(2, /* epoch= */ 2);
 
     assertEquals(5, partition.log(2).localStartOffset());
     assertEquals(partition.log(1).liveBytes(), partition.log(2).bytes());
-    FetchRequest fetch = FetchRequest.reader(ReplicaScenario.PARTITION, -1, 0, 0, 1 << 20);
+    FetchRequest fetch = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
     FetchResponse read =
         scenario.fetch(
             2, fetch.withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED)));
@@ -302,7 +307,7 @@ class ArchiveScenariosTest {
   @Test
   void reading_an_object_with_any_corrupted_byte_fails_with_an_error_that_names_the_object() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b");
     ObjectName name = partition.coverOf(1).objects().get(0);
     byte[] bytes = partition.store.bytesOf(partition.folder.path() + name);
@@ -320,22 +325,22 @@ class ArchiveScenariosTest {
   @Test
   void reading_a_missing_object_fails_with_its_offset_in_the_error_and_uploads_continue() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
     partition.store.delete(partition.folder.path() + partition.coverOf(1).objects().get(0));
 
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     writeAndUpload("b");
 
     assertLost("the object with offset 0 in memory:" + partition.folder.path() + " is missing");
     assertEquals(0, partition.log(1).startOffset());
-    assertEquals("1-2@2", partition.objects());
+    assertEquals(List.of(objectBetween(1, 2, /* epoch= */ 2)), partition.objects());
   }
 
   @Test
   void a_deletion_marker_in_the_store_deletes_no_local_records_and_they_are_uploaded_again() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b");
     LogRange cleared = new LogRange(2, 2, partition.log(1).epochs());
     ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, cleared, cleared);
@@ -350,11 +355,11 @@ class ArchiveScenariosTest {
   void
       a_leader_whose_tiered_objects_are_missing_reports_it_and_keeps_local_records_until_the_gap_is_deleted() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
-    partition.store.list("", "", 10).forEach(partition.store::delete);
+    partition.store.list(/* folder= */ "", /* startAfter= */ "", /* limit= */ 10).forEach(partition.store::delete);
 
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     writeAndUpload("b");
     assertThat(scenario.replica(1).core.archiveFailure())
         .contains("below offset 1 were only in the store");
@@ -370,7 +375,7 @@ class ArchiveScenariosTest {
     Throwable failure =
         assertThrows(
                 CompletionException.class,
-                () -> partition.remote().read(partition.log(1), 0, 1, 100).join())
+                () -> partition.remote().read(partition.log(1), /* from= */ 0, /* limit= */ 1, /* maxBytes= */ 100).join())
             .getCause();
     assertTrue(((ObjectStoreException) failure).isLost());
     assertTrue(failure.getMessage().startsWith(message), failure::getMessage);
@@ -378,8 +383,8 @@ class ArchiveScenariosTest {
 
   @Test
   void a_lost_object_is_uploaded_again_while_its_records_are_on_the_disk() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
     writeAndUpload("b");
     partition.store.delete(partition.folder.path() + partition.coverOf(1).objects().get(0));
@@ -393,12 +398,9 @@ class ArchiveScenariosTest {
   @Test
   void retention_also_deletes_records_that_exist_only_in_the_object_store() {
     given(
-        rules(
-            5 * INTERVAL_MS,
-            null,
-            new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL)),
+        rules(/* retentionMs= */ 5 * INTERVAL_MS, /* compaction= */ null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL)),
         1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
     assertEquals(
         List.of(0L, 1L),
@@ -420,8 +422,8 @@ class ArchiveScenariosTest {
 
   @Test
   void no_replica_compacts_records_before_they_are_uploaded() {
-    given(rules(ALL, EAGER, null), 1, 2);
-    lead(1, 1, 1, 2);
+    given(compacted(EAGER), 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     partition.storeIsAway = true;
     writeKeys("k=1", "k=2");
 
@@ -435,14 +437,14 @@ class ArchiveScenariosTest {
     partition.storeIsAway = false;
     partition.pass(5 * INTERVAL_MS);
 
-    assertEquals("0-2@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
     assertEquals(List.of("1@1 2"), scenario.replica(2).log());
   }
 
   @Test
   void an_idle_follower_compacts_even_if_the_notification_of_the_upload_is_lost() {
-    given(rules(ALL, EAGER, null), 1, 2);
-    lead(1, 1, 1, 2);
+    given(compacted(EAGER), 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
     for (int i = 0; i < 50; i++) {
       scenario.pass(100);
@@ -459,16 +461,16 @@ class ArchiveScenariosTest {
 
   @Test
   void a_compaction_limited_by_pending_uploads_keeps_the_producer_state_as_of_its_end_offset() {
-    given(rules(ALL, EAGER, null), 1);
-    store(1, inTransaction(7, 0, "k=1"), marker(7, 0, true), builder("k=2").build(0, -1));
+    given(compacted(EAGER), 1);
+    store(1, inTransaction(/* producerId= */ 7, /* sequence= */ 0, "k=1"), commitMarker(/* producerId= */ 7), builder("k=2").build(0, -1));
 
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     scenario.crash(1);
     for (int i = 1; i < 10; i++) {
-      store(1, inTransaction(7, i, "k=3"), marker(7, 0, true));
+      store(1, inTransaction(/* producerId= */ 7, i, "k=3"), commitMarker(/* producerId= */ 7));
     }
 
-    scenario.decide(1, /* leaderEpoch= */ 2, 1);
+    scenario.decide(/* leader= */ 1, /* leaderEpoch= */ 2, /* isr...= */ 1);
     scenario.restart(1);
     scenario.pump();
     scenario.input(1, partition.run(partition.tasks.poll()));
@@ -478,14 +480,14 @@ class ArchiveScenariosTest {
 
     assertEquals(3, partition.log(1).cleaning().highWatermark());
     List<RecordBatch> cleaned =
-        RecordBatches.list(scenario.replica(1).disk.read(partition.log(1), 0, 3, 1 << 20));
+        RecordBatches.list(scenario.replica(1).disk.read(partition.log(1), /* from= */ 0, /* limit= */ 3, /* maxBytes= */ 1 << 20));
     assertEquals(List.of(7L, 7L, -1L), cleaned.stream().map(RecordBatch::producerId).toList());
   }
 
   @Test
   void a_requested_compaction_runs_during_a_store_outage_and_a_base_object_later_closes_the_gap() {
-    given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
-    lead(1, 1, 1);
+    given(compacted(CompactionSettings.DEFAULT), 1);
+    leadAlone(1, /* epoch= */ 1);
     writeKeys("k=1");
     partition.pass(2 * INTERVAL_MS);
     LogRange earlier = LogRange.of(partition.log(1), 1);
@@ -499,7 +501,7 @@ class ArchiveScenariosTest {
     writeKeys("k=4");
     partition.pass(3 * INTERVAL_MS);
 
-    assertEquals("0-1@1 base:0-3@1 3-4@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), baseObjectBetween(0, 3, /* epoch= */ 1), objectBetween(3, 4, /* epoch= */ 1)), partition.objects());
     assertEquals(3, partition.coverOf(1).cleanedHighWatermark());
     assertTrue(ArchiveListing.list(partition.folder).cover(earlier).isComplete());
     assertFalse(
@@ -508,30 +510,30 @@ class ArchiveScenariosTest {
 
   @Test
   void a_compacted_value_is_deleted_from_the_store_after_the_next_daily_base_object() {
-    given(rules(ALL, EAGER, null), 1);
-    lead(1, 1, 1);
+    given(compacted(EAGER), 1);
+    leadAlone(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
     partition.pass(5 * INTERVAL_MS);
-    assertEquals("0-2@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1)), partition.objects());
 
     scenario.pass(CompactedPartition.DAY);
     partition.pump();
     LogRange backup = LogRange.of(partition.log(1), 2);
     ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
 
-    assertEquals("base:0-2@1", partition.objects());
+    assertEquals(List.of(baseObjectBetween(0, 2, /* epoch= */ 1)), partition.objects());
   }
 
   @Test
   void a_restored_tiered_log_ignores_a_record_deletion_made_after_the_backup() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b");
     partition.write("c");
     LogRange backup = LogRange.of(partition.log(1), 3);
     scenario.deleteBefore(1, 1);
     partition.pass(2 * INTERVAL_MS);
-    assertEquals("0-2@1 2-3@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)), partition.objects());
 
     List<Long> startsForLateReplicas =
         partition.restored(backup, true).remote().stream()
@@ -543,8 +545,8 @@ class ArchiveScenariosTest {
 
   @Test
   void record_deletions_that_arrive_faster_than_the_disk_writes_are_coalesced() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b", "c", "d", "e");
     long writesBefore = partition.log(1).sequenceNr();
 
@@ -565,23 +567,23 @@ class ArchiveScenariosTest {
   private void storeRewritten(int id, long end, long day) {
     store(id, builder("a=1").build(0, -1), builder("b=1").build(0, -1));
     ScenarioReplica replica = scenario.replica(id);
-    var survivors = new ParsedBatches(replica.disk.read(partition.log(id), 0, end, 1 << 10));
+    var survivors = new ParsedBatches(replica.disk.read(partition.log(id), /* from= */ 0, end, /* maxBytes= */ 1 << 10));
     replica.with(new LogEvent.CleaningStarted(false));
     replica.with(
         new LogEvent.BatchesCleaned(
             survivors,
             scenario.wallClockMs() + day * CompactedPartition.DAY,
-            new CleanedRange(0, end, end, end, 0, CleanedRange.Tombstones.NONE)));
+            new CleanedRange(/* startOffset= */ 0, end, end, end, /* tombstonesRemovedBelow= */ 0, CleanedRange.Tombstones.NONE)));
   }
 
   private boolean secondLeaderUploadsBase(long firstLeadersDay, Runnable storeSecondLog) {
-    given(rules(ALL, null, null), 1, 2);
-    storeRewritten(1, 1, firstLeadersDay);
+    given(keepingAll(), 1, 2);
+    storeRewritten(1, /* end= */ 1, firstLeadersDay);
     storeSecondLog.run();
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.pass(3 * INTERVAL_MS);
 
-    lead(2, 2, 2);
+    leadAlone(2, /* epoch= */ 2);
     scenario.pass(2 * CompactedPartition.DAY);
     partition.pump();
     return partition.coverOf(2).base().leaderEpoch() == 2;
@@ -589,24 +591,24 @@ class ArchiveScenariosTest {
 
   @Test
   void a_new_leader_uploads_a_base_object_if_its_log_may_be_compacted_further() {
-    assertFalse(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 1, -3)), "an earlier rewrite");
-    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 1, -1)), "a later rewrite");
-    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, 2, -3)), "a longer rewrite");
-    assertTrue(secondLeaderUploadsBase(9, () -> storeRewritten(2, 1, -1)), "a clock was ahead");
+    assertFalse(secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 1, /* day= */ -3)), "an earlier rewrite");
+    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 1, /* day= */ -1)), "a later rewrite");
+    assertTrue(secondLeaderUploadsBase(-2, () -> storeRewritten(2, /* end= */ 2, /* day= */ -3)), "a longer rewrite");
+    assertTrue(secondLeaderUploadsBase(9, () -> storeRewritten(2, /* end= */ 1, /* day= */ -1)), "a clock was ahead");
     assertTrue(secondLeaderUploadsBase(-2, () -> {}), "a copied log");
   }
 
   @Test
   void a_reelected_leader_uploads_a_base_object_only_after_another_compaction() {
-    given(rules(ALL, EAGER, null), 1);
-    lead(1, 1, 1);
+    given(compacted(EAGER), 1);
+    leadAlone(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
     partition.pass(5 * INTERVAL_MS);
     scenario.pass(CompactedPartition.DAY);
     partition.pump();
     assertEquals(1, partition.coverOf(1).base().leaderEpoch());
 
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     scenario.pass(2 * CompactedPartition.DAY);
     partition.pump();
     assertEquals(1, partition.coverOf(1).base().leaderEpoch());
@@ -618,8 +620,8 @@ class ArchiveScenariosTest {
 
   @Test
   void replicas_of_a_busy_log_wait_for_the_upload_so_that_one_compaction_sweep_leaves_no_residue() {
-    given(rules(ALL, new CompactionSettings(0, 0.5, 0, 100 * INTERVAL_MS), null), 1, 2);
-    lead(1, 1, 1, 2);
+    given(compacted(new CompactionSettings(/* deleteRetentionMs= */ 0, /* minCleanableDirtyRatio= */ 0.5, /* minLagMs= */ 0, /* maxLagMs= */ 100 * INTERVAL_MS)), 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     writeKeys("k=1", "k=2");
     for (int i = 0; i < 100; i++) {
       writeKeys("other" + i + "=1");

@@ -50,6 +50,9 @@ final class ArchivedPartition {
   /** A task that the store has not begun. */
   record Task(ScenarioReplica replica, ArchiveTask task) {}
 
+  /** The offsets of an object in the store, and the leader epoch of its last batch. */
+  record StoredObject(long firstOffset, long endOffset, int epoch, boolean isBase) {}
+
   final ReplicaScenario scenario;
   final MemoryStore store = new MemoryStore();
   final BackupCatalog catalog = new BackupCatalog(store);
@@ -85,6 +88,16 @@ final class ArchivedPartition {
   static ReplicaTopicConfig tiered() {
     return rules(ALL, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ ALL));
   }
+
+  /** Returns the settings of a topic without retention, compaction and tiering. */
+  static ReplicaTopicConfig keepingAll() { return rules(ALL, /* compaction= */ null, /* tiering= */ null); }
+
+  static ReplicaTopicConfig compacted(CompactionSettings compaction) { return rules(ALL, compaction, /* tiering= */ null); }
+
+  static StoredObject objectBetween(long firstOffset, long endOffset, int epoch) { return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ false); }
+
+  /** Describes an object that is part of a base, which is a full copy of a compacted log. */
+  static StoredObject baseObjectBetween(long firstOffset, long endOffset, int epoch) { return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ true); }
 
   RemoteLogReader remote() {
     return new RemoteLogReader(
@@ -177,20 +190,9 @@ final class ArchivedPartition {
     return ArchiveListing.list(folder).cover(LogRange.of(log(id), log(id).endOffset()));
   }
 
-  /** Each object as {@code first-end@epoch}. */
-  String objects() {
-    return String.join(
-        " ",
-        ArchiveListing.list(folder).names().stream()
-            .map(
-                it ->
-                    (it.base() == null ? "" : "base:")
-                        + it.first()
-                        + "-"
-                        + it.end()
-                        + "@"
-                        + it.epoch())
-            .toList());
+  /** Lists the partition's objects in the store. */
+  List<StoredObject> objects() {
+    return ArchiveListing.list(folder).names().stream().map(name -> new StoredObject(name.first(), name.end(), name.epoch(), name.base() != null)).toList();
   }
 
   /** What a reader of that replica gets, as {@code offset@epoch value}. */
@@ -218,8 +220,7 @@ final class ArchivedPartition {
             MetadataImage.EMPTY.apply(0, topic),
             Map.of(id, new BackupManifest.PartitionRange(range, range.end()))));
     var restore =
-        new RestoreState(
-            RestoreState.Phase.FILLING, "", backup, 0, RestoreState.TopicCopy.NONE, tiers, 0);
+        new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", backup, /* askedMs= */ 0, RestoreState.TopicCopy.NONE, tiers, /* fencedBelow= */ 0);
     return new BackupLogReader(url -> catalog, restore, id);
   }
 }

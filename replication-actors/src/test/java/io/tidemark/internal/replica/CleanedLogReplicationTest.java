@@ -1,5 +1,9 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
+import static io.tidemark.internal.replica.CompactedPartition.recordAt;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static io.tidemark.internal.replica.CompactedPartition.TINY;
@@ -59,17 +63,17 @@ class CleanedLogReplicationTest {
   /** Checks scenario c01 of docs/internals/protocol.md. */
   @Test
   void a_follower_that_missed_an_expired_tombstone_does_not_resurrect_the_key() {
-    leaveBehind("gone=");
+    leaveBehind(tombstone("gone"));
     partition.pass(2 * DAY);
     partition.compact(A);
-    assertEquals("1:kept=1", partition.records(A));
+    assertEquals(List.of(recordAt(1, "kept", "1")), partition.records(A));
 
     scenario.restart(B);
     catchUp();
     scenario.elect(B, /* leaderEpoch= */ 3, A, B);
     scenario.settle();
 
-    assertEquals("1:kept=1", partition.records(B));
+    assertEquals(List.of(recordAt(1, "kept", "1")), partition.records(B));
     assertEquals(
         3,
         scenario
@@ -82,17 +86,17 @@ class CleanedLogReplicationTest {
   @Test
   void a_follower_that_missed_compacted_transaction_markers_has_no_open_transaction() {
     for (int id : List.of(A, B)) {
-      partition.store(id, 0, inTransaction(7, 0, "a=committed"), inTransaction(8, 0, "b=aborted"));
+      partition.store(id, 0, inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=committed"), inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b=aborted"));
     }
-    partition.store(A, 0, marker(7, 0, true), marker(8, 0, false));
+    partition.store(A, 0, commitMarker(/* producerId= */ 7), abortMarker(/* producerId= */ 8));
     for (int i = 1; i <= 2; i++) {
       partition.store(
           A,
           0,
-          inTransaction(7, i, "c=" + i),
-          marker(7, 0, false),
-          inTransaction(8, i, "d=" + i),
-          marker(8, 0, true));
+          inTransaction(/* producerId= */ 7, i, "c=" + i),
+          abortMarker(/* producerId= */ 7),
+          inTransaction(/* producerId= */ 8, i, "d=" + i),
+          commitMarker(/* producerId= */ 8));
     }
     scenario.isolate(B);
     scenario.elect(A, /* leaderEpoch= */ 1, A);
@@ -103,7 +107,7 @@ class CleanedLogReplicationTest {
     scenario.heal(B);
     catchUp();
 
-    assertEquals("0:a=committed 10:d=2", partition.records(B));
+    assertEquals(List.of(recordAt(0, "a", "committed"), recordAt(10, "d", "2")), partition.records(B));
     assertEquals(12, partition.log(B).lastStableOffset(12));
   }
 
@@ -112,7 +116,7 @@ class CleanedLogReplicationTest {
   void a_follower_converges_if_the_leader_compacts_again_while_the_compacted_log_is_being_copied() {
     copyHalf();
     scenario.isolate(B);
-    partition.write("kept=", "k9=new");
+    partition.write(tombstone("kept"), "k9=new");
     partition.compact(A);
     partition.pass(2 * DAY);
     partition.compact(A);
@@ -120,7 +124,7 @@ class CleanedLogReplicationTest {
     scenario.heal(B);
     catchUp();
 
-    assertThat(partition.records(B)).doesNotContain("kept");
+    assertThat(partition.keys(B)).doesNotContain("kept");
     assertEquals(partition.records(A), partition.records(B));
   }
 
@@ -164,12 +168,12 @@ class CleanedLogReplicationTest {
   @Test
   void a_truncation_into_the_compacted_range_fetches_the_compacted_away_records_again() {
     leaveBehind("gone=2");
-    assertEquals("1:kept=1 2:gone=2", partition.records(A));
+    assertEquals(List.of(recordAt(1, "kept", "1"), recordAt(2, "gone", "2")), partition.records(A));
 
     followUncleanLeader();
     catchUp();
 
-    assertEquals("0:gone=1 1:kept=1", partition.records(A));
+    assertEquals(List.of(recordAt(0, "gone", "1"), recordAt(1, "kept", "1")), partition.records(A));
   }
 
   /** Checks scenario c06 of docs/internals/protocol.md. */
@@ -186,7 +190,7 @@ class CleanedLogReplicationTest {
     scenario.cleanersHold = false;
     scenario.settle();
 
-    assertEquals("0:gone=1 1:kept=1", partition.records(A));
+    assertEquals(List.of(recordAt(0, "gone", "1"), recordAt(1, "kept", "1")), partition.records(A));
   }
 
   /** Checks scenario c07 of docs/internals/protocol.md. */
@@ -198,8 +202,8 @@ class CleanedLogReplicationTest {
         0,
         builder("a=0").build(0, -1),
         batch,
-        inTransaction(7, 0, "a=3"),
-        marker(7, 1, false),
+        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=3"),
+        marker(/* producerId= */ 7, /* producerEpoch= */ 1, /* commit= */ false),
         builder("a=4").build(0, -1));
     scenario.isolate(B);
     scenario.elect(A, /* leaderEpoch= */ 1, A);
@@ -214,7 +218,7 @@ class CleanedLogReplicationTest {
     assertEquals(
         ErrorCode.INVALID_PRODUCER_EPOCH,
         partition.write(builder("a=5").producer(7, (short) 0, 1).build(0, -1)).error());
-    assertEquals("5:a=4", partition.records(B));
+    assertEquals(List.of(recordAt(5, "a", "4")), partition.records(B));
   }
 
   @Test
@@ -255,8 +259,8 @@ class CleanedLogReplicationTest {
     scenario.settle();
 
     assertEquals(ErrorCode.NONE, scenario.compacted(token).error());
-    assertEquals("1:a=2", partition.records(B));
-    assertEquals("0:a=1 1:a=2", partition.records(A));
+    assertEquals(List.of(recordAt(1, "a", "2")), partition.records(B));
+    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(1, "a", "2")), partition.records(A));
   }
 
   @Test
@@ -270,7 +274,7 @@ class CleanedLogReplicationTest {
     scenario.replica(A).isolated = false;
     partition.scenario.pass(3_000);
     long fetch = ((ReplicaInput.Asked) scenario.intercept(it -> it.from() == B).input()).token();
-    scenario.answered(A, fetch, FetchResponse.of(0, 0, A, 1));
+    scenario.answered(A, fetch, FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1));
     scenario.deliver(scenario.intercept(it -> it.to() == B));
     scenario.isolate(A);
     assertEquals(0, scenario.replica(B).highWatermark());

@@ -1,5 +1,10 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
+import static io.tidemark.internal.replica.CompactedPartition.tombstoneAt;
+import static io.tidemark.internal.replica.CompactedPartition.recordAt;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static io.tidemark.internal.replica.CompactedPartition.TINY;
@@ -53,24 +58,25 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Which records survive a pass, and how they are read. */
 class CleanerTest {
   private static final long TIME = ScenarioBatches.TIMESTAMP;
+  private static final int LOG_APPEND_TIME_ATTRIBUTE = 8;
 
   private CompactedPartition partition = CompactedPartition.alone(DEFAULT, TINY);
 
   private void startWith(CleanerSizes sizes, ByteBuffer... batches) {
     partition = new CompactedPartition(DEFAULT, sizes, 1);
     partition.store(1, 0, batches);
-    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.scenario.settle();
   }
 
   @Test
   void compaction_keeps_the_last_record_of_each_key_at_its_offset() {
-    partition.write("a=1", "b=1", "a=2", "c=1", "b=");
+    partition.write("a=1", "b=1", "a=2", "c=1", tombstone("b"));
     long before = partition.log(1).liveBytes();
 
     CompactResponse response = partition.compact(1);
 
-    assertEquals("2:a=2 3:c=1 4:b=", partition.records(1));
+    assertEquals(List.of(recordAt(2, "a", "2"), recordAt(3, "c", "1"), tombstoneAt(4, "b")), partition.records(1));
     assertEquals(before - partition.log(1).liveBytes(), response.freedBytes());
     assertEquals(partition.log(1).liveBytes(), response.remainingBytes());
     assertThat(response.freedBytes()).isGreaterThan(0);
@@ -82,7 +88,7 @@ class CleanerTest {
 
     partition.compact(1);
 
-    assertEquals("0:x 2: 3:a=2", partition.records(1));
+    assertEquals(List.of(recordAt(0, /* key= */ null, "x"), recordAt(2, /* key= */ null, /* value= */ null), recordAt(3, "a", "2")), partition.records(1));
   }
 
   @ParameterizedTest
@@ -120,12 +126,9 @@ class CleanerTest {
 
     partition.compact(1);
 
-    assertEquals("1:a=2 2:b=1", partition.records(1));
-    assertEquals(
-        List.of("8 1", "8 2"),
-        partition.batches(1).stream()
-            .map(it -> it.attributes() + " " + (it.records().get(0).timestamp() - TIME))
-            .toList());
+    assertEquals(List.of(recordAt(1, "a", "2"), recordAt(2, "b", "1")), partition.records(1));
+    assertThat(partition.batches(1)).allMatch(batch -> batch.attributes() == LOG_APPEND_TIME_ATTRIBUTE);
+    assertEquals(List.of(TIME + 1, TIME + 2), partition.batches(1).stream().map(batch -> batch.records().get(0).timestamp()).toList());
   }
 
   @Test
@@ -133,15 +136,15 @@ class CleanerTest {
     startWith(
         TINY,
         builder("a=1", "b=1", "c=1").build(0, -1),
-        inTransaction(7, 0, "a=aborted"),
-        inTransaction(8, 0, "b=2"),
-        marker(7, 0, false),
-        marker(8, 0, true),
-        inTransaction(9, 0, "c=open"));
+        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=aborted"),
+        inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b=2"),
+        abortMarker(/* producerId= */ 7),
+        commitMarker(/* producerId= */ 8),
+        inTransaction(/* producerId= */ 9, /* sequence= */ 0, "c=open"));
 
     partition.compact(1);
 
-    assertEquals("0:a=1 2:c=1 4:b=2 7:c=open", partition.records(1));
+    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(2, "c", "1"), recordAt(4, "b", "2"), recordAt(7, "c", "open")), partition.records(1));
     assertEquals(7, partition.log(1).lastStableOffset(8));
     assertEquals(List.of(), partition.log(1).transactions().aborted().overlapping(0, 8));
   }
@@ -157,12 +160,12 @@ class CleanerTest {
           List.of(KeepFromHeader.header(keepFrom)));
       partition.write(builder.build(0, -1));
     }
-    partition.write("gone=");
+    partition.write(tombstone("gone"));
 
     partition.compact(1);
     partition.pass(2 * DAY);
 
-    assertEquals("2:id=event 3:id= 4:id=event", partition.records(1));
+    assertEquals(List.of(recordAt(2, "id", "event"), tombstoneAt(3, "id"), recordAt(4, "id", "event")), partition.records(1));
   }
 
   @Test
@@ -182,8 +185,8 @@ class CleanerTest {
       each.compact(1);
     }
 
-    assertEquals("1:id=e 2:id=e 3:id=e", internal.records(1));
-    assertEquals("3:id=e", partition.records(1));
+    assertEquals(List.of(recordAt(1, "id", "e"), recordAt(2, "id", "e"), recordAt(3, "id", "e")), internal.records(1));
+    assertEquals(List.of(recordAt(3, "id", "e")), partition.records(1));
   }
 
   @Test
@@ -191,12 +194,12 @@ class CleanerTest {
     partition.write("a=1", "a=2", "a=3", "a=4");
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
     partition.compact(1);
-    assertEquals("1:a=2 2:a=3 3:a=4", partition.records(1));
+    assertEquals(List.of(recordAt(1, "a", "2"), recordAt(2, "a", "3"), recordAt(3, "a", "4")), partition.records(1));
 
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(4, 0));
     partition.compact(1);
 
-    assertEquals("3:a=4", partition.records(1));
+    assertEquals(List.of(recordAt(3, "a", "4")), partition.records(1));
   }
 
   /** Checks scenario c08 of docs/internals/protocol.md. */
@@ -207,7 +210,7 @@ class CleanerTest {
           builder("p" + producer + "=1", "a=1").producer(producer, (short) 0, 0).build(0, -1));
       partition.write(builder("a=2").producer(producer, (short) 0, 2).build(0, -1));
     }
-    partition.write("a=");
+    partition.write(tombstone("a"));
     partition.compact(1);
     partition.pass(2 * DAY);
     partition.write("z=1");
@@ -220,7 +223,7 @@ class CleanerTest {
               partition.scenario.replica(1).disk.read(log, from, log.endOffset(), 1));
       FetchResponse toOwnClient =
           partition.scenario.fetch(
-              1, FetchRequest.reader(ReplicaScenario.PARTITION, -1, from, 0, 1));
+              1, FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, from, /* maxWaitMs= */ 0, /* maxBytes= */ 1));
 
       assertThat(read.get(0).baseOffset()).isLessThanOrEqualTo(from);
       assertEquals(
@@ -238,7 +241,7 @@ class CleanerTest {
   void a_crash_at_any_point_of_a_compaction_leaves_either_the_original_or_the_compacted_records() {
     String[] records =
         IntStream.range(0, 30).mapToObj(i -> "k" + i % 15 + "=" + i).toArray(String[]::new);
-    Set<String> seen = new LinkedHashSet<>();
+    Set<List<CompactedPartition.StoredRecord>> seen = new LinkedHashSet<>();
     for (int events = 1; seen.size() < 2; events++) {
       partition = CompactedPartition.alone(DEFAULT, TINY);
       partition.write(records);
@@ -253,7 +256,7 @@ class CleanerTest {
       partition.scenario.restart(1);
       partition.compact(1);
 
-      assertEquals(15, partition.records(1).split(" ").length);
+      assertEquals(15, partition.records(1).size());
       if (seen.size() != 1) {
         assertThat(events).isGreaterThan(3);
         assertThat(seen).contains(partition.records(1));
@@ -268,7 +271,7 @@ class CleanerTest {
     LogState before = partition.log(1);
     FetchResponse head = LogResponses.emptyFetch(before, 2, FetchResponse.CurrentLeader.UNKNOWN);
     ReplicaEffect.ReadAndAnswer read =
-        new ReplicaEffect.ReadAndAnswer(1, head, 0, 2, 100, before, false, false, false, false);
+        new ReplicaEffect.ReadAndAnswer(/* token= */ 1, head, /* fromOffset= */ 0, /* limitOffset= */ 2, /* maxBytes= */ 100, before, /* throttled= */ false, /* readsCommitted= */ false, /* zeroCopy= */ false, /* untilRecord= */ false);
     FetchResponse late = read.answerUpToGap(builder("a=2").build(1, 1));
     ListOffsetsResponse none = ListOffsetsResponse.of(-1, FetchResponse.CurrentLeader.UNKNOWN);
     partition.compact(1);
@@ -276,7 +279,7 @@ class CleanerTest {
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, read.checked(late, before).error());
     assertEquals(head, read.checked(late, partition.log(1)));
     assertTrue(
-        new ReplicaEffect.FindAndAnswer(1, none, 0, 2, before)
+        new ReplicaEffect.FindAndAnswer(/* token= */ 1, none, /* timestamp= */ 0, /* limitOffset= */ 2, before)
             .checked(none, partition.log(1))
             .error()
             .isRetriable());
@@ -309,7 +312,7 @@ class CleanerTest {
     partition.scenario.settle();
 
     assertEquals(20, partition.log(1).cleaning().end());
-    assertEquals(2, partition.records(1).split(" ").length);
+    assertEquals(2, partition.records(1).size());
   }
 
   /** Checks scenario c11 of docs/internals/protocol.md. */
@@ -326,7 +329,7 @@ class CleanerTest {
     }
 
     assertThat(partition.log(1).endOffset()).isGreaterThan(22);
-    assertEquals(partition.log(1).endOffset() - 10, partition.records(1).split(" ").length);
+    assertEquals(partition.log(1).endOffset() - 10, partition.records(1).size());
   }
 
   /** Checks scenario c11 of docs/internals/protocol.md. */
@@ -339,7 +342,7 @@ class CleanerTest {
 
     assertEquals(ErrorCode.INVALID_CONFIG, partition.scenario.compacted(token).error());
     assertNull(partition.log(1).cleaning().running());
-    assertEquals(20, partition.records(1).split(" ").length);
+    assertEquals(20, partition.records(1).size());
   }
 
   /** Checks scenario c11 of docs/internals/protocol.md. */
@@ -385,8 +388,8 @@ class CleanerTest {
 
     partition.compact(1);
 
-    assertThat(partition.records(1)).startsWith("80:k0=80 81:k1=81 ");
-    assertEquals(80, partition.records(1).split(" ").length);
+    assertThat(partition.records(1)).startsWith(recordAt(80, "k0", "80"), recordAt(81, "k1", "81"));
+    assertEquals(80, partition.records(1).size());
     assertEquals(1, partition.status(1).passes());
   }
 
@@ -394,11 +397,11 @@ class CleanerTest {
   @Test
   void compaction_takes_several_passes_when_the_memory_for_marking_records_runs_out() {
     startWith(
-        new CleanerSizes(240, 1, 200, 100, 100),
+        new CleanerSizes(/* keyMapBytes= */ 240, /* replacedRecordsBytes= */ 1, /* readBytes= */ 200, /* eventBytes= */ 100, /* batchBytes= */ 100),
         builder(IntStream.range(0, 60).mapToObj(i -> "k" + i % 2 + "=" + i).toArray(String[]::new))
             .build(0, -1));
 
-    assertEquals("58:k0=58 59:k1=59", partition.records(1));
+    assertEquals(List.of(recordAt(58, "k0", "58"), recordAt(59, "k1", "59")), partition.records(1));
     assertThat(partition.status(1).passes()).isGreaterThan(5);
   }
 
@@ -408,14 +411,15 @@ class CleanerTest {
     RecordBatchBuilder builder = builder("a=1", "a=2", "a=3");
     builder.append(
         TIME,
-        RecordBatch.at(marker(7, 0, true), 0).records().get(0).key(),
+        RecordBatch.at(commitMarker(/* producerId= */ 7), 0).records().get(0).key(),
         UTF_8.encode("mine"),
         List.of());
-    startWith(TINY, builder.build(0, -1), inTransaction(7, 0, "a=4"), marker(7, 0, true));
+    startWith(TINY, builder.build(0, -1), inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a=4"), commitMarker(/* producerId= */ 7));
 
     partition.compact(1);
 
-    assertTrue(partition.records(1).endsWith("=mine 4:a=4"), partition.records(1));
+    assertThat(partition.values(1)).endsWith("mine", "4");
+    assertThat(partition.records(1)).endsWith(recordAt(4, "a", "4"));
   }
 
   /** Checks scenario c14 of docs/internals/protocol.md. */
@@ -447,26 +451,25 @@ class CleanerTest {
     removed.coverTo(1L << 32);
     partition = new CompactedPartition(DEFAULT, TINY, 1);
     partition.scenario.replica(1).with(new LogEvent.BatchesAppended(removed.take(1_000), 1L << 32));
-    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.scenario.settle();
     partition.write("b=1", "a=2");
 
     partition.compact(1);
 
-    assertEquals("4294967296:b=1 4294967297:a=2", partition.records(1));
+    assertEquals(List.of(recordAt(4294967296L, "b", "1"), recordAt(4294967297L, "a", "2")), partition.records(1));
   }
 
   @Test
   void no_compacted_batch_spans_two_leader_epochs() {
     partition.write("a=1", "b=1");
-    partition.scenario.elect(1, /* leaderEpoch= */ 2, 1);
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 2);
     partition.scenario.pump();
     partition.write("a=2", "b=2");
 
     partition.compact(1);
 
-    assertEquals(
-        List.of("0@1", "2@2"),
-        partition.batches(1).stream().map(it -> it.baseOffset() + "@" + it.leaderEpoch()).toList());
+    assertEquals(List.of(0L, 2L), partition.batches(1).stream().map(RecordBatch::baseOffset).toList());
+    assertEquals(List.of(1, 2), partition.batches(1).stream().map(RecordBatch::leaderEpoch).toList());
   }
 }

@@ -30,13 +30,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The replicas of a compacted partition. A record is written as {@code key=value}, a tombstone as
- * {@code key=}, and a record without a key as its value.
- */
+/** The replicas of a compacted partition. Tests write a record as {@code key=value}, a record without a key as only its value, and a deletion with {@link #tombstone}. */
 public final class CompactedPartition {
   public static final long DAY = 86_400_000;
-  public static final CleanerSizes TINY = new CleanerSizes(24 * 10, 4_096, 200, 100, 100);
+  public static final CleanerSizes TINY = new CleanerSizes(/* keyMapBytes= */ 24 * 10, /* replacedRecordsBytes= */ 4_096, /* readBytes= */ 200, /* eventBytes= */ 100, /* batchBytes= */ 100);
+
+  /** A record in a replica's log. Its key or value is null if the record has none. */
+  public record StoredRecord(long offset, String key, String value) {}
 
   public final ReplicaScenario scenario;
   private boolean isInternal;
@@ -50,6 +50,9 @@ public final class CompactedPartition {
       scenario.replica(id).throttle = ReplicationThrottle.at(0, 2).with(new CleanerPermit(sizes));
     }
   }
+
+  /** Returns settings with these lags, which keep tombstones for a day and compact a log that is half dirty. */
+  public static CompactionSettings compactionLags(long minLagMs, long maxLagMs) { return new CompactionSettings(/* deleteRetentionMs= */ DAY, /* minCleanableDirtyRatio= */ 0.5, minLagMs, maxLagMs); }
 
   public static ReplicaTopicConfig rules(
       CompactionSettings settings, int maxBatchBytes, boolean internal) {
@@ -68,7 +71,7 @@ public final class CompactedPartition {
   /** One replica, which leads. */
   public static CompactedPartition alone(CompactionSettings settings, CleanerSizes sizes) {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
-    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.scenario.pump();
     return partition;
   }
@@ -78,7 +81,7 @@ public final class CompactedPartition {
     CompactedPartition partition = new CompactedPartition(settings, sizes, 1);
     partition.isInternal = true;
     partition.scenario.ruledBy(rules(settings, 1 << 20, true));
-    partition.scenario.elect(1, /* leaderEpoch= */ 1, 1);
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(Long.MAX_VALUE, 0));
     partition.scenario.pump();
     return partition;
@@ -102,9 +105,20 @@ public final class CompactedPartition {
     return builder(Compression.NONE, ScenarioBatches.TIMESTAMP, records);
   }
 
+  /** Returns the record to write in order to delete this key. */
+  public static String tombstone(String key) { return key + "="; }
+
+  public static StoredRecord recordAt(long offset, String key, String value) { return new StoredRecord(offset, key, value); }
+
+  public static StoredRecord tombstoneAt(long offset, String key) { return new StoredRecord(offset, key, /* value= */ null); }
+
   public static ByteBuffer inTransaction(long producerId, int sequence, String... records) {
     return builder(records).producer(producerId, (short) 0, sequence).buildTransactional();
   }
+
+  public static ByteBuffer commitMarker(long producerId) { return marker(producerId, /* producerEpoch= */ 0, /* commit= */ true); }
+
+  public static ByteBuffer abortMarker(long producerId) { return marker(producerId, /* producerEpoch= */ 0, /* commit= */ false); }
 
   public static ByteBuffer marker(long producerId, int producerEpoch, boolean commit) {
     return new TransactionMarker(producerId, (short) producerEpoch, commit, 0)
@@ -211,24 +225,24 @@ public final class CompactedPartition {
     return batches;
   }
 
-  /** The log's records without markers, as {@code offset:key=value}. */
-  public String records(int id) {
-    List<String> all = new ArrayList<>();
+  /** Returns the records in a replica's log, without transaction markers. */
+  public List<StoredRecord> records(int id) {
+    List<StoredRecord> all = new ArrayList<>();
     for (RecordBatch batch : batches(id)) {
       for (Record record : batch.isControl() ? List.<Record>of() : batch.records()) {
         if (record.offset() >= log(id).startOffset()) {
-          all.add(
-              record.offset()
-                  + ":"
-                  + (record.key() == null ? "" : text(record.key()) + "=")
-                  + text(record.value()));
+          all.add(recordAt(record.offset(), text(record.key()), text(record.value())));
         }
       }
     }
-    return String.join(" ", all);
+    return all;
   }
 
+  public List<String> keys(int id) { return records(id).stream().map(StoredRecord::key).toList(); }
+
+  public List<String> values(int id) { return records(id).stream().map(StoredRecord::value).toList(); }
+
   private static String text(ByteBuffer bytes) {
-    return bytes == null ? "" : UTF_8.decode(bytes.duplicate()).toString();
+    return bytes == null ? null : UTF_8.decode(bytes.duplicate()).toString();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static io.tidemark.internal.invariant.Invariant.LOG_STATE_MATCHES_WRITE;
 import static io.tidemark.internal.invariant.Invariant.PARTITION_STATE_IS_CONSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -76,8 +77,7 @@ class ControllerReplicaViolationTest {
     startController();
     PartitionId partition = new PartitionId(new UUID(1, 1), 0);
     PartitionState leaderOutsideIsr =
-        new PartitionState(
-            List.of(1, 2), /* isr= */ List.of(2), List.of(), /* leader= */ 1, 0, 0, false);
+        partitionOn(1, 2).isr(List.of(2)).leader(1).build();
 
     assertStopsWithoutResponse(
         PARTITION_STATE_IS_CONSISTENT,

@@ -31,7 +31,7 @@ class DamagedOffsetsTest {
 
   private final FollowerCore follower =
       new FollowerCore(
-          new FollowerIdentity(PartitionId.METADATA, 1, 7, null, 2, 4),
+          new FollowerIdentity(PartitionId.METADATA, /* self= */ 1, /* brokerEpoch= */ 7, /* directoryId= */ null, /* leader= */ 2, /* leaderEpoch= */ 4),
           ReplicaSettings.DEFAULT,
           new LogWriter(logWithOneRecord()),
           1,
@@ -62,7 +62,7 @@ class DamagedOffsetsTest {
 
   @Test
   void a_follower_rejects_a_log_start_offset_above_the_high_watermark() {
-    follower.fetchAnswered(asked, FetchResponse.of(1, FAR, 2, 4), step);
+    follower.fetchAnswered(asked, FetchResponse.of(/* highWatermark= */ 1, FAR, /* leaderId= */ 2, /* leaderEpoch= */ 4), step);
 
     assertRefused();
   }
@@ -74,7 +74,7 @@ class DamagedOffsetsTest {
     long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
 
     follower.offsetsForLeaderEpochAnswered(
-        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 1, FAR, 1), step);
+        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 1, FAR, /* logEndOffset= */ 1), step);
 
     assertRefused();
   }
@@ -86,7 +86,7 @@ class DamagedOffsetsTest {
     follower.timePassed(new ReplicaStep(follower.nextDeadline()));
 
     follower.offsetsForLeaderEpochAnswered(
-        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 9, 5, 9), step);
+        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 9, /* logStartOffset= */ 5, /* logEndOffset= */ 9), step);
 
     assertEquals(1, effects.stream().filter(ReplicaEffect.Persist.class::isInstance).count());
   }

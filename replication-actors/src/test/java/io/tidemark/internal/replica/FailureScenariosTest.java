@@ -1,5 +1,7 @@
 package io.tidemark.internal.replica;
 
+import java.util.List;
+import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
 import static io.tidemark.internal.replica.ScenarioBatches.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -42,16 +44,16 @@ class FailureScenariosTest {
     scenario.deliver(scenario.intercept(p -> p.from() == B));
     scenario.deliver(scenario.intercept(p -> p.to() == B));
     scenario.persisted(B);
-    assertEquals("0@0", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0)), b.epochs());
 
     scenario.crash(B);
     b.disk.lose(1);
-    assertEquals("0@0 1@4", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(1, /* startOffset= */ 4)), b.epochs());
     assertEpochsWithin(b.disk.state());
     scenario.restart(B);
     scenario.settle();
 
-    assertEquals("0@0 2@4", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 4)), b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -67,7 +69,7 @@ class FailureScenariosTest {
     while (b.end() > 4) {
       b.disk.lose(1);
     }
-    assertEquals("0@0", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0)), b.epochs());
     assertEpochsWithin(b.disk.state());
     scenario.restart(B);
     scenario.settle();
@@ -88,7 +90,7 @@ class FailureScenariosTest {
     scenario.input(B, new Answered(answer.requestId(), outOfRange));
 
     OffsetsForLeaderEpochResponse leader =
-        new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 0, 8, 0, 8);
+        new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 0, /* endOffset= */ 8, /* logStartOffset= */ 0, /* logEndOffset= */ 8);
     scenario.input(B, new Answered(answer.requestId() + 1, leader));
     scenario.persisted(B);
 
@@ -107,7 +109,7 @@ class FailureScenariosTest {
     ByteBuffer damaged = stored(0, 5, "m5");
     damaged.putInt(CHECKSUM, 1);
     scenario.input(
-        B, new Answered(answer.requestId(), FetchResponse.of(5, 0, A, 0).withRecords(damaged)));
+        B, new Answered(answer.requestId(), FetchResponse.of(/* highWatermark= */ 5, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 0).withRecords(damaged)));
     assertEquals(1, b.core.refusedBatches());
 
     scenario.elect(B, /* leaderEpoch= */ 1, A, B);

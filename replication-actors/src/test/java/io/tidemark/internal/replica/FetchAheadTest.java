@@ -205,7 +205,7 @@ class FetchAheadTest {
     scenario.uncleanEpoch = 1;
     begin();
     scenario.deliver(fetch());
-    FetchResponse diverging = FetchResponse.of(10, 0, A, 1).divergingAt(0, 0);
+    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 10, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1).divergingAt(0, 0);
     scenario.deliver(answeredInstead(answer(), diverging));
 
     scenario.persisted(B);
@@ -243,7 +243,7 @@ class FetchAheadTest {
   void an_empty_response_to_a_fetch_ahead_does_not_increase_the_next_max_wait() {
     begin();
     scenario.deliver(fetch());
-    FetchResponse empty = FetchResponse.of(1, 0, A, 1);
+    FetchResponse empty = FetchResponse.of(/* highWatermark= */ 1, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1);
     scenario.deliver(answeredInstead(answer(), empty));
 
     scenario.persisted(B);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
 import static io.tidemark.internal.replica.ScenarioBatches.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -39,7 +40,7 @@ class FetchScenariosTest {
   private final ScenarioReplica b = scenario.replica(B);
 
   private static FetchResponse answer(long highWatermark, int epoch) {
-    return FetchResponse.of(highWatermark, 0, A, epoch);
+    return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, A, epoch);
   }
 
   private Packet fetchOf(int follower) {
@@ -180,7 +181,7 @@ class FetchScenariosTest {
     scenario.pump();
 
     assertTrue(b.core.isLeader());
-    assertEquals("0@0 1@1", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(1, /* startOffset= */ 1)), b.epochs());
   }
 
   @Test

@@ -137,7 +137,7 @@ class LocalBrokerTest {
   }
 
   private static FetchRequest fetch(long offset) {
-    return FetchRequest.reader(PARTITION, -1, offset, 0, 1 << 20);
+    return FetchRequest.reader(PARTITION, /* leaderEpoch= */ -1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
   }
 
   private static ProduceRequest produce(PartitionId partition) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
 import static io.tidemark.internal.replica.ScenarioBatches.appended;
 import static io.tidemark.internal.replica.ScenarioBatches.batchOf;
 import static io.tidemark.internal.replica.ScenarioBatches.numbered;
@@ -100,7 +101,7 @@ class LogScenariosTest {
 
     assertEquals(5, b.start());
     assertEquals(9, b.end());
-    assertEquals("0@5", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 5)), b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -207,18 +208,18 @@ class LogScenariosTest {
   void s40_a_rejected_produce_changes_neither_the_log_nor_the_expected_sequence_number() {
     scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
-    scenario.produce(A, Acks.LEADER, batchOf(9, 0, 0, "first"));
+    scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "first"));
     scenario.pump();
     var before = a.disk.state();
 
-    long gap = scenario.produce(A, Acks.LEADER, batchOf(9, 0, 5, "gap"));
+    long gap = scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 5, "gap"));
     long large = scenario.produce(A, Acks.LEADER, "x".repeat(2 << 20));
     scenario.pump();
 
     assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, scenario.errorOf(gap));
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, scenario.errorOf(large));
     assertEquals(before, a.disk.state());
-    long next = scenario.produce(A, Acks.LEADER, batchOf(9, 0, 1, "next"));
+    long next = scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 1, "next"));
     scenario.pump();
     assertEquals(ErrorCode.NONE, scenario.errorOf(next));
   }
@@ -227,13 +228,13 @@ class LogScenariosTest {
   void s42_a_produce_retried_after_a_failover_gets_the_original_offset() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
-    scenario.produce(A, Acks.ALL, batchOf(9, 0, 0, "once"));
+    scenario.produce(A, Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
     scenario.settle();
     scenario.crash(A);
     scenario.elect(B, /* leaderEpoch= */ 1, B, C);
     scenario.settle();
 
-    long retry = scenario.produce(B, Acks.ALL, batchOf(9, 0, 0, "once"));
+    long retry = scenario.produce(B, Acks.ALL, batchOf(/* producerId= */ 9, /* producerEpoch= */ 0, /* sequence= */ 0, "once"));
     scenario.settle();
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(retry));
@@ -284,9 +285,9 @@ class LogScenariosTest {
     scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.pump();
 
-    long fetch = scenario.ask(A, FetchRequest.reader(other, 0, 0, 0, 1));
+    long fetch = scenario.ask(A, FetchRequest.reader(other, /* leaderEpoch= */ 0, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1));
     ProduceRequest request = new ProduceRequest(other, Acks.LEADER, ScenarioBatches.batch("m"));
-    scenario.input(A, new ReplicaInput.Asked(-1, request, false, 0));
+    scenario.input(A, new ReplicaInput.Asked(/* token= */ -1, request, /* internal= */ false, /* wallClockMs= */ 0));
     scenario.pump();
 
     assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, scenario.fetchedBy(fetch).error());
@@ -312,7 +313,7 @@ class LogScenariosTest {
 
   @Test
   void a_fetch_can_start_at_the_second_batch_of_a_journal_event() {
-    a.with(appended(0, numbered(0, 0, 4), numbered(0, 4, 3)));
+    a.with(appended(0, numbered(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 4), numbered(/* epoch= */ 0, /* baseOffset= */ 4, /* count= */ 3)));
     scenario.elect(A, /* leaderEpoch= */ 1, A);
     scenario.settle();
 

@@ -1,5 +1,11 @@
 package io.tidemark.internal.replica;
 
+import static io.tidemark.internal.replica.ArchivedPartition.baseObjectBetween;
+import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
+import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
+import static io.tidemark.internal.replica.ArchivedPartition.compacted;
+import static io.tidemark.internal.replica.ArchivedPartition.keepingAll;
 import static io.tidemark.internal.replica.ArchivedPartition.ALL;
 import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
 import static io.tidemark.internal.replica.ArchivedPartition.rules;
@@ -54,10 +60,9 @@ class MergeScenariosTest {
     scenario = partition.scenario;
   }
 
-  private void lead(int leader, int epoch, Integer... isr) {
-    scenario.elect(leader, epoch, isr);
-    partition.pump();
-  }
+  private void leadAlone(int leader, int epoch) { scenario.electAlone(leader, epoch); partition.pump(); }
+
+  private void leadWithBothInSync(int leader, int epoch) { scenario.elect(leader, epoch, /* isr...= */ 1, 2); partition.pump(); }
 
   private void uploadEach(String... values) {
     for (String value : values) {
@@ -93,7 +98,7 @@ class MergeScenariosTest {
   }
 
   private boolean storeHas(String text) {
-    return partition.store.list("", "", Integer.MAX_VALUE).stream()
+    return partition.store.list(/* folder= */ "", /* startAfter= */ "", Integer.MAX_VALUE).stream()
         .anyMatch(
             it ->
                 new String(partition.store.bytesOf(it), StandardCharsets.ISO_8859_1)
@@ -115,17 +120,17 @@ class MergeScenariosTest {
   /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
   void a_running_restore_continues_after_its_objects_are_merged_across_leader_epochs() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     BackupLogReader running = partition.restored(backup(), false);
     running.remote();
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     uploadEach("d");
 
     merge(backup());
 
-    assertEquals("0-1@1 1-4@2", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 2)), partition.objects());
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(running));
   }
 
@@ -133,26 +138,26 @@ class MergeScenariosTest {
   @Test
   void a_reader_with_a_listing_from_before_a_merge_still_reads_the_records() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c", "d", "e");
     RemoteLogReader reader = partition.remote();
-    reader.read(partition.log(1), 0, 5, 100).join();
+    reader.read(partition.log(1), /* from= */ 0, /* limit= */ 5, /* maxBytes= */ 100).join();
 
     merge(backup());
 
     assertEquals(
         List.of("4@1 e"),
-        ScenarioBatches.records(reader.read(partition.log(1), 4, 5, 100).join().batches()));
+        ScenarioBatches.records(reader.read(partition.log(1), /* from= */ 4, /* limit= */ 5, /* maxBytes= */ 100).join().batches()));
   }
 
   /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
   void a_late_merge_of_a_diverged_history_keeps_the_records_of_the_unclean_leader() {
     given(tiered(), 1, 2);
-    lead(1, 1, 1, 2);
+    leadWithBothInSync(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     scenario.crash(2);
-    lead(1, 2, 1);
+    leadAlone(1, /* epoch= */ 2);
     uploadEach("lost");
     LogRange lost = backup();
     scenario.crash(1);
@@ -163,7 +168,7 @@ class MergeScenariosTest {
 
     merge(lost);
 
-    assertEquals("0-1@1 1-4@2 3-4@3 4-5@3", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 2), objectBetween(3, 4, /* epoch= */ 3), objectBetween(4, 5, /* epoch= */ 3)), partition.objects());
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@3 d", "4@3 e"), partition.readAll(2));
   }
 
@@ -174,19 +179,19 @@ class MergeScenariosTest {
     String large = "x".repeat(1 << 10);
     for (ByteBuffer batch :
         List.of(
-            inTransaction(7, 0, large),
-            inTransaction(8, 0, large),
-            inTransaction(7, 1, large),
-            marker(7, 0, false),
-            inTransaction(8, 1, large),
-            marker(8, 0, true))) {
+            inTransaction(/* producerId= */ 7, /* sequence= */ 0, large),
+            inTransaction(/* producerId= */ 8, /* sequence= */ 0, large),
+            inTransaction(/* producerId= */ 7, /* sequence= */ 1, large),
+            abortMarker(/* producerId= */ 7),
+            inTransaction(/* producerId= */ 8, /* sequence= */ 1, large),
+            commitMarker(/* producerId= */ 8))) {
       scenario
           .replica(1)
           .with(
               new LogEvent.BatchesAppended(
                   ParsedBatches.stampBuffer(batch, scenario.replica(1).end(), 0), Long.MAX_VALUE));
     }
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     Supplier<List<Object>> states =
         () ->
             LongStream.of(2, 3, 5, 6)
@@ -196,17 +201,17 @@ class MergeScenariosTest {
 
     merge(backup());
 
-    assertEquals("0-1@0 1-6@0", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 0), objectBetween(1, 6, /* epoch= */ 0)), partition.objects());
     assertEquals(before, states.get());
     assertEquals(
-        List.of(new AbortedTransactionIndex.Entry(7, 0, 3, 1)),
-        partition.remote().read(partition.log(1), 2, 6, 100).join().aborted().entries());
+        List.of(new AbortedTransactionIndex.Entry(/* producerId= */ 7, /* firstOffset= */ 0, /* markerOffset= */ 3, /* lastStableOffset= */ 1)),
+        partition.remote().read(partition.log(1), /* from= */ 2, /* limit= */ 6, /* maxBytes= */ 100).join().aborted().entries());
   }
 
   @Test
   void a_restored_tiered_log_copies_a_merged_object_only_up_to_the_end_of_its_backup() {
     given(tiered(), 1);
-    lead(1, 1, 1);
+    leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     LogRange older = backup();
     uploadEach("later");
@@ -224,22 +229,22 @@ class MergeScenariosTest {
 
   @Test
   void a_damaged_merged_object_is_deleted_and_its_source_objects_are_kept() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     pass(null, backup());
     partition.store.bytesOf(partition.folder.path() + partition.coverOf(1).objectAt(1))[70] ^= 1;
 
     assertThrows(ObjectStoreException.class, () -> pass(null, backup()));
 
-    assertEquals("0-1@1 1-2@1 2-3@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), objectBetween(1, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)), partition.objects());
   }
 
   /** Checks scenario a12 of docs/internals/archive.md. */
   @Test
   void a_deleted_record_is_erased_from_the_store_when_the_last_backup_that_contains_it_expires() {
-    given(rules(ALL, null, null), 1);
-    lead(1, 1, 1);
+    given(keepingAll(), 1);
+    leadAlone(1, /* epoch= */ 1);
     partition.write("SECRET-1");
     upload(builder("SECRET-2", "kept").producer(9, (short) 0, 0).build(0, -1));
     LogRange before = backup();
@@ -260,8 +265,8 @@ class MergeScenariosTest {
   @Test
   void
       compacted_and_deleted_values_are_erased_from_merged_and_base_objects_when_their_backups_expire() {
-    given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
-    lead(1, 1, 1);
+    given(compacted(CompactionSettings.DEFAULT), 1);
+    leadAlone(1, /* epoch= */ 1);
     uploadEach("a=DELETED", "k=REPLACED", "k=new");
     scenario.compact(1);
     partition.pass(5 * INTERVAL_MS);
@@ -269,7 +274,7 @@ class MergeScenariosTest {
     merge(backup());
     scenario.pass(CompactedPartition.DAY);
     partition.pump();
-    assertEquals("0-1@1 base:0-3@1 1-4@1", partition.objects());
+    assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1), baseObjectBetween(0, 3, /* epoch= */ 1), objectBetween(1, 4, /* epoch= */ 1)), partition.objects());
 
     expireBefore(backup());
     assertFalse(storeHas("REPLACED"));
@@ -285,8 +290,8 @@ class MergeScenariosTest {
   @Test
   void
       a_backup_from_before_a_record_deletion_is_not_restored_from_a_base_object_that_lacks_the_record() {
-    given(rules(ALL, CompactionSettings.DEFAULT, null), 1);
-    lead(1, 1, 1);
+    given(compacted(CompactionSettings.DEFAULT), 1);
+    leadAlone(1, /* epoch= */ 1);
     upload(builder("a=deleted", "b=kept").producer(9, (short) 0, 0).build(0, -1));
     uploadEach("k=1", "k=2");
     LogRange before = backup();

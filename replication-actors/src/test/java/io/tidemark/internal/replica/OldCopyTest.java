@@ -38,7 +38,7 @@ class OldCopyTest {
         LogState.EMPTY.apply(new LogEvent.BatchesAppended(builder.build(0, 4), highWatermark));
     FollowerCore follower =
         new FollowerCore(
-            new FollowerIdentity(PartitionId.METADATA, 1, 7, null, 2, 6),
+            new FollowerIdentity(PartitionId.METADATA, /* self= */ 1, /* brokerEpoch= */ 7, /* directoryId= */ null, /* leader= */ 2, /* leaderEpoch= */ 6),
             ReplicaSettings.DEFAULT,
             new LogWriter(log),
             highWatermark,
@@ -48,7 +48,7 @@ class OldCopyTest {
     follower.fetchAnswered(
         lastRequest(), FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 6), step);
     follower.offsetsForLeaderEpochAnswered(
-        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 0, 0, 0), step);
+        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ 4, /* endOffset= */ 0, /* logStartOffset= */ 0, /* logEndOffset= */ 0), step);
     return follower;
   }
 
@@ -83,7 +83,7 @@ class OldCopyTest {
         complete.inEpoch(0).withBatchUpTo(start + 5).withBatchUpTo(30).withHighWatermark(30).log();
     scenario.uncleanEpoch = uncleanEpoch;
 
-    scenario.elect(1, /* leaderEpoch= */ 1, 1);
+    scenario.electAlone(1, /* leaderEpoch= */ 1);
     scenario.settle();
 
     assertEquals(committed, complete.log());

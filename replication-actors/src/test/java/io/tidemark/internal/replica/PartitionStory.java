@@ -63,7 +63,7 @@ public final class PartitionStory implements Story {
       case "partition" -> {}
       case "elect" -> elect(id, scenario.state().leaderEpoch() + 1, command.numbers());
       case "write" -> {
-        batch = ScenarioBatches.batchOf(++producerId, 0, 0, command.word(1));
+        batch = ScenarioBatches.batchOf(++producerId, /* producerEpoch= */ 0, /* sequence= */ 0, command.word(1));
         produce(id, command);
       }
       case "retry" -> produce(id, command);

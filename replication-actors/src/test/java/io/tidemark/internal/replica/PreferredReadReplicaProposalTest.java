@@ -41,7 +41,7 @@ class PreferredReadReplicaProposalTest {
   }
 
   private FetchResponse read(long offset, String rack) {
-    FetchRequest request = FetchRequest.reader(ReplicaScenario.PARTITION, 1, offset, 0, 1 << 20);
+    FetchRequest request = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 1, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20);
     return scenario.fetch(
         A, request.withFetcher(new Fetcher.Consumer(rack, IsolationLevel.READ_UNCOMMITTED)));
   }
@@ -129,7 +129,7 @@ class PreferredReadReplicaProposalTest {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
     int withoutReaders = newsReachBAfter();
 
-    scenario.fetch(B, FetchRequest.reader(ReplicaScenario.PARTITION, 1, 10, 0, 1 << 20));
+    scenario.fetch(B, FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 1, /* offset= */ 10, /* maxWaitMs= */ 0, /* maxBytes= */ 1 << 20));
     int withReaders = newsReachBAfter();
 
     assertEquals(List.of(100, 5), List.of(withoutReaders, withReaders));

@@ -106,10 +106,10 @@ public final class ScenarioReplica {
     return records(disk.read(log, log.startOffset(), log.endOffset(), Integer.MAX_VALUE));
   }
 
-  /** As {@code epoch@start}, the oldest first. */
-  public String epochs() {
-    return disk.state().epochs().entries().stream()
-        .map((LeaderEpochs.Entry e) -> e.epoch() + "@" + e.startOffset())
-        .collect(Collectors.joining(" "));
+  /** Returns the log's leader epochs with their start offsets, oldest first. */
+  public List<LeaderEpochs.Entry> epochs() {
+    return List.copyOf(disk.state().epochs().entries());
   }
+
+public static LeaderEpochs.Entry epochEntry(int epoch, long startOffset) { return new LeaderEpochs.Entry(epoch, startOffset); }
 }

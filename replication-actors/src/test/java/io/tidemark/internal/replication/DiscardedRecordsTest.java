@@ -13,20 +13,10 @@ import org.junit.jupiter.api.Test;
 
 class DiscardedRecordsTest {
   private static final LogState LOG =
-      new LogState(
-          1,
-          100,
-          1011,
-          1009,
-          0,
-          LeaderEpochs.EMPTY.assign(0, 100).assign(1, 1000),
-          ProducerStates.EMPTY,
-          QuorumLogState.NONE,
-          LogLayout.EMPTY,
-          CompactionState.NONE);
+      new LogState(/* sequenceNr= */ 1, /* startOffset= */ 100, /* endOffset= */ 1011, /* highWatermark= */ 1009, /* bytes= */ 0, LeaderEpochs.EMPTY.assign(0, 100).assign(1, 1000), ProducerStates.EMPTY, QuorumLogState.NONE, LogLayout.EMPTY, CompactionState.NONE);
 
   private static String describe(LogEvent event) {
-    return DiscardedRecords.by(event, LOG).orElseThrow().describe(1, "orders-0", 2, 3);
+    return DiscardedRecords.by(event, LOG).orElseThrow().describe(/* node= */ 1, "orders-0", /* leader= */ 2, /* leaderEpoch= */ 3);
   }
 
   @Test
@@ -41,7 +31,7 @@ class DiscardedRecordsTest {
     String all = "offsets 100 to 1010";
     assertThat(describe(new LogEvent.LogRestarted(2000))).contains(all, "starts at offset 2000");
     assertThat(describe(new LogEvent.LogRestarted(0))).contains(all, "does not match");
-    assertThat(describe(new LogEvent.LogRestarted(0, 2000, 0))).contains(all, "compacted");
+    assertThat(describe(new LogEvent.LogRestarted(/* startOffset= */ 0, /* cleanedHighWatermark= */ 2000, /* tombstonesRemovedBelow= */ 0))).contains(all, "compacted");
     assertThat(
             describe(
                 new LogEvent.RemotePartInstalled(

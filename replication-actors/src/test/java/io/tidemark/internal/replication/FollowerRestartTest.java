@@ -19,12 +19,12 @@ class FollowerRestartTest {
   private final LogWriter writer =
       new LogWriter(
           LogState.EMPTY
-              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(0, 0, 2), 0))
-              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(0, 2, 3), 2))
+              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 2), 0))
+              .apply(new LogEvent.BatchesAppended(ScenarioBatches.numbered(/* epoch= */ 0, /* baseOffset= */ 2, /* count= */ 3), 2))
               .apply(new LogEvent.CleaningStarted(false)));
   private final FollowerCore follower =
       new FollowerCore(
-          new FollowerIdentity(ReplicaScenario.PARTITION, 2, 1, null, 1, 3),
+          new FollowerIdentity(ReplicaScenario.PARTITION, /* self= */ 2, /* brokerEpoch= */ 1, /* directoryId= */ null, /* leader= */ 1, /* leaderEpoch= */ 3),
           ReplicaSettings.DEFAULT,
           writer,
           2,
@@ -37,7 +37,7 @@ class FollowerRestartTest {
     follower.fetchAnswered(
         lastRequest(), FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), step);
     follower.offsetsForLeaderEpochAnswered(
-        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, -1, -1, 20, 30), step);
+        lastRequest(), new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ -1, /* endOffset= */ -1, /* logStartOffset= */ 20, /* logEndOffset= */ 30), step);
 
     assertEquals(2, highWatermarkAfter(new LogEvent.CleaningStopped()));
     assertEquals(20, highWatermarkAfter(new LogEvent.LogRestarted(20)));

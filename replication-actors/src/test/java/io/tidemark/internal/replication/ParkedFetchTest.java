@@ -144,7 +144,7 @@ class ParkedFetchTest {
 
     scenario.input(
         FOLLOWER,
-        new ReplicaInput.Asked(-1, request, /* internal= */ false, scenario.wallClockMs()));
+        new ReplicaInput.Asked(/* token= */ -1, request, /* internal= */ false, scenario.wallClockMs()));
 
     assertEquals(List.of(), sent);
   }

@@ -128,7 +128,7 @@ public final class ReplicaScenario {
       replicas.put(id, new ScenarioReplica(id));
       assignment.add(id);
     }
-    state = new PartitionState(assignment, assignment, List.of(), -1, -1, 0, false);
+    state = new PartitionState(assignment, assignment, /* elr= */ List.of(), /* leader= */ -1, /* leaderEpoch= */ -1, /* partitionEpoch= */ 0, /* recovering= */ false);
   }
 
   public ReplicaScenario minInsync(int replicasInSync) {
@@ -172,6 +172,9 @@ public final class ReplicaScenario {
     decide(leader, leaderEpoch, isr);
     sendViews();
   }
+
+  /** Elects a leader as the only in-sync replica. */
+  public void electAlone(int leader, int leaderEpoch) { elect(leader, leaderEpoch, leader); }
 
   /** Elects a leader as the only in-sync replica, in an election that may be repeated. */
   public void electProvisionally(int leader, int leaderEpoch) {
@@ -567,7 +570,7 @@ public final class ReplicaScenario {
   }
 
   public long read(int replica, long offset, int maxWaitMs) {
-    return ask(replica, FetchRequest.reader(PARTITION, -1, offset, maxWaitMs, 1 << 20));
+    return ask(replica, FetchRequest.reader(PARTITION, /* leaderEpoch= */ -1, offset, maxWaitMs, /* maxBytes= */ 1 << 20));
   }
 
   public long deleteBefore(int leader, long offset) {

@@ -21,7 +21,7 @@ class SlowFollowerScenariosTest {
   private final ReplicaScenario scenario = new ReplicaScenario(ReplicaSettings.DEFAULT, A, B, C);
 
   private void lead(int minInsync) {
-    scenario.minInsync(minInsync).elect(A, 1, A, B, C);
+    scenario.minInsync(minInsync).elect(A, /* leaderEpoch= */ 1, A, B, C);
     scenario.settle();
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.actor;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -67,7 +68,7 @@ class BrokerActorTest {
               (disk, method, arguments) ->
                   switch (method.getName()) {
                     case "quarantined" -> List.of();
-                    case "check" -> new BrokerInput.DiskChecked(0, false, 1 << 30);
+                    case "check" -> new BrokerInput.DiskChecked(/* busyNanos= */ 0, /* full= */ false, /* freeBytes= */ 1 << 30);
                     default -> new CompletableFuture<>();
                   });
 
@@ -81,17 +82,7 @@ class BrokerActorTest {
     kit = ActorTestKit.create("broker", ConfigFactory.load());
     controller = kit.createTestProbe();
     RegisterBroker registration =
-        BrokerFixtures.registration(
-            3,
-            INCARNATION,
-            new UUID(2, 2),
-            new UUID(9, 9),
-            "host:1",
-            0,
-            "",
-            1 << 20,
-            true,
-            List.of());
+        BrokerFixtures.registration(/* id= */ 3, INCARNATION, new UUID(2, 2), new UUID(9, 9), "host:1", /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* clean= */ true, /* lost= */ List.of());
     broker =
         kit.spawn(
             BrokerActor.create(
@@ -139,7 +130,7 @@ class BrokerActorTest {
   @Test
   void an_isr_proposal_is_forwarded_in_a_batch_and_the_leader_gets_its_individual_response() {
     TestProbe<ReplicaMessage.ControllerAnswered> leader = kit.createTestProbe();
-    AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
+    AlterPartition proposal = new AlterPartition(PARTITION, /* leaderId= */ 3, /* brokerEpoch= */ 5, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* isr= */ List.of(), /* recovering= */ false);
     ControllerResponse answer = new ControllerResponse.Failed(ErrorCode.INELIGIBLE_REPLICA, "");
     broker.tell(new BrokerMessage.AskController(1, proposal, leader.getRef()));
 
@@ -159,7 +150,7 @@ class BrokerActorTest {
             new MetadataRecord.BrokerUnfenced(3, 0),
             new MetadataRecord.TopicCreated("orders", PARTITION.topicId(), Map.of()),
             new MetadataRecord.PartitionChanged(
-                PARTITION, new PartitionState(List.of(3), List.of(3), List.of(), 3, 1, 1, false)));
+                PARTITION, partitionOn(3).leaderEpoch(1).partitionEpoch(1).build()));
     MetadataImage image = MetadataImage.EMPTY;
     for (MetadataRecord record : before) {
       image = image.apply(image.nextOffset(), record);
@@ -176,7 +167,7 @@ class BrokerActorTest {
 
   @Test
   void describing_a_failed_replica_returns_its_error_without_starting_the_replica() {
-    broker.tell(new ReplicaFailed(PARTITION, 1, "a bit flipped", true));
+    broker.tell(new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ true));
     TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
 
     broker.tell(new BrokerMessage.DescribeReplica(PARTITION, described.getRef()));
@@ -201,7 +192,7 @@ class BrokerActorTest {
     Logger log = (Logger) LoggerFactory.getLogger(NodeLoggerNames.BROKER);
     log.addAppender(file);
     try {
-      broker.tell(new ReplicaFailed(PARTITION, 1, "the disk failed", false));
+      broker.tell(new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "the disk failed", /* damaged= */ false));
       assertTrue(blocked.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
 
       controller = kit.createTestProbe();
@@ -215,7 +206,7 @@ class BrokerActorTest {
   }
 
   private static MetadataRecord registration(UUID incarnation) {
-    return BrokerFixtures.registered(3, incarnation, new UUID(2, 2), "host:1", 0, "", 1 << 20);
+    return BrokerFixtures.registered(/* id= */ 3, incarnation, new UUID(2, 2), "host:1");
   }
 
   private TopicDescribed describe(String topic) {
@@ -277,12 +268,12 @@ class BrokerActorTest {
                 2,
                 new MetadataRecord.PartitionChanged(
                     PARTITION,
-                    new PartitionState(List.of(3), List.of(3), List.of(), 3, 1, 1, false)));
+                    partitionOn(3).leaderEpoch(1).partitionEpoch(1).build()));
     MetadataImage deleted = created.apply(3, new MetadataRecord.TopicDeleted(PARTITION.topicId()));
     broker.tell(new ImageChanged(MetadataChange.to(created)));
     broker.tell(new ImageChanged(MetadataChange.between(created, deleted)));
 
-    broker.tell(new ReplicaFailed(PARTITION, 1, "the disk failed", false));
+    broker.tell(new ReplicaFailed(PARTITION, /* ledEpoch= */ 1, "the disk failed", /* damaged= */ false));
 
     assertThat(status().notices()).anyMatch(it -> it.message().contains("topic 'orders'"));
   }

@@ -77,12 +77,12 @@ class LogFileEffectExecutorTest {
   private void request(int brokerId, long offset) {
     MetadataImage image =
         MetadataImage.EMPTY.apply(
-            0, BrokerFixtures.registered(brokerId, ID, ID, "host:1", 0, "", 1 << 20));
+            0, BrokerFixtures.registered(brokerId, ID, ID, "host:1"));
     executor.perform(
         new BrokerEffect.SupplyRange(
             new PartitionId(ID, 0),
             image.brokers().get(brokerId),
-            new MissingRange(offset, offset + 1, 1),
+            new MissingRange(offset, offset + 1, /* epoch= */ 1),
             1 << 10));
   }
 }

@@ -136,23 +136,7 @@ class QuorumTransportTest {
                 }));
     String address = addressOf(early.system());
     RegisteredBroker broker =
-        new RegisteredBroker(
-            2,
-            9,
-            new UUID(2, 2),
-            new UUID(3, 3),
-            address,
-            0,
-            "",
-            1 << 20,
-            false,
-            false,
-            false,
-            false,
-            "",
-            0,
-            false,
-            false);
+        new RegisteredBroker(/* id= */ 2, /* epoch= */ 9, new UUID(2, 2), new UUID(3, 3), address, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* fenced= */ false, /* shuttingDown= */ false, /* interrupted= */ false, /* expired= */ false, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
     TestProbe<ReplicaMessage> reports = early.createTestProbe();
 
     early.spawn(
@@ -185,8 +169,8 @@ class QuorumTransportTest {
     var records = new ReplicaMessage.Ask(1, produce, remote.narrow());
     var heartbeat =
         new ReplicaMessage.ControllerAsk(
-            2, new Heartbeat(1, 5, 7, false, List.of(), ClockReading.NONE), remote.narrow());
-    var granted = new VoteResponse(ErrorCode.NONE, 1, 1, -1, true, false);
+            2, new Heartbeat(/* brokerId= */ 1, /* brokerEpoch= */ 5, /* metadataOffset= */ 7, /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE), remote.narrow());
+    var granted = new VoteResponse(ErrorCode.NONE, /* voter= */ 1, /* epoch= */ 1, /* leaderId= */ -1, /* granted= */ true, /* preVote= */ false);
     DataChannels.get(early.system()).ask(address, records);
     arrived.expectMessageClass(ReplicaMessage.Ask.class);
 
@@ -194,7 +178,7 @@ class QuorumTransportTest {
     transport.at(address, "/user/nobody").tell(new Congestion(end), akka.actor.ActorRef.noSender());
     try {
       DataChannels.get(early.system()).ask(address, records);
-      transport.askVote(address, new VoteRequest(1, 1, id, 2, id, 0, 0, false), null);
+      transport.askVote(address, new VoteRequest(/* epoch= */ 1, /* candidateId= */ 1, id, /* voter= */ 2, id, /* lastEpoch= */ 0, /* endOffset= */ 0, /* preVote= */ false), null);
       arrived.expectMessageClass(ReplicaMessage.Vote.class);
       transport.reply(remote.narrow(), new ReplicaMessage.VoteReply(NodeIdentity.UNKNOWN, granted));
       arrived.expectMessageClass(ReplicaMessage.VoteReply.class);

@@ -45,7 +45,7 @@ class FeatureLevelChangesTest {
 
   private ControllerResponse register(int id, BuildVersion build) {
     return controller.register(
-        BrokerFixtures.running(build, ControllerFixture.registration(id, ++starts, true, id)));
+        BrokerFixtures.running(build, ControllerFixture.registration(id, ++starts, /* clean= */ true, id)));
   }
 
   private void run(BuildVersion build, int... ids) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.decision;
 
+import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
@@ -161,7 +162,7 @@ class PartitionLeaderElectionTest {
 
   private static PartitionState state(
       List<Integer> replicas, List<Integer> isr, List<Integer> elr, int leader) {
-    return new PartitionState(replicas, isr, elr, leader, 5, 8, false);
+    return partitionOn(replicas).isr(isr).elr(elr).leader(leader).leaderEpoch(5).partitionEpoch(8).build();
   }
 
   private static PartitionLeaderElection election(TopicConfig config, int... live) {
@@ -180,18 +181,6 @@ class PartitionLeaderElectionTest {
   }
 
   private static RegisteredBroker broker(int id, boolean fenced) {
-    return BrokerFixtures.broker(
-        id,
-        id,
-        new UUID(id, 1),
-        new UUID(id, 0),
-        "h:1",
-        0,
-        "",
-        1 << 20,
-        fenced,
-        false,
-        false,
-        false);
+    return BrokerFixtures.brokerInRack(id, /* rack= */ "", fenced);
   }
 }

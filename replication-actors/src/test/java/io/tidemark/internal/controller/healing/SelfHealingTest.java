@@ -96,17 +96,7 @@ class SelfHealingTest {
 
   private void startInRack(int id, String rack) {
     cluster.register(
-        BrokerFixtures.registration(
-            id,
-            new UUID(id, 7),
-            new UUID(id, 0),
-            null,
-            "host" + id + ":1",
-            0,
-            rack,
-            1 << 20,
-            true,
-            List.of()));
+        BrokerFixtures.registration(id, new UUID(id, 7), new UUID(id, 0), /* clusterId= */ null, "host" + id + ":1", /* livenessPort= */ 0, rack, /* maxMessageBytes= */ 1 << 20, /* clean= */ true, /* lost= */ List.of()));
     cluster.beat(id);
   }
 
@@ -145,14 +135,7 @@ class SelfHealingTest {
     for (int node = 1; node <= 3; node++) {
       List<Integer> replicas = List.of(node, node % 3 + 1, (node + 1) % 3 + 1);
       succeeds(
-          new CreateTopic(
-              cluster.topicId(),
-              "t" + node,
-              6,
-              3,
-              Map.of(),
-              Collections.nCopies(6, replicas),
-              false));
+          new CreateTopic(cluster.topicId(), "t" + node, /* partitions= */ 6, /* replicationFactor= */ 3, Map.of(), Collections.nCopies(6, replicas), /* validateOnly= */ false));
       succeeds(new ControllerRequest.UnpinTopic("t" + node));
     }
 
@@ -166,7 +149,8 @@ class SelfHealingTest {
   }
 
   private void growFromOneRackToThree() {
-    IntStream.rangeClosed(1, 7).forEach(id -> startInRack(id, "aaabbcc".substring(id - 1, id)));
+    List<String> racks = List.of("a", "a", "a", "b", "b", "c", "c");
+    IntStream.rangeClosed(1, 7).forEach(id -> startInRack(id, racks.get(id - 1)));
     cluster.vote(1, 2, 3);
   }
 
@@ -220,7 +204,7 @@ class SelfHealingTest {
     for (int start = 2; start < 8; start++) {
       cluster.die(4);
       replaceDownNodeAfter(Duration.ofMinutes(5));
-      cluster.restart(4, start, true);
+      cluster.restartCleanly(4, start);
       cluster.heal();
     }
 
@@ -262,7 +246,7 @@ class SelfHealingTest {
     for (int start = 2; start < 8; start++) {
       cluster.die(4);
       replaceDownNodeAfter(Duration.ofMinutes(5));
-      cluster.restart(4, start, true);
+      cluster.restartCleanly(4, start);
       replaceDownNodeAfter(Duration.ofMinutes(1));
       cluster.catchUp();
     }
@@ -279,7 +263,7 @@ class SelfHealingTest {
       cluster.die(3);
       replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.minusSeconds(1));
       assertEquals(List.of(), cluster.warnings);
-      cluster.restart(3, start, true);
+      cluster.restartCleanly(3, start);
       replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER.dividedBy(2));
     }
   }
@@ -347,8 +331,7 @@ class SelfHealingTest {
   @Test
   void manually_assigned_replicas_are_not_rebalanced_until_the_topic_is_unpinned() {
     succeeds(
-        new CreateTopic(
-            cluster.topicId(), "own", 2, 1, Map.of(), List.of(List.of(1), List.of(1)), false));
+        new CreateTopic(cluster.topicId(), "own", /* partitions= */ 2, /* replicationFactor= */ 1, Map.of(), List.of(List.of(1), List.of(1)), /* validateOnly= */ false));
     create("moved", 1, 1);
     succeeds(new ControllerRequest.AlterPartitionReassignment("moved", 0, List.of(1)));
     settle();
@@ -367,7 +350,7 @@ class SelfHealingTest {
 
     succeeds(new DrainBroker(5));
     settle();
-    cluster.restart(5, 2, true);
+    cluster.restartCleanly(5, /* incarnation= */ 2);
     succeeds(new DrainBroker(4));
     settle();
     create("later", 30, 3);
@@ -406,7 +389,7 @@ class SelfHealingTest {
     cluster.die(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
 
-    cluster.restart(3, 2, true);
+    cluster.restartCleanly(3, /* incarnation= */ 2);
     cluster.image.partitions().keySet().forEach(id -> cluster.propose(id, List.of(1, 2, 3)));
     cluster.heal();
 
@@ -529,7 +512,7 @@ class SelfHealingTest {
   void a_node_with_one_failed_log_takes_a_lost_replica_if_no_other_node_can() {
     PartitionId orders = cluster.create("orders", 3, Map.of());
     cluster.start(4);
-    succeeds(new CreateTopic(cluster.topicId(), "own", 1, 1, Map.of(), List.of(List.of(4)), false));
+    succeeds(new CreateTopic(cluster.topicId(), "own", /* partitions= */ 1, /* replicationFactor= */ 1, Map.of(), List.of(List.of(4)), /* validateOnly= */ false));
     succeeds(
         new ControllerRequest.ReportReplicas(
             4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
@@ -555,7 +538,7 @@ class SelfHealingTest {
   void
       a_node_without_storage_gets_no_replica_vote_or_id_with_replicas_and_is_unregistered_after_stopping() {
     cluster.vote(1, 2, 3);
-    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
+    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 4)));
     cluster.beat(4);
     create("orders", 8, 3);
     cluster.die(3);
@@ -568,7 +551,7 @@ class SelfHealingTest {
     assertEquals(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,
         cluster.error(
-            BrokerFixtures.withoutStorage(ControllerFixture.registration(3, 2, true, 33))));
+            BrokerFixtures.withoutStorage(ControllerFixture.registration(3, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 33))));
 
     cluster.leave(4);
     cluster.die(4);
@@ -579,7 +562,7 @@ class SelfHealingTest {
   @Test
   void
       a_crashed_node_without_storage_is_unregistered_only_after_others_had_time_to_revoke_its_lease() {
-    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
+    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, /* incarnation= */ 1, /* clean= */ true, /* directory= */ 4)));
     cluster.beat(4);
     cluster.die(4);
 
@@ -595,7 +578,7 @@ class SelfHealingTest {
     cluster.vote(1, 2, 3);
     cluster.die(3);
     cluster.expireFencedBrokers();
-    cluster.register(3, 2, false, 33);
+    cluster.register(3, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 33);
     cluster.beat(3);
 
     cluster.heal();
@@ -648,7 +631,7 @@ class SelfHealingTest {
     cluster.die(3);
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
     cluster.die(4);
-    cluster.register(3, 2, false, 33);
+    cluster.register(3, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 33);
     cluster.beat(3);
 
     replaceDownNodeAfter(REPLACE_DOWN_NODE_AFTER);
@@ -671,22 +654,21 @@ class SelfHealingTest {
   void
       after_a_forced_recovery_an_empty_replica_is_not_elected_while_a_missing_replica_may_have_records() {
     succeeds(
-        new CreateTopic(
-            cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+        new CreateTopic(cluster.topicId(), "orders", /* partitions= */ 1, /* replicationFactor= */ 2, Map.of(), List.of(List.of(1, 2)), /* validateOnly= */ false));
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
     cluster.vote(1, 2, 3);
     cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, 3);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
-    cluster.register(1, 2, false, 11);
-    cluster.logEnds(1, -1, 0);
+    cluster.register(1, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 11);
+    cluster.logEnds(1, /* lastEpoch= */ -1, /* endOffset= */ 0);
     for (int tick = 0; tick < 300; tick++) {
       cluster.beat(1);
       cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
     }
     assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
 
-    cluster.restart(2, 2, true);
-    cluster.logEnds(2, 0, 10);
+    cluster.restartCleanly(2, /* incarnation= */ 2);
+    cluster.logEnds(2, /* lastEpoch= */ 0, /* endOffset= */ 10);
     cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
     cluster.tick();
 
@@ -697,18 +679,17 @@ class SelfHealingTest {
   @Test
   void after_a_forced_recovery_from_metadata_of_an_unfinished_restore_the_longest_log_is_elected() {
     succeeds(
-        new CreateTopic(
-            cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+        new CreateTopic(cluster.topicId(), "orders", /* partitions= */ 1, /* replicationFactor= */ 2, Map.of(), List.of(List.of(1, 2)), /* validateOnly= */ false));
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
     cluster.vote(1, 2, 3);
     MetadataImage filling =
         cluster.image.apply(cluster.image.nextOffset(), new TopicRestored(orders.topicId(), true));
     cluster.image = ForcedQuorumRecovery.recover(filling, cluster.voters, 1);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
-    cluster.restart(1, 2, true);
-    cluster.restart(2, 2, true);
-    cluster.logEnds(1, 0, 10);
-    cluster.logEnds(2, 1, 20);
+    cluster.restartCleanly(1, /* incarnation= */ 2);
+    cluster.restartCleanly(2, /* incarnation= */ 2);
+    cluster.logEnds(1, /* lastEpoch= */ 0, /* endOffset= */ 10);
+    cluster.logEnds(2, /* lastEpoch= */ 1, /* endOffset= */ 20);
     cluster.tick();
 
     cluster.send(

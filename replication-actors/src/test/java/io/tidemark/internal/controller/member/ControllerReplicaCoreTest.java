@@ -1,5 +1,7 @@
 package io.tidemark.internal.controller.member;
 
+import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -96,15 +98,7 @@ class ControllerReplicaCoreTest {
   }
 
   private static NodeIdentity peer(long generation, String address, String... voters) {
-    return new NodeIdentity(
-        new UUID(7, 7),
-        generation,
-        null,
-        2,
-        new UUID(2, 0),
-        address,
-        NodeIdentity.hashesOf(List.of(voters)),
-        9);
+    return new NodeIdentity(new UUID(7, 7), generation, /* restoredFrom= */ null, /* id= */ 2, new UUID(2, 0), address, NodeIdentity.hashesOf(List.of(voters)), /* endOffset= */ 9);
   }
 
   private void hearFromClusterWith(String... voters) {
@@ -282,8 +276,7 @@ class ControllerReplicaCoreTest {
 
   private static ControllerRequest.RegisterBroker registrationOf(int id) {
     UUID unique = new UUID(id, 0);
-    return BrokerFixtures.registration(
-        id, unique, unique, null, "host" + id + ":1", 0, "", 1 << 20, true, List.of());
+    return BrokerFixtures.registration(id, unique, unique, "host" + id + ":1");
   }
 
   private List<ErrorCode> errorsOnceActive(ControllerRequest request) {
@@ -364,10 +357,10 @@ class ControllerReplicaCoreTest {
   void a_leader_does_not_count_its_own_pause_as_the_loss_of_its_majority() {
     startAsOneOfThreeVoters();
     pass(20, 50);
-    core.give(new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 2, 0, -1, true, true)));
+    core.give(preVoteGrantedBy(2, /* epoch= */ 0));
     flush();
     core.give(
-        new QuorumInput.VoteAnswered(new VoteResponse(ErrorCode.NONE, 2, 1, -1, true, false)));
+        voteGrantedBy(2, /* epoch= */ 1));
     flush();
 
     pass(1, 3_000);

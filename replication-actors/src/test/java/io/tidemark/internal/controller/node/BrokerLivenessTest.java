@@ -61,13 +61,7 @@ class BrokerLivenessTest {
       controller.ask(new ConfirmSession(2, new UUID(2, 1)));
       controller.beat(2);
       controller.ask(
-          new Heartbeat(
-              1,
-              controller.epoch(1),
-              offsetOfBroker1.getAsLong(),
-              false,
-              List.of(),
-              ClockReading.NONE));
+          new Heartbeat(/* brokerId= */ 1, controller.epoch(1), offsetOfBroker1.getAsLong(), /* wantShutdown= */ false, /* loaded= */ List.of(), ClockReading.NONE));
       controller.ask(new ConfirmSession(1, new UUID(1, 1)));
       controller.tickAt(controller.now + SECOND);
     }
@@ -99,7 +93,7 @@ class BrokerLivenessTest {
   void a_broker_that_shuts_down_keeps_its_lease_although_its_last_heartbeat_was_behind() {
     long behind = controller.image.nextOffset() - 1;
     controller.ask(
-        new Heartbeat(1, controller.epoch(1), behind, true, List.of(), ClockReading.NONE));
+        new Heartbeat(/* brokerId= */ 1, controller.epoch(1), behind, /* wantShutdown= */ true, /* loaded= */ List.of(), ClockReading.NONE));
 
     for (int second = 0; second < 10; second++) {
       assertEquals(ErrorCode.NONE, controller.error(new ConfirmSession(1, new UUID(1, 1))));
@@ -155,8 +149,8 @@ class BrokerLivenessTest {
 
   @Test
   void a_late_registration_of_a_dead_process_does_not_replace_its_successor() {
-    var late = ControllerFixture.registration(1, 2, true, 1).at(controller.image.nextOffset());
-    controller.restart(1, 3, true);
+    var late = ControllerFixture.registration(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 1).at(controller.image.nextOffset());
+    controller.restartCleanly(1, /* incarnation= */ 3);
 
     assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(late));
     assertEquals(new UUID(1, 3), broker(1).incarnation());
@@ -207,7 +201,7 @@ class BrokerLivenessTest {
   @Test
   void a_broker_that_is_reported_dead_keeps_its_id_until_its_session_expires() {
     controller.die(1);
-    var duplicate = ControllerFixture.registration(1, 2, true, 7);
+    var duplicate = ControllerFixture.registration(1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 7);
 
     assertEquals(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,

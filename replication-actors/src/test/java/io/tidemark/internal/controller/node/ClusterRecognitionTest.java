@@ -33,7 +33,7 @@ class ClusterRecognitionTest {
 
   private void restart(int... uids) {
     for (int uid : uids) {
-      controller.restart(uid / 10, uid, true);
+      controller.restartCleanly(uid / 10, uid);
     }
   }
 
@@ -43,16 +43,16 @@ class ClusterRecognitionTest {
 
   private void claim(long uid, Long... refusing) {
     controller.ask(
-        new ClaimRecognition(uid, cluster().epoch(), false, List.of(refusing), DOWNING_MS, false));
+        new ClaimRecognition(uid, cluster().epoch(), /* hasJoined= */ false, List.of(refusing), DOWNING_MS, /* hasFastFailover= */ false));
   }
 
   private void claimWithFastFailover(long uid) {
     controller.ask(
-        new ClaimRecognition(uid, cluster().epoch(), false, List.of(), DOWNING_MS, true));
+        new ClaimRecognition(uid, cluster().epoch(), /* hasJoined= */ false, /* refusingConnections= */ List.of(), DOWNING_MS, /* hasFastFailover= */ true));
   }
 
   private void claimAsMemberOfAnotherCluster(long uid, long knownEpoch) {
-    controller.ask(new ClaimRecognition(uid, knownEpoch, true, List.of(), DOWNING_MS, false));
+    controller.ask(new ClaimRecognition(uid, knownEpoch, /* hasJoined= */ true, /* refusingConnections= */ List.of(), DOWNING_MS, /* hasFastFailover= */ false));
   }
 
   private void formClusterOfThree() {
@@ -175,7 +175,7 @@ class ClusterRecognitionTest {
 
     controller.run(2 * SECOND, 1, 2, 3);
     assertFalse(getsLease(1));
-    controller.run(1, 1, 2, 3);
+    controller.run(/* nanos= */ 1, /* running...= */ 1, 2, 3);
     assertTrue(getsLease(1));
 
     controller.failOver();

@@ -64,14 +64,7 @@ class IsrAlterationTest {
     assertEquals(
         ErrorCode.UNKNOWN_TOPIC_ID,
         controller.error(
-            new AlterPartition(
-                other,
-                leader,
-                good.brokerEpoch(),
-                good.leaderEpoch(),
-                good.partitionEpoch(),
-                good.isr(),
-                false)));
+            new AlterPartition(other, leader, good.brokerEpoch(), good.leaderEpoch(), good.partitionEpoch(), good.isr(), /* recovering= */ false)));
   }
 
   @Test
@@ -91,28 +84,14 @@ class IsrAlterationTest {
   @Test
   void a_proposal_from_a_follower_is_rejected() {
     AlterPartition others =
-        new AlterPartition(
-            partition,
-            follower,
-            controller.epoch(follower),
-            good.leaderEpoch(),
-            good.partitionEpoch(),
-            good.isr(),
-            false);
+        new AlterPartition(partition, follower, controller.epoch(follower), good.leaderEpoch(), good.partitionEpoch(), good.isr(), /* recovering= */ false);
     assertEquals(ErrorCode.INVALID_REQUEST, controller.error(others));
   }
 
   @Test
   void a_proposal_from_another_incarnation_of_the_leader_is_rejected_as_stale() {
     AlterPartition stale =
-        new AlterPartition(
-            partition,
-            leader,
-            good.brokerEpoch() - 1,
-            good.leaderEpoch(),
-            good.partitionEpoch(),
-            good.isr(),
-            false);
+        new AlterPartition(partition, leader, good.brokerEpoch() - 1, good.leaderEpoch(), good.partitionEpoch(), good.isr(), /* recovering= */ false);
     assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(stale));
   }
 
@@ -143,17 +122,10 @@ class IsrAlterationTest {
   @Test
   void s28_an_expansion_that_cites_an_older_incarnation_is_ineligible() {
     long seen = controller.epoch(follower);
-    controller.restart(follower, 2, true);
+    controller.restartCleanly(follower, /* incarnation= */ 2);
     AlterPartition now = controller.proposal(partition, List.of(leader, follower));
     AlterPartition citesOld =
-        new AlterPartition(
-            partition,
-            leader,
-            now.brokerEpoch(),
-            now.leaderEpoch(),
-            now.partitionEpoch(),
-            List.of(new IsrMember(leader, now.brokerEpoch()), new IsrMember(follower, seen)),
-            false);
+        new AlterPartition(partition, leader, now.brokerEpoch(), now.leaderEpoch(), now.partitionEpoch(), List.of(new IsrMember(leader, now.brokerEpoch()), new IsrMember(follower, seen)), /* recovering= */ false);
     assertEquals(ErrorCode.INELIGIBLE_REPLICA, controller.error(citesOld));
     assertEquals(ErrorCode.NONE, controller.error(now));
   }
@@ -161,14 +133,7 @@ class IsrAlterationTest {
   @Test
   void a_cleanly_elected_leader_cannot_set_the_recovering_flag() {
     AlterPartition recovering =
-        new AlterPartition(
-            partition,
-            leader,
-            good.brokerEpoch(),
-            good.leaderEpoch(),
-            good.partitionEpoch(),
-            List.of(new IsrMember(leader, good.brokerEpoch())),
-            true);
+        new AlterPartition(partition, leader, good.brokerEpoch(), good.leaderEpoch(), good.partitionEpoch(), List.of(new IsrMember(leader, good.brokerEpoch())), /* recovering= */ true);
     assertEquals(ErrorCode.INVALID_REQUEST, controller.error(recovering));
   }
 
@@ -197,13 +162,6 @@ class IsrAlterationTest {
   }
 
   private AlterPartition withEpochs(int leaderEpochs, int partitionEpochs) {
-    return new AlterPartition(
-        partition,
-        leader,
-        good.brokerEpoch(),
-        good.leaderEpoch() + leaderEpochs,
-        good.partitionEpoch() + partitionEpochs,
-        good.isr(),
-        false);
+    return new AlterPartition(partition, leader, good.brokerEpoch(), good.leaderEpoch() + leaderEpochs, good.partitionEpoch() + partitionEpochs, good.isr(), /* recovering= */ false);
   }
 }

@@ -32,11 +32,11 @@ class LastReplicaScenariosTest {
     assertEquals(List.of(last), controller.state(partition).isr());
     assertEquals(List.of(eligible), controller.state(partition).elr());
 
-    controller.restart(last, 2, false);
+    controller.restartUncleanly(last, /* incarnation= */ 2);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
     assertFalse(controller.state(partition).elr().contains(last));
 
-    controller.restart(eligible, 2, true);
+    controller.restartCleanly(eligible, /* incarnation= */ 2);
     electWithEqualLogs(1, 2, 3);
     assertEquals(eligible, controller.state(partition).leader());
     assertEquals(List.of(eligible), controller.state(partition).isr());
@@ -52,7 +52,7 @@ class LastReplicaScenariosTest {
     List.of(1, 2, 3).forEach(controller::die);
     assertTrue(controller.state(removed).elr().contains(3));
 
-    controller.restartWithout(3, 2, List.of(removed));
+    controller.restartWithout(3, /* incarnation= */ 2, List.of(removed));
     electWithEqualLogs(3);
 
     assertEquals(3, controller.state(kept).leader());
@@ -60,7 +60,7 @@ class LastReplicaScenariosTest {
     assertEquals(List.of(), controller.state(removed).isr());
     assertFalse(controller.state(removed).elr().contains(3));
 
-    controller.restart(2, 2, true);
+    controller.restartCleanly(2, /* incarnation= */ 2);
     electWithEqualLogs(2, 3);
     assertEquals(2, controller.state(removed).leader());
   }
@@ -88,9 +88,9 @@ class LastReplicaScenariosTest {
   void s31_an_unclean_election_picks_the_newest_last_epoch_and_then_the_longest_log() {
     PartitionId partition = lostByAll();
     int epoch = controller.state(partition).leaderEpoch();
-    controller.logEnds(1, 4, 90);
-    controller.logEnds(2, 5, 70);
-    controller.logEnds(3, 5, 80);
+    controller.logEnds(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
+    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
+    controller.logEnds(3, /* lastEpoch= */ 5, /* endOffset= */ 80);
 
     controller.tick();
 
@@ -105,9 +105,9 @@ class LastReplicaScenariosTest {
   @Test
   void s31_an_unclean_election_logs_a_warning_with_the_epochs_and_offsets_of_the_replicas() {
     lostByAll();
-    controller.logEnds(1, 4, 90);
-    controller.logEnds(2, 5, 70);
-    controller.logEnds(3, 5, 80);
+    controller.logEnds(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
+    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
+    controller.logEnds(3, /* lastEpoch= */ 5, /* endOffset= */ 80);
 
     controller.tick();
 
@@ -121,7 +121,7 @@ class LastReplicaScenariosTest {
   @Test
   void s31_an_unclean_election_waits_for_a_silent_replica_until_a_timeout() {
     PartitionId partition = lostByAll();
-    controller.logEnds(2, 5, 70);
+    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
     long asked = controller.now;
 
     controller.tick();
@@ -138,9 +138,9 @@ class LastReplicaScenariosTest {
   void s31_a_late_log_end_report_from_before_the_previous_election_is_ignored() {
     PartitionId partition = lostByAll();
     controller.tick();
-    controller.logEnds(1, 5, 90);
+    controller.logEnds(1, /* lastEpoch= */ 5, /* endOffset= */ 90);
     var early = controller.logEndReport(partition, 1);
-    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, 5, 70 + id));
+    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, /* lastEpoch= */ 5, 70 + id));
     controller.tickAt(controller.now + LogEndPoll.RETRY_NANOS);
     controller.tick();
     assertEquals(3, controller.state(partition).leader());
@@ -174,10 +174,10 @@ class LastReplicaScenariosTest {
   @Test
   void s31_a_log_end_report_from_an_earlier_broker_incarnation_is_ignored() {
     PartitionId partition = lostByAll();
-    controller.logEnds(1, 4, 90);
-    controller.logEnds(2, 5, 70);
+    controller.logEnds(1, /* lastEpoch= */ 4, /* endOffset= */ 90);
+    controller.logEnds(2, /* lastEpoch= */ 5, /* endOffset= */ 70);
     controller.send(new ControllerInput.Tick());
-    controller.restart(2, 3, false);
+    controller.restartUncleanly(2, /* incarnation= */ 3);
     controller.die(3);
 
     controller.tickAt(controller.now + TIMEOUT_NANOS);
@@ -200,7 +200,7 @@ class LastReplicaScenariosTest {
     controller.send(new ControllerInput.Tick());
     assertEquals(2, controller.asked.size());
 
-    controller.restart(last, 2, true);
+    controller.restartCleanly(last, /* incarnation= */ 2);
     electWithEqualLogs(1, 2, 3);
 
     assertEquals(last, controller.state(partition).leader());
@@ -211,7 +211,7 @@ class LastReplicaScenariosTest {
   @Test
   void recovery_ends_when_the_leader_proposes_its_current_isr() {
     PartitionId partition = lostByAll();
-    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, 0, 0));
+    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, /* lastEpoch= */ 0, /* endOffset= */ 0));
     controller.tick();
     PartitionState state = controller.state(partition);
     assertTrue(state.recovering());
@@ -247,7 +247,7 @@ class LastReplicaScenariosTest {
   }
 
   private void allRestartUncleanly() {
-    List.of(1, 2, 3).forEach(id -> controller.register(id, 2, false));
+    List.of(1, 2, 3).forEach(id -> controller.register(id, /* incarnation= */ 2, /* clean= */ false));
     List.of(1, 2, 3).forEach(controller::beat);
   }
 }

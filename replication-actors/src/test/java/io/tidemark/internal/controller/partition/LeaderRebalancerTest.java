@@ -37,7 +37,7 @@ class LeaderRebalancerTest {
   private void restartInTurn(List<PartitionId> partitions) {
     for (int id = 1; id <= 3; id++) {
       controller.die(id);
-      controller.restart(id, 2, true);
+      controller.restartCleanly(id, /* incarnation= */ 2);
       for (PartitionId partition : partitions) {
         assertEquals(ErrorCode.NONE, controller.propose(partition, List.of(1, 2, 3)));
       }
@@ -93,8 +93,8 @@ class LeaderRebalancerTest {
     List<Integer> replicas = controller.state(partition).replicas();
     controller.die(replicas.get(0));
     controller.die(replicas.get(1));
-    controller.restart(replicas.get(0), 2, true);
-    controller.restart(replicas.get(1), 2, true);
+    controller.restartCleanly(replicas.get(0), /* incarnation= */ 2);
+    controller.restartCleanly(replicas.get(1), /* incarnation= */ 2);
     assertEquals(
         ErrorCode.NONE, controller.propose(partition, List.of(replicas.get(1), replicas.get(2))));
     assertEquals(replicas.get(2), controller.state(partition).leader());
@@ -141,7 +141,7 @@ class LeaderRebalancerTest {
     List<PartitionId> partitions = topic(6);
     assertEquals(2, balanced(partitions));
 
-    List.of(2, 3).forEach(id -> controller.restart(id, 2, true));
+    List.of(2, 3).forEach(id -> controller.restartCleanly(id, /* incarnation= */ 2));
     partitions.forEach(
         it -> assertEquals(ErrorCode.NONE, controller.propose(it, List.of(1, 2, 3))));
     pass(2 * SECOND);

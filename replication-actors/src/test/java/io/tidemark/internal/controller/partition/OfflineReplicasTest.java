@@ -88,7 +88,7 @@ class OfflineReplicasTest {
 
     offline(only, partition);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    controller.restart(only, 2, true);
+    controller.restartCleanly(only, /* incarnation= */ 2);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
     online(only, partition);
     controller.compareEqualLogs(only);
@@ -133,7 +133,7 @@ class OfflineReplicasTest {
     PartitionId partition = controller.create("orders", 3, Map.of());
     ReportReplicas old =
         new ReportReplicas(1, controller.epoch(1), List.of(partition), List.of(), List.of());
-    controller.restart(1, 2, true);
+    controller.restartCleanly(1, /* incarnation= */ 2);
 
     assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(old));
     assertEquals(List.of(), controller.state(partition).offline());

@@ -155,7 +155,7 @@ class OutageElectionTest {
     controller.run(SESSION_TIMEOUT + 1, 2, 3);
     assertThat(leaderOf(orders)).isEqualTo(2);
 
-    controller.restart(2, ++incarnation, /* clean= */ true);
+    controller.restartCleanly(2, ++incarnation);
 
     assertThat(leaderOf(orders)).isEqualTo(3);
     assertThat(controller.asked).isEmpty();
@@ -247,14 +247,7 @@ class OutageElectionTest {
   private PartitionId createTopic(String name, Map<String, String> configs) {
     PartitionId partition = new PartitionId(controller.topicId(), 0);
     controller.ask(
-        new CreateTopic(
-            partition.topicId(),
-            name,
-            1,
-            3,
-            configs,
-            List.of(List.of(1, 2, 3)),
-            /* validateOnly= */ false));
+        new CreateTopic(partition.topicId(), name, /* partitions= */ 1, /* replicationFactor= */ 3, configs, List.of(List.of(1, 2, 3)), /* validateOnly= */ false));
     return partition;
   }
 

@@ -56,7 +56,7 @@ class PartitionReassignmentTest {
       s43_old_replicas_stay_until_all_target_replicas_are_in_sync_and_then_the_removed_leader_hands_over() {
     on(0, 1, 2, 3, 4);
     List.of(1, 2, 3, 4).forEach(controller::die);
-    controller.restart(1, 2, true);
+    controller.restartCleanly(1, /* incarnation= */ 2);
     assertEquals(0, state().leader());
     int epoch = state().leaderEpoch();
 
@@ -70,7 +70,7 @@ class PartitionReassignmentTest {
     assertEquals(0, state().leader());
     assertEquals(epoch, state().leaderEpoch());
 
-    List.of(2, 3, 4).forEach(id -> controller.restart(id, 2, true));
+    List.of(2, 3, 4).forEach(id -> controller.restartCleanly(id, /* incarnation= */ 2));
     inSync(List.of(0, 1, 2, 3, 5));
     assertEquals(List.of(0, 1), state().removing());
 
@@ -158,7 +158,7 @@ class PartitionReassignmentTest {
     controller.die(0);
     controller.die(1);
     assertEquals(3, state().leader());
-    controller.restart(0, 2, true);
+    controller.restartCleanly(0, /* incarnation= */ 2);
     inSync(List.of(0, 3));
     int epoch = state().leaderEpoch();
 
@@ -174,8 +174,8 @@ class PartitionReassignmentTest {
     on(0, 1);
     reassign(3, 4);
     inSync(List.of(0, 1, 3));
-    controller.restart(0, 2, false);
-    controller.restart(1, 2, false);
+    controller.restartUncleanly(0, /* incarnation= */ 2);
+    controller.restartUncleanly(1, /* incarnation= */ 2);
     assertEquals(List.of(3), state().isr());
     assertEquals(List.of(), state().elr());
 
@@ -188,8 +188,8 @@ class PartitionReassignmentTest {
     on(0, 1);
     reassign(3, 4);
     inSync(List.of(0, 1, 3));
-    controller.restart(0, 2, false);
-    controller.restart(1, 2, false);
+    controller.restartUncleanly(0, /* incarnation= */ 2);
+    controller.restartUncleanly(1, /* incarnation= */ 2);
     PartitionState before = state();
     assertEquals(List.of(3), before.isr());
 
@@ -275,7 +275,7 @@ class PartitionReassignmentTest {
     inSync(List.of(0, 1, 3));
     reassign(0, 1, 3, 4);
     assertEquals(List.of(4), state().adding());
-    List.of(0, 1, 3).forEach(id -> controller.restart(id, 2, false));
+    List.of(0, 1, 3).forEach(id -> controller.restartUncleanly(id, /* incarnation= */ 2));
     assertEquals(List.of(), state().isr());
 
     assertEquals(ErrorCode.NONE, cancel(), "there is nothing left to lose");

@@ -22,7 +22,7 @@ class LostPartitionsTest {
 
   LostPartitionsTest() {
     cluster.ask(
-        new CreateTopic(orders.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+        new CreateTopic(orders.topicId(), "orders", /* partitions= */ 1, /* replicationFactor= */ 2, Map.of(), List.of(List.of(1, 2)), /* validateOnly= */ false));
     cluster.vote(1, 2, 3);
   }
 
@@ -31,7 +31,7 @@ class LostPartitionsTest {
     cluster.send(new ControllerInput.Activated(++run, cluster.image, cluster.image.nextOffset()));
     for (int id = 1; id <= 3; id++) {
       cluster.restartWithout(id, run, List.of(removedLogs));
-      cluster.logEnds(id, -1, 0);
+      cluster.logEnds(id, /* lastEpoch= */ -1, /* endOffset= */ 0);
     }
     cluster.tick();
   }
@@ -55,9 +55,9 @@ class LostPartitionsTest {
     }
     cluster.expireFencedBrokers();
     for (int id = 1; id <= 2; id++) {
-      cluster.register(id, 2, true, 10 + id);
+      cluster.register(id, /* incarnation= */ 2, /* clean= */ true, 10 + id);
       cluster.beat(id);
-      cluster.logEnds(id, -1, 0);
+      cluster.logEnds(id, /* lastEpoch= */ -1, /* endOffset= */ 0);
     }
 
     assertLostUntilAccepted();
@@ -81,7 +81,7 @@ class LostPartitionsTest {
 
   @Test
   void a_partition_stays_offline_after_a_forced_recovery_on_a_replica_that_had_not_caught_up() {
-    cluster.restartWithout(1, 100, List.of(orders));
+    cluster.restartWithout(1, /* incarnation= */ 100, List.of(orders));
     recoverOn(1);
 
     assertLostUntilAccepted();
@@ -98,8 +98,8 @@ class LostPartitionsTest {
   void a_lost_partition_gets_a_leader_when_a_replica_returns_with_its_old_disk() {
     recoverOn(3);
 
-    cluster.restart(2, 100, true);
-    cluster.logEnds(2, 0, 10);
+    cluster.restartCleanly(2, /* incarnation= */ 100);
+    cluster.logEnds(2, /* lastEpoch= */ 0, /* endOffset= */ 10);
     cluster.tick();
 
     assertEquals(2, cluster.state(orders).leader());

@@ -51,7 +51,7 @@ class StartupRestoreChangesTest {
   private long token;
 
   private RegisterBroker node(int id, RestoreOrder order) {
-    return BrokerFixtures.ordering(order, ControllerFixture.registration(id, ++starts, true, id));
+    return BrokerFixtures.ordering(order, ControllerFixture.registration(id, ++starts, /* clean= */ true, id));
   }
 
   private void start(int id, RestoreOrder order) {
@@ -67,8 +67,7 @@ class StartupRestoreChangesTest {
 
   private ErrorCode begin(long timeMs) {
     var restore =
-        new RestoreState(
-            Phase.NONE, "/store", BACKUP, timeMs, RestoreState.TopicCopy.NONE, false, 0);
+        new RestoreState(Phase.NONE, "/store", BACKUP, timeMs, RestoreState.TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0);
     return decide(BackupChanges.seal(OF_LEVEL_1, restore, RestoreOrigin.NONE));
   }
 

@@ -51,12 +51,12 @@ class StateTopicChangesTest {
 
   private void restart(int node) {
     cluster.die(node);
-    cluster.restart(node, ++incarnations, true);
+    cluster.restartCleanly(node, ++incarnations);
   }
 
-  private long deploy(int node, int version, long ms) {
+  private long deploy(int node, int version, long retentionMs) {
     restart(node);
-    host(node, TOPIC, new DeclaredRetention(version, ms, ms));
+    host(node, TOPIC, new DeclaredRetention(version, retentionMs, retentionMs));
     long applied = topic(TOPIC).config().compaction().minLagMs();
     assertEquals(applied, cluster.image.hosting(TOPIC).retention().idempotencyMs());
     return applied;
@@ -109,7 +109,7 @@ class StateTopicChangesTest {
   void unsafe_topic_requests_are_rejected_for_state_machine_and_journal_topics() {
     for (String name : List.of(TOPIC, TopicName.JOURNAL)) {
       refuses(new CreateTopic(cluster.topicId(), name, 1, 1, Map.of()));
-      host(1, name, new DeclaredRetention(1, 50, 1));
+      host(1, name, new DeclaredRetention(/* version= */ 1, /* eventsMs= */ 50, /* idempotencyMs= */ 1));
       refuses(new DeleteTopic(name, topic(name).id()));
       refuses(new CreatePartitions(name, 11, List.of(), false));
       refuses(new AlterTopicConfigs(name, Map.of(), List.of("delete.retention.ms"), false));
@@ -125,45 +125,45 @@ class StateTopicChangesTest {
 
   @Test
   void a_longer_declared_retention_applies_at_once_and_survives_a_rollback() {
-    assertEquals(0, deploy(1, 1, 0));
+    assertEquals(0, deploy(1, /* version= */ 1, /* retentionMs= */ 0));
     cluster.ask(set(TOPIC, "max.compaction.lag.ms", "5"));
-    assertEquals(7, deploy(1, 1, 7));
-    assertEquals(7, deploy(1, 1, 0));
-    assertEquals(30, deploy(1, 2, 30));
-    assertEquals(30, deploy(1, 1, 7));
+    assertEquals(7, deploy(1, /* version= */ 1, /* retentionMs= */ 7));
+    assertEquals(7, deploy(1, /* version= */ 1, /* retentionMs= */ 0));
+    assertEquals(30, deploy(1, /* version= */ 2, /* retentionMs= */ 30));
+    assertEquals(30, deploy(1, /* version= */ 1, /* retentionMs= */ 7));
   }
 
   @Test
   void a_shorter_declared_retention_applies_only_when_all_hosts_declare_its_higher_version() {
-    deploy(1, 1, 30);
-    deploy(2, 1, 30);
-    assertEquals(30, deploy(1, 2, 7));
-    assertEquals(7, deploy(2, 2, 7));
-    assertEquals(30, deploy(2, 1, 30));
+    deploy(1, /* version= */ 1, /* retentionMs= */ 30);
+    deploy(2, /* version= */ 1, /* retentionMs= */ 30);
+    assertEquals(30, deploy(1, /* version= */ 2, /* retentionMs= */ 7));
+    assertEquals(7, deploy(2, /* version= */ 2, /* retentionMs= */ 7));
+    assertEquals(30, deploy(2, /* version= */ 1, /* retentionMs= */ 30));
   }
 
   @Test
   void the_maximum_compaction_lag_rises_and_falls_with_the_event_retention() {
-    deploy(1, 1, 7 * DAY_MS);
+    deploy(1, /* version= */ 1, /* retentionMs= */ 7 * DAY_MS);
     assertMaxLag(13 * DAY_MS, TOPIC);
-    deploy(1, 2, Long.MAX_VALUE - 1);
+    deploy(1, /* version= */ 2, Long.MAX_VALUE - 1);
     assertMaxLag(Long.MAX_VALUE, TOPIC);
-    deploy(1, 3, 30 * DAY_MS);
+    deploy(1, /* version= */ 3, /* retentionMs= */ 30 * DAY_MS);
     assertMaxLag(36 * DAY_MS, TOPIC);
-    deploy(1, 4, DAY_MS / 2);
+    deploy(1, /* version= */ 4, DAY_MS / 2);
     assertMaxLag(7 * DAY_MS, TOPIC);
   }
 
   @Test
   void an_operators_erasure_deadline_is_exceeded_only_while_the_event_retention_is_longer() {
-    deploy(1, 1, 0);
+    deploy(1, /* version= */ 1, /* retentionMs= */ 0);
     cluster.ask(set(TOPIC, MAX_LAG, "" + 7 * DAY_MS));
 
-    deploy(1, 2, 5 * DAY_MS);
+    deploy(1, /* version= */ 2, /* retentionMs= */ 5 * DAY_MS);
     assertMaxLag(7 * DAY_MS, TOPIC);
-    deploy(1, 3, 30 * DAY_MS);
+    deploy(1, /* version= */ 3, /* retentionMs= */ 30 * DAY_MS);
     assertMaxLag(30 * DAY_MS, TOPIC);
-    deploy(1, 4, 5 * DAY_MS);
+    deploy(1, /* version= */ 4, /* retentionMs= */ 5 * DAY_MS);
     assertMaxLag(7 * DAY_MS, TOPIC);
     cluster.ask(new AlterTopicConfigs(TOPIC, Map.of(), List.of(MAX_LAG), false));
     assertMaxLag(11 * DAY_MS, TOPIC);

@@ -49,7 +49,7 @@ class TopicCreationTest {
   void a_restarted_broker_is_left_out_of_a_new_isr_until_it_is_back_in_the_akka_cluster() {
     controller.create("old", 3, Map.of());
     controller.die(2);
-    controller.restart(2, /* incarnation= */ 2, /* clean= */ true);
+    controller.restartCleanly(2, /* incarnation= */ 2);
     assertFalse(controller.image.brokers().get(2).fenced());
 
     PartitionId whileOutside = controller.create("early", 3, Map.of());

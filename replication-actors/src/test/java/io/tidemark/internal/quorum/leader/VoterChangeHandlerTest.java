@@ -1,10 +1,10 @@
 package io.tidemark.internal.quorum.leader;
 
+import static io.tidemark.internal.quorum.VoteRequestBuilder.candidate;
 import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetch;
 import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.records;
-import static io.tidemark.internal.quorum.LoneMember.request;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -48,7 +48,7 @@ class VoterChangeHandlerTest {
 
   private static void acknowledges(LoneMember leader, int id, UUID directory, long offset) {
     leader.give(
-        new QuorumInput.Asked(100 + id, fetch(id, directory, 1, offset, offset > 0 ? 1 : -1)));
+        new QuorumInput.Asked(100 + id, fetch(id, directory, /* epoch= */ 1, offset, offset > 0 ? 1 : -1)));
   }
 
   private static LoneMember change(LoneMember leader, VoterChange change) {
@@ -242,11 +242,11 @@ class VoterChangeHandlerTest {
     more.add(FOURTH);
     BatchesAppended record =
         new BatchesAppended(ParsedBatches.stampBuffer(VotersRecord.batch(more), 3, 2), 0);
-    LoneMember member = LoneMember.restartedWith(records(1, 0, 3, 0), record, knewLeader(4, 2));
+    LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 3, /* highWatermark= */ 0), record, knewLeader(4, 2));
     assertEquals(List.of(1, 2, 3, 4), voters(member));
     long id = member.sent(FetchRequest.class).get(0).requestId();
 
-    FetchResponse diverging = FetchResponse.of(0, 0, 2, 4).divergingAt(1, 3);
+    FetchResponse diverging = FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 2, /* leaderEpoch= */ 4).divergingAt(1, 3);
     member.give(new QuorumInput.Answered(id, diverging));
 
     assertEquals(3, member.disk.state().endOffset());
@@ -257,14 +257,14 @@ class VoterChangeHandlerTest {
   void a_vote_is_granted_to_a_candidate_that_is_not_in_the_local_voter_set_yet() {
     LoneMember member = LoneMember.restartedWith();
 
-    assertTrue(member.vote(request(3, 4, 5, 9, false)).granted());
+    assertTrue(member.vote(candidate(4).inEpoch(3).lastEpoch(5).endOffset(9).voteRequest()).granted());
   }
 
   @Test
   void a_member_grants_its_vote_before_it_learns_that_it_is_a_voter() {
     UUID own = new UUID(9, 9);
     LoneMember member = LoneMember.restarted(own);
-    VoteRequest request = new VoteRequest(3, 2, directory(2), 1, own, 5, 9, false);
+    VoteRequest request = candidate(2).inEpoch(3).lastEpoch(5).endOffset(9).toDirectory(own).voteRequest();
 
     assertTrue(member.vote(request).granted());
   }
@@ -273,12 +273,12 @@ class VoterChangeHandlerTest {
   void a_member_with_an_empty_directory_grants_no_vote() {
     LoneMember member = LoneMember.withEmptyDisk();
 
-    assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request(3, 2, 5, 9, false)).error());
+    assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(candidate(2).inEpoch(3).lastEpoch(5).endOffset(9).voteRequest()).error());
   }
 
   @Test
   void a_wiped_voter_is_replaced_by_its_new_directory_and_counts_again() {
-    QuorumSimulation simulation = new QuorumSimulation(853, 3, 0);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 853, /* voters= */ 3, /* observers= */ 0);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(500);
     Node leader = simulation.leader();
@@ -304,7 +304,7 @@ class VoterChangeHandlerTest {
 
   @Test
   void all_voters_are_replaced_one_by_one_and_the_new_ones_elect_a_leader() {
-    QuorumSimulation simulation = new QuorumSimulation(854, 2, 2);
+    QuorumSimulation simulation = new QuorumSimulation(/* seed= */ 854, /* voters= */ 2, /* observers= */ 2);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(1_000);
     for (int id : List.of(3, 4)) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import io.tidemark.internal.record.RecordBatch;
 import static io.tidemark.internal.replica.ScenarioBatches.numbered;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
 import static io.tidemark.internal.replica.ScenarioBatches.stored;
@@ -18,74 +19,75 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class LogTailCacheTest {
+  private static final int MAX_BYTES = 1 << 20;
   private final LogTailCache cache =
       new LogTailCache(new LogTailCache.Budget(new MemoryBudget(10 << 20)));
 
   @Test
   void appended_batches_are_readable_from_any_offset() {
-    cache.append(RecordBatches.list(numbered(0, 0, 2)), 0);
-    cache.append(RecordBatches.list(numbered(0, 2, 2)), 0);
+    cache.append(twoRecordsAt(0), 0);
+    cache.append(twoRecordsAt(2), 0);
 
-    assertEquals(4, records(cache.read(1, 4, 1 << 20)).size());
-    assertEquals(List.of("2@0 r2", "3@0 r3"), records(cache.read(2, 4, 1 << 20)));
+    assertEquals(4, records(cache.read(/* fromOffset= */ 1, /* limit= */ 4, MAX_BYTES)).size());
+    assertEquals(List.of("2@0 r2", "3@0 r3"), records(cache.read(/* fromOffset= */ 2, /* limit= */ 4, MAX_BYTES)));
   }
 
   @Test
   void a_read_returns_at_least_one_batch_and_respects_the_size_limit() {
-    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    cache.append(oneRecordAt(0), 0);
+    cache.append(oneRecordAt(1), 0);
 
-    assertEquals(List.of("0@0 r0"), records(cache.read(0, 2, 1)));
+    assertEquals(List.of("0@0 r0"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, /* maxBytes= */ 1)));
   }
 
   @Test
   void a_read_returns_no_records_at_or_above_the_limit_offset() {
-    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    cache.append(oneRecordAt(0), 0);
+    cache.append(oneRecordAt(1), 0);
 
-    assertEquals(List.of("0@0 r0"), records(cache.read(0, 1, 1 << 20)));
+    assertEquals(List.of("0@0 r0"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 1, MAX_BYTES)));
   }
 
   @Test
   void a_read_before_the_cached_range_is_a_cache_miss() {
-    cache.append(RecordBatches.list(numbered(0, 5, 1)), 0);
+    cache.append(oneRecordAt(5), 0);
 
-    assertNull(cache.read(4, 6, 1 << 20));
+    assertNull(cache.read(/* fromOffset= */ 4, /* limit= */ 6, MAX_BYTES));
   }
 
   @Test
   void truncated_batches_are_removed_and_their_replacements_are_read() {
-    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    cache.append(oneRecordAt(0), 0);
     cache.append(RecordBatches.list(stored(0, 1, "cut")), 0);
     cache.truncate(1);
     cache.append(RecordBatches.list(stored(1, 1, "new")), 0);
 
-    assertEquals(List.of("0@0 r0", "1@1 new"), records(cache.read(0, 2, 1 << 20)));
+    assertEquals(List.of("0@0 r0", "1@1 new"), records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES)));
   }
 
   @Test
   void the_oldest_batches_are_evicted_when_the_node_exceeds_its_cache_limit() {
     LogTailCache small = new LogTailCache(new LogTailCache.Budget(new MemoryBudget(1_500)));
-    small.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    small.append(RecordBatches.list(numbered(0, 1, 1)), 0);
-    small.append(RecordBatches.list(numbered(0, 2, 1)), 0);
+    small.append(oneRecordAt(0), 0);
+    small.append(oneRecordAt(1), 0);
+    small.append(oneRecordAt(2), 0);
 
-    assertNull(small.read(0, 3, 1 << 20));
-    assertNotNull(small.read(2, 3, 1 << 20));
+    assertNull(small.read(/* fromOffset= */ 0, /* limit= */ 3, MAX_BYTES));
+    assertNotNull(small.read(/* fromOffset= */ 2, /* limit= */ 3, MAX_BYTES));
   }
 
   @Test
   void a_cleared_cache_releases_its_memory_to_other_logs() {
     LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(1_500));
     LogTailCache other = new LogTailCache(budget);
-    other.append(RecordBatches.list(numbered(0, 0, 2)), 0);
+    other.append(twoRecordsAt(0), 0);
     LogTailCache mine = new LogTailCache(budget);
     other.clear();
 
-    mine.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    mine.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    mine.append(oneRecordAt(0), 0);
+    mine.append(oneRecordAt(1), 0);
 
-    assertNotNull(mine.read(0, 2, 1 << 20));
+    assertNotNull(mine.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES));
   }
 
   @Test
@@ -93,41 +95,41 @@ class LogTailCacheTest {
     long second = TimeUnit.SECONDS.toNanos(1);
     LogTailCache.Budget budget = new LogTailCache.Budget(new MemoryBudget(1_500));
     LogTailCache idle = new LogTailCache(budget);
-    idle.append(RecordBatches.list(numbered(0, 0, 2)), second);
+    idle.append(twoRecordsAt(0), second);
     assertTrue(idle.expire(second));
 
     assertFalse(idle.expire(2 * second));
 
     LogTailCache busy = new LogTailCache(budget);
-    busy.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    busy.append(RecordBatches.list(numbered(0, 1, 1)), 0);
-    assertNotNull(busy.read(0, 2, 1 << 20));
+    busy.append(oneRecordAt(0), 0);
+    busy.append(oneRecordAt(1), 0);
+    assertNotNull(busy.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES));
   }
 
   @Test
   void old_batches_are_evicted_when_new_batches_arrive() {
     long second = TimeUnit.SECONDS.toNanos(1);
-    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    cache.append(RecordBatches.list(numbered(0, 1, 1)), second);
-    assertNotNull(cache.read(0, 2, 1 << 20));
+    cache.append(oneRecordAt(0), 0);
+    cache.append(oneRecordAt(1), second);
+    assertNotNull(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES));
 
-    cache.append(RecordBatches.list(numbered(0, 2, 1)), 2 * second);
+    cache.append(oneRecordAt(2), 2 * second);
 
-    assertNull(cache.read(0, 3, 1 << 20));
-    assertEquals(2, records(cache.read(1, 3, 1 << 20)).size());
+    assertNull(cache.read(/* fromOffset= */ 0, /* limit= */ 3, MAX_BYTES));
+    assertEquals(2, records(cache.read(/* fromOffset= */ 1, /* limit= */ 3, MAX_BYTES)).size());
   }
 
   @Test
   void a_batch_appended_after_a_truncation_is_cached_even_if_all_remaining_batches_have_expired() {
     long second = TimeUnit.SECONDS.toNanos(1);
-    cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
-    cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
-    cache.append(RecordBatches.list(numbered(0, 2, 1)), second);
+    cache.append(oneRecordAt(0), 0);
+    cache.append(oneRecordAt(1), 0);
+    cache.append(oneRecordAt(2), second);
     cache.truncate(1);
 
     cache.append(RecordBatches.list(stored(1, 1, "new")), 2 * second);
 
-    assertEquals(List.of("1@1 new"), records(cache.read(1, 2, 1 << 20)));
+    assertEquals(List.of("1@1 new"), records(cache.read(/* fromOffset= */ 1, /* limit= */ 2, MAX_BYTES)));
   }
 
   @Test
@@ -136,8 +138,8 @@ class LogTailCacheTest {
     cache.append(RecordBatches.list(stored(0, 0, much)), 0);
     cache.append(RecordBatches.list(stored(0, 1, "elsewhere")), 0);
 
-    assertEquals(List.of("0@0 " + much), records(cache.read(0, 2, 1 << 20)));
-    assertEquals(List.of("1@0 elsewhere"), records(cache.read(1, 2, 1 << 20)));
+    assertEquals(List.of("0@0 " + much), records(cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES)));
+    assertEquals(List.of("1@0 elsewhere"), records(cache.read(/* fromOffset= */ 1, /* limit= */ 2, MAX_BYTES)));
   }
 
   @Test
@@ -149,7 +151,7 @@ class LogTailCacheTest {
     event.put(first).put(second).flip();
     cache.append(RecordBatches.list(event), 0);
 
-    ByteBuffer read = cache.read(0, 2, 1 << 20);
+    ByteBuffer read = cache.read(/* fromOffset= */ 0, /* limit= */ 2, MAX_BYTES);
     event.put(event.limit() - 1, (byte) '!');
 
     assertEquals(event, read);
@@ -174,10 +176,14 @@ class LogTailCacheTest {
     LogTailCache small = new LogTailCache(budget);
 
     for (int offset = 0; offset < 10_000; offset++) {
-      small.append(RecordBatches.list(numbered(0, offset, 1)), 0);
+      small.append(oneRecordAt(offset), 0);
     }
 
-    assertNotNull(small.read(9_900, 10_000, 1 << 20));
-    assertNull(small.read(8_000, 10_000, 1 << 20));
+    assertNotNull(small.read(/* fromOffset= */ 9_900, /* limit= */ 10_000, MAX_BYTES));
+    assertNull(small.read(/* fromOffset= */ 8_000, /* limit= */ 10_000, MAX_BYTES));
   }
+
+private static List<RecordBatch> oneRecordAt(long offset) { return RecordBatches.list(numbered(/* epoch= */ 0, offset, /* count= */ 1)); }
+
+  private static List<RecordBatch> twoRecordsAt(long baseOffset) { return RecordBatches.list(numbered(/* epoch= */ 0, baseOffset, /* count= */ 2)); }
 }

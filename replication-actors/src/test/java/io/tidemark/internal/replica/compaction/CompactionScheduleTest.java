@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.compaction;
 
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
+import static io.tidemark.internal.replica.CompactedPartition.tombstoneAt;
+import static io.tidemark.internal.replica.CompactedPartition.recordAt;
 import static io.tidemark.internal.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static io.tidemark.internal.replica.CompactedPartition.TINY;
@@ -63,7 +66,7 @@ class CompactionScheduleTest {
     writeKeys(19, 20);
     partition.pass(MINUTE);
 
-    assertEquals(20, partition.records(1).split(" ").length);
+    assertEquals(20, partition.records(1).size());
   }
 
   @Test
@@ -84,10 +87,10 @@ class CompactionScheduleTest {
 
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(4, 1 << 20));
     partition.pass(MINUTE);
-    assertEquals("0:a=1 2:a=2 3:s=s", partition.records(1));
+    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(2, "a", "2"), recordAt(3, "s", "s")), partition.records(1));
 
     partition.pass(6 * DAY);
-    assertEquals("2:a=2 3:s=s", partition.records(1));
+    assertEquals(List.of(recordAt(2, "a", "2"), recordAt(3, "s", "s")), partition.records(1));
   }
 
   @Test
@@ -104,7 +107,7 @@ class CompactionScheduleTest {
 
       partition.pass(MINUTE);
 
-      assertEquals(ratio == 0.5 ? 25 : 20, partition.records(1).split(" ").length);
+      assertEquals(ratio == 0.5 ? 25 : 20, partition.records(1).size());
     }
   }
 
@@ -160,27 +163,27 @@ class CompactionScheduleTest {
     partition.write("a=3", "a=4");
     partition.pass(11 * MINUTE);
     partition.compact(1);
-    assertEquals("1:a=2 2:a=3 3:a=4", partition.records(1));
+    assertEquals(List.of(recordAt(1, "a", "2"), recordAt(2, "a", "3"), recordAt(3, "a", "4")), partition.records(1));
 
     partition.pass(61 * MINUTE);
 
-    assertEquals("3:a=4", partition.records(1));
+    assertEquals(List.of(recordAt(3, "a", "4")), partition.records(1));
   }
 
   /** Checks scenario c12 of docs/internals/protocol.md. */
   @Test
   void tombstones_in_an_idle_log_are_removed_after_the_delete_retention() {
     writeKeys(0, 20);
-    partition.write("k100=");
+    partition.write(tombstone("k100"));
     partition.compact(1);
     partition.pass(DAY - MINUTE);
-    assertThat(partition.records(1)).endsWith(" 20:k100=");
+    assertThat(partition.records(1)).endsWith(tombstoneAt(20, "k100"));
 
     partition.pass(2 * MINUTE);
     long passes = partition.status(1).passes();
     partition.pass(3 * DAY);
 
-    assertThat(partition.records(1)).endsWith(" 19:k119=1");
+    assertThat(partition.records(1)).endsWith(recordAt(19, "k119", "1"));
     assertEquals(passes, partition.status(1).passes());
   }
 
@@ -196,14 +199,14 @@ class CompactionScheduleTest {
             /* maxLagMs= */ 4 * MINUTE));
     writeKeys(0, 20);
     partition.pass(MINUTE);
-    partition.write("k100=");
+    partition.write(tombstone("k100"));
     long deletion = partition.log(1).sequenceNr();
 
     partition.pass(3 * MINUTE);
     long passes = partition.status(1).passes();
     partition.pass(60 * MINUTE);
 
-    assertThat(partition.records(1)).startsWith("1:k101=1");
+    assertThat(partition.records(1)).startsWith(recordAt(1, "k101", "1"));
     assertThat(partition.log(1).firstLiveSequenceNr()).isGreaterThan(deletion);
     assertEquals(passes, partition.status(1).passes());
   }
@@ -240,8 +243,8 @@ class CompactionScheduleTest {
             TINY,
             1);
     partition.store(
-        1, 0, builder("a=1").build(0, -1), inTransaction(7, 0, "b=1"), builder("a=").build(0, -1));
-    partition.scenario.elect(1, 1, 1);
+        1, 0, builder("a=1").build(0, -1), inTransaction(/* producerId= */ 7, /* sequence= */ 0, "b=1"), builder(tombstone("a")).build(0, -1));
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
 
     for (int i = 0; i < 5; i++) {
       partition.pass(MINUTE);
@@ -269,7 +272,7 @@ class CompactionScheduleTest {
     partition.pass(1_000);
 
     assertNull(partition.status(1).failure());
-    assertEquals(20, partition.records(1).split(" ").length);
+    assertEquals(20, partition.records(1).size());
   }
 
   /** Checks scenario c15 of docs/internals/protocol.md. */
@@ -277,7 +280,7 @@ class CompactionScheduleTest {
   void a_compaction_that_always_fails_backs_off_is_reported_and_does_not_block_other_partitions() {
     CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
     other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
-    other.scenario.elect(1, 1, 1);
+    other.scenario.electAlone(1, /* leaderEpoch= */ 1);
     other.scenario.pump();
     other.write("a=1", "a=2");
     partition.write("a=1", "a=2");
@@ -292,15 +295,15 @@ class CompactionScheduleTest {
 
     assertEquals("unreadable entry", partition.status(1).failure());
     assertEquals("the last pass failed: unreadable entry", partition.status(1).overdueReason());
-    assertEquals("0:a=1 1:a=2", partition.records(1));
-    assertEquals("1:a=2", other.records(1));
+    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(1, "a", "2")), partition.records(1));
+    assertEquals(List.of(recordAt(1, "a", "2")), other.records(1));
   }
 
   @Test
   void a_node_runs_one_compaction_at_a_time_and_a_removed_replica_releases_its_permit() {
     CompactedPartition other = new CompactedPartition(DEFAULT, TINY, 1);
     other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
-    other.scenario.elect(1, 1, 1);
+    other.scenario.electAlone(1, /* leaderEpoch= */ 1);
     partition.write("a=1");
     partition.scenario.cleanersHold = true;
     long first = partition.scenario.compact(1);
@@ -334,22 +337,22 @@ class CompactionScheduleTest {
     partition.scenario.pump();
     partition.pass(MINUTE);
 
-    assertEquals("1:a=2", partition.records(1));
+    assertEquals(List.of(recordAt(1, "a", "2")), partition.records(1));
   }
 
   @Test
   void a_compact_request_is_not_satisfied_by_a_pass_that_began_before_the_latest_tombstone() {
-    partition.write("a=1", "b=1", "a=");
+    partition.write("a=1", "b=1", tombstone("a"));
     partition.scenario.cleanersHold = true;
     long first = partition.scenario.compact(1);
     partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
-    partition.write("b=");
+    partition.write(tombstone("b"));
     partition.scenario.cleanersHold = false;
 
     partition.compact(1);
 
     assertEquals(ErrorCode.NONE, partition.scenario.compacted(first).error());
-    assertEquals("2:a= 3:b=", partition.records(1));
+    assertEquals(List.of(tombstoneAt(2, "a"), tombstoneAt(3, "b")), partition.records(1));
   }
 
   /** Checks scenario c09 of docs/internals/protocol.md. */
@@ -389,11 +392,11 @@ class CompactionScheduleTest {
     partition.write("a=1", "a=2");
     partition.scenario.ruledBy(CompactedPartition.rules(DEFAULT, 1 << 20, true)).sendViews();
     partition.pass(DAY);
-    assertEquals("0:a=1 1:a=2", partition.records(1));
+    assertEquals(List.of(recordAt(0, "a", "1"), recordAt(1, "a", "2")), partition.records(1));
 
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(2, 0));
     partition.pass(MINUTE);
 
-    assertEquals("1:a=2", partition.records(1));
+    assertEquals(List.of(recordAt(1, "a", "2")), partition.records(1));
   }
 }

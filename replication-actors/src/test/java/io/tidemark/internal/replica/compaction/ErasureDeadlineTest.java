@@ -1,5 +1,8 @@
 package io.tidemark.internal.replica.compaction;
 
+import static io.tidemark.internal.replica.CompactedPartition.tombstone;
+import static io.tidemark.internal.replica.CompactedPartition.compactionLags;
+import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static io.tidemark.internal.replica.CompactedPartition.TINY;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -28,7 +31,7 @@ class ErasureDeadlineTest {
   private long limit = Long.MAX_VALUE;
 
   private static CompactionSettings settings(long minLagMs) {
-    return new CompactionSettings(DAY, 0.5, minLagMs, 7 * DAY);
+    return compactionLags(minLagMs, /* maxLagMs= */ 7 * DAY);
   }
 
   private void given(long minLagMs) {
@@ -48,7 +51,7 @@ class ErasureDeadlineTest {
   private void restart() {
     partition.scenario.crash(1);
     partition.scenario.restart(1);
-    partition.scenario.elect(1, partition.scenario.state().leaderEpoch() + 1, 1);
+    partition.scenario.electAlone(1, partition.scenario.state().leaderEpoch() + 1);
     partition.scenario.input(1, new ReplicaInput.LimitCompaction(limit, 0));
     partition.scenario.settle();
   }
@@ -79,8 +82,8 @@ class ErasureDeadlineTest {
     restartDaily(
         70,
         day -> {
-          partition.write("k" + day + "=secret", "k" + day + "=");
-          assertThat(partition.records(1)).doesNotContain(":k" + (day - 6) + "=secret");
+          partition.write("k" + day + "=secret", tombstone("k" + day));
+          assertThat(partition.records(1)).filteredOn(record -> record.key().equals("k" + (day - 6))).noneMatch(record -> "secret".equals(record.value()));
         });
     assertThat(sweeps).hasSizeBetween(10, 16);
   }
@@ -91,7 +94,7 @@ class ErasureDeadlineTest {
       int maxLagDays, int least, int most) {
     partition =
         CompactedPartition.internal(
-            new CompactionSettings(DAY, 0.5, 7 * DAY, maxLagDays * DAY), TINY);
+            compactionLags(/* minLagMs= */ 7 * DAY, maxLagDays * DAY), TINY);
     partition.write(BALLAST);
 
     for (int hour = 0; hour < 21 * 24; hour += 3) {
@@ -105,13 +108,14 @@ class ErasureDeadlineTest {
   @Test
   void a_deleted_key_is_erased_from_an_idle_log_within_twice_the_max_compaction_lag() {
     given(0);
-    partition.write("anna=");
+    partition.write(tombstone("anna"));
 
     hours(7 * 24);
-    assertThat(partition.records(1)).contains("anna").doesNotContain("secret");
+    assertThat(partition.keys(1)).contains("anna");
+    assertThat(partition.values(1)).doesNotContain("secret");
 
     hours(7 * 24);
-    assertThat(partition.records(1)).doesNotContain("anna");
+    assertThat(partition.keys(1)).doesNotContain("anna");
   }
 
   @ParameterizedTest
@@ -120,14 +124,14 @@ class ErasureDeadlineTest {
       int minLagDays, int maxLagDays, int erasedAfterDays) {
     partition =
         CompactedPartition.internal(
-            new CompactionSettings(DAY, 0.5, minLagDays * DAY, maxLagDays * DAY), TINY);
+            compactionLags(minLagDays * DAY, maxLagDays * DAY), TINY);
     partition.write(BALLAST);
 
     restartDaily(
         35,
         day -> {
-          partition.write("k" + day + "=secret", "k" + day + "=");
-          assertThat(partition.records(1)).doesNotContain(":k" + (day - erasedAfterDays) + "=");
+          partition.write("k" + day + "=secret", tombstone("k" + day));
+          assertThat(partition.keys(1)).doesNotContain("k" + (day - erasedAfterDays));
         });
   }
 
@@ -139,7 +143,7 @@ class ErasureDeadlineTest {
 
     hours(14 * 24);
     assertThat(partition.status(1).overdueMs()).isZero();
-    partition.write("anna=");
+    partition.write(tombstone("anna"));
     hours(24);
 
     assertThat(partition.status(1).passes()).isEqualTo(passes);
@@ -148,8 +152,8 @@ class ErasureDeadlineTest {
   @Test
   void tombstones_cause_no_rewrite_before_they_expire() {
     partition =
-        CompactedPartition.internal(new CompactionSettings(30 * DAY, 0.5, 0, 7 * DAY), TINY);
-    partition.write(BALLAST, "anna=secret", "anna=");
+        CompactedPartition.internal(new CompactionSettings(/* deleteRetentionMs= */ 30 * DAY, /* minCleanableDirtyRatio= */ 0.5, /* minLagMs= */ 0, /* maxLagMs= */ 7 * DAY), TINY);
+    partition.write(BALLAST, "anna=secret", tombstone("anna"));
 
     hours(21 * 24);
 
@@ -159,11 +163,11 @@ class ErasureDeadlineTest {
   @Test
   void a_tombstone_that_deletes_no_value_is_erased_too() {
     given(0);
-    partition.write("bob=");
+    partition.write(tombstone("bob"));
 
     hours(14 * 24);
 
-    assertThat(partition.records(1)).doesNotContain("bob");
+    assertThat(partition.keys(1)).doesNotContain("bob");
   }
 
   @Test
@@ -173,19 +177,19 @@ class ErasureDeadlineTest {
         1,
         0,
         CompactedPartition.builder(BALLAST).build(0, -1),
-        CompactedPartition.inTransaction(7, 0, "anna=secret"),
-        CompactedPartition.marker(7, 0, false));
-    partition.scenario.elect(1, 1, 1);
+        CompactedPartition.inTransaction(/* producerId= */ 7, /* sequence= */ 0, "anna=secret"),
+        abortMarker(/* producerId= */ 7));
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
 
     hours(7 * 24);
 
-    assertThat(partition.records(1)).doesNotContain("secret");
+    assertThat(partition.values(1)).doesNotContain("secret");
   }
 
   @Test
   void outbox_progress_records_and_a_session_tombstone_cause_no_rewrite() {
     given(0);
-    var progress = CompactedPartition.builder(SESSION + "=");
+    var progress = CompactedPartition.builder(tombstone(SESSION));
     for (int i = 0; i < 2; i++) {
       progress.append(
           partition.scenario.wallClockMs(), UTF_8.encode("holds/out"), UTF_8.encode(""), List.of());
@@ -204,7 +208,7 @@ class ErasureDeadlineTest {
 
     hours(7 * 24);
 
-    assertThat(partition.records(1)).doesNotContain("private");
+    assertThat(partition.values(1)).doesNotContain("private");
   }
 
   @Test
@@ -235,12 +239,13 @@ class ErasureDeadlineTest {
   void
       a_stored_reply_that_outlives_deleted_data_is_erased_once_superseded_and_then_rewrites_stop() {
     given(0);
-    partition.write(SESSION + "=secret", "anna=");
+    partition.write(SESSION + "=secret", tombstone("anna"));
     restartDaily(14, day -> {});
-    assertThat(partition.records(1)).doesNotContain("anna").contains("secret");
+    assertThat(partition.keys(1)).doesNotContain("anna");
+    assertThat(partition.values(1)).contains("secret");
 
     restartDaily(7, day -> partition.write(SESSION + "=" + day));
-    assertThat(partition.records(1)).doesNotContain("secret");
+    assertThat(partition.values(1)).doesNotContain("secret");
 
     restartDaily(21, day -> partition.write(SESSION + "=" + day));
     assertThat(sweeps).hasSize(3);
@@ -252,14 +257,14 @@ class ErasureDeadlineTest {
       long heldAt) {
     given(0);
     limit = heldAt;
-    partition.write("anna=");
+    partition.write(tombstone("anna"));
     restartDaily(8, day -> {});
     assertThat(partition.status(1).overdueMs()).isBetween(DAY - HOUR, DAY + HOUR);
     assertThat(partition.status(1).overdueReason()).contains(heldAt < 0 ? "not loaded" : "outbox");
 
     limit = Long.MAX_VALUE;
     restartDaily(1, day -> {});
-    assertThat(partition.records(1)).doesNotContain("secret");
+    assertThat(partition.values(1)).doesNotContain("secret");
     assertThat(partition.status(1).overdueMs()).isZero();
   }
 
@@ -273,7 +278,7 @@ class ErasureDeadlineTest {
 
   private void deleteWhileFollowerIsDown() {
     partition = new CompactedPartition(settings(0), TINY, 1, 2);
-    partition.scenario.elect(1, 1, 1, 2);
+    partition.scenario.elect(/* leader= */ 1, /* leaderEpoch= */ 1, /* isr...= */ 1, 2);
     partition.scenario.settle();
     partition.write(BALLAST, "anna=secret");
     partition.pass(1_000);
@@ -281,9 +286,9 @@ class ErasureDeadlineTest {
     partition.compact(2);
     partition.scenario.settle();
     partition.scenario.crash(2);
-    partition.scenario.elect(1, 2, 1);
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 2);
     partition.scenario.settle();
-    partition.write("anna=");
+    partition.write(tombstone("anna"));
   }
 
   @Test
@@ -292,7 +297,7 @@ class ErasureDeadlineTest {
     hours(146);
     assertThat(sweeps).isEmpty();
     hours(2);
-    assertThat(partition.records(1)).doesNotContain("secret");
+    assertThat(partition.values(1)).doesNotContain("secret");
   }
 
   @Test
@@ -302,7 +307,7 @@ class ErasureDeadlineTest {
     partition.scenario.restart(2);
     partition.runUntil(() -> partition.log(2).endOffset() == 3);
     hours(3 * 24);
-    assertThat(partition.records(2)).doesNotContain("secret");
+    assertThat(partition.values(2)).doesNotContain("secret");
     assertThat(partition.log(2).cleaning().history().backlog().endOffset()).isZero();
   }
 
@@ -313,9 +318,9 @@ class ErasureDeadlineTest {
     partition.store(
         1,
         0,
-        CompactedPartition.builder("anna=secret", "anna=").build(0, -1),
-        CompactedPartition.inTransaction(7, 0, "b=1"));
-    partition.scenario.elect(1, 1, 1);
+        CompactedPartition.builder("anna=secret", tombstone("anna")).build(0, -1),
+        CompactedPartition.inTransaction(/* producerId= */ 7, /* sequence= */ 0, "b=1"));
+    partition.scenario.electAlone(1, /* leaderEpoch= */ 1);
     hours(2);
     restartDaily(3, day -> {});
     assertThat(sweeps).hasSize(1);

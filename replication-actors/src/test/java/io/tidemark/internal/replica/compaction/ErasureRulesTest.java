@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.compaction;
 
+import static io.tidemark.internal.replica.CompactedPartition.compactionLags;
 import static io.tidemark.internal.replica.CompactedPartition.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,9 +26,9 @@ import org.junit.jupiter.api.Test;
  * pass that began on day 12 is complete once the log is compacted up to offset 3.
  */
 class ErasureRulesTest {
-  private static final CompactionSettings SETTINGS = new CompactionSettings(DAY, 0.5, 0, 7 * DAY);
+  private static final CompactionSettings SETTINGS = compactionLags(/* minLagMs= */ 0, /* maxLagMs= */ 7 * DAY);
   private static final long NOT_YOUNG = Long.MIN_VALUE;
-  private static final Erasable NOTHING = new Erasable(false, false, false, Long.MAX_VALUE);
+  private static final Erasable NOTHING = new Erasable(/* removesData= */ false, /* removesRemains= */ false, /* keepsTombstones= */ false, /* blockedSinceMs= */ Long.MAX_VALUE);
   private static final ErasureProgress PROGRESS =
       new ErasureProgress(
           10 * DAY,
@@ -45,51 +46,51 @@ class ErasureRulesTest {
       var batch = CompactedPartition.builder("key=value").build(offset, 1);
       log = log.apply(new LogEvent.BatchesAppended(batch, 0));
     }
-    log = log.apply(new LogEvent.CleaningRecorded(0, new Scan(16 * DAY, 2, 0, 0, 1), PROGRESS));
+    log = log.apply(new LogEvent.CleaningRecorded(0, new Scan(/* startedAtMs= */ 16 * DAY, /* firstDirtyOffset= */ 2, /* appendedBytes= */ 0, /* dirtyBytes= */ 0, /* scansSinceSweep= */ 1), PROGRESS));
   }
 
   private LogObservation onDay(long day, long cleanable) {
-    return new LogObservation(log, cleanable, 0, 0, day * DAY);
+    return new LogObservation(log, cleanable, /* noLagBytes= */ 0, /* now= */ 0, day * DAY);
   }
 
   private long dayAfterScan(long reached, long youngTimestamp, boolean partial, Erasable found) {
-    var marked = new Marked(reached, youngTimestamp, partial, new Bytes(1, 0, 0, 0), found);
-    return deadline.after(onDay(17, 4), marked, new Pass(4, 17 * DAY), reached, log).since() / DAY;
+    var marked = new Marked(reached, youngTimestamp, partial, new Bytes(/* total= */ 1, /* dead= */ 0, /* tombstones= */ 0, /* dirty= */ 0), found);
+    return deadline.after(onDay(17, /* cleanable= */ 4), marked, new Pass(4, 17 * DAY), reached, log).since() / DAY;
   }
 
   @Test
   void a_compaction_pass_advances_the_erasure_deadline_only_as_far_as_it_has_erased() {
-    var deletedData = new Erasable(true, false, false, Long.MAX_VALUE);
+    var deletedData = new Erasable(/* removesData= */ true, /* removesRemains= */ false, /* keepsTombstones= */ false, /* blockedSinceMs= */ Long.MAX_VALUE);
 
-    assertThat(dayAfterScan(4, NOT_YOUNG, false, NOTHING)).isEqualTo(17);
-    assertThat(dayAfterScan(4, 15 * DAY, false, NOTHING)).isEqualTo(15);
-    assertThat(dayAfterScan(4, 5 * DAY, false, NOTHING)).isEqualTo(10);
-    assertThat(dayAfterScan(3, NOT_YOUNG, false, NOTHING)).isEqualTo(12);
-    assertThat(dayAfterScan(2, NOT_YOUNG, false, NOTHING)).isEqualTo(10);
-    assertThat(dayAfterScan(4, NOT_YOUNG, true, NOTHING)).isEqualTo(10);
-    assertThat(dayAfterScan(4, NOT_YOUNG, false, deletedData)).isEqualTo(10);
+    assertThat(dayAfterScan(/* reached= */ 4, NOT_YOUNG, /* partial= */ false, NOTHING)).isEqualTo(17);
+    assertThat(dayAfterScan(/* reached= */ 4, /* youngTimestamp= */ 15 * DAY, /* partial= */ false, NOTHING)).isEqualTo(15);
+    assertThat(dayAfterScan(/* reached= */ 4, /* youngTimestamp= */ 5 * DAY, /* partial= */ false, NOTHING)).isEqualTo(10);
+    assertThat(dayAfterScan(/* reached= */ 3, NOT_YOUNG, /* partial= */ false, NOTHING)).isEqualTo(12);
+    assertThat(dayAfterScan(/* reached= */ 2, NOT_YOUNG, /* partial= */ false, NOTHING)).isEqualTo(10);
+    assertThat(dayAfterScan(/* reached= */ 4, NOT_YOUNG, /* partial= */ true, NOTHING)).isEqualTo(10);
+    assertThat(dayAfterScan(/* reached= */ 4, NOT_YOUNG, /* partial= */ false, deletedData)).isEqualTo(10);
   }
 
   @Test
   void an_incomplete_pass_is_repeated_after_a_pause_if_it_can_get_further() {
-    assertThat(deadline.isDue(onDay(16, 3))).isFalse();
-    assertThat(deadline.isDue(onDay(17, 2))).isFalse();
-    assertThat(deadline.isDue(onDay(17, 3))).isTrue();
+    assertThat(deadline.isDue(onDay(16, /* cleanable= */ 3))).isFalse();
+    assertThat(deadline.isDue(onDay(17, /* cleanable= */ 2))).isFalse();
+    assertThat(deadline.isDue(onDay(17, /* cleanable= */ 3))).isTrue();
 
     log = log.apply(new LogEvent.LogTruncated(2));
-    assertThat(deadline.isDue(onDay(17, 2))).as("only truncated records are left").isTrue();
+    assertThat(deadline.isDue(onDay(17, /* cleanable= */ 2))).as("only truncated records are left").isTrue();
   }
 
   @Test
   void a_deadline_from_a_clock_that_was_ahead_is_replaced() {
-    assertThat(deadline.isMissing(onDay(10, 4))).isFalse();
-    assertThat(deadline.isMissing(onDay(9, 4))).isTrue();
+    assertThat(deadline.isMissing(onDay(10, /* cleanable= */ 4))).isFalse();
+    assertThat(deadline.isMissing(onDay(9, /* cleanable= */ 4))).isTrue();
   }
 
   @Test
   void compaction_still_becomes_due_while_the_cluster_time_is_unknown() {
     var schedule = new CompactionSchedule(SETTINGS, false, log, 0);
-    var withoutTime = new LogObservation(log, 2, 0, 6 * DAY, 0);
+    var withoutTime = new LogObservation(log, /* compactableEnd= */ 2, /* noLagBytes= */ 0, /* now= */ 6 * DAY, /* wallClockMs= */ 0);
 
     assertThat(deadline.isMissing(withoutTime)).isFalse();
     assertThat(schedule.isDue(withoutTime, ReplicaInput.Disk.EMPTY)).isTrue();
@@ -101,20 +102,20 @@ class ErasureRulesTest {
 
     assertThat(log.cleaning().history().erasure().firstDirty()).isEqualTo(1);
     assertThat(log.cleaning().history().scan()).isEqualTo(Scan.NONE);
-    assertThat(deadline.isDue(onDay(17, 1))).isTrue();
-    assertThat(deadline.needsSweep(onDay(17, 1), NOTHING)).isTrue();
+    assertThat(deadline.isDue(onDay(17, /* cleanable= */ 1))).isTrue();
+    assertThat(deadline.needsSweep(onDay(17, /* cleanable= */ 1), NOTHING)).isTrue();
   }
 
   @Test
   void the_min_compaction_lag_does_not_extend_the_erasure_deadline() {
-    var delayed = new ErasureDeadline(new CompactionSettings(DAY, 0.5, 3 * DAY, 7 * DAY));
+    var delayed = new ErasureDeadline(compactionLags(/* minLagMs= */ 3 * DAY, /* maxLagMs= */ 7 * DAY));
 
-    assertThat(delayed.overdueMs(onDay(18, 4))).isEqualTo(DAY);
+    assertThat(delayed.overdueMs(onDay(18, /* cleanable= */ 4))).isEqualTo(DAY);
   }
 
   private void rewriteFirstRecord(long day) {
     var survivor = new ParsedBatches(CompactedPartition.builder("key=value").build(0, 1));
-    var range = new CleanedRange(0, 1, 4, 1, 0, CleanedRange.Tombstones.NONE);
+    var range = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 1, /* highWatermark= */ 4, /* firstDirtyOffset= */ 1, /* tombstonesRemovedBelow= */ 0, CleanedRange.Tombstones.NONE);
     log = log.apply(new LogEvent.CleaningStarted(true));
     log = log.apply(new LogEvent.BatchesCleaned(survivor, day * DAY, range));
   }
@@ -129,8 +130,8 @@ class ErasureRulesTest {
 
   @Test
   void a_rewrite_that_keeps_an_old_segment_does_not_count_as_a_completed_erasure() {
-    LogObservation began = onDay(17, 4);
-    var marked = new Marked(4, NOT_YOUNG, false, new Bytes(1, 0, 0, 0), NOTHING);
+    LogObservation began = onDay(17, /* cleanable= */ 4);
+    var marked = new Marked(4, NOT_YOUNG, false, new Bytes(/* total= */ 1, /* dead= */ 0, /* tombstones= */ 0, /* dirty= */ 0), NOTHING);
 
     rewriteFirstRecord(17);
 

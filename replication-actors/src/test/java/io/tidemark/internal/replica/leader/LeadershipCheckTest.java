@@ -169,7 +169,7 @@ class LeadershipCheckTest {
   private FetchResponse readBeyondTheEnd(int lastEpoch) {
     long asked =
         scenario.ask(
-            A, FetchRequest.reader(ReplicaScenario.PARTITION, -1, 2, 0, 1_024).after(lastEpoch));
+            A, FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, /* offset= */ 2, /* maxWaitMs= */ 0, /* maxBytes= */ 1_024).after(lastEpoch));
     scenario.pump();
     return scenario.fetchedBy(asked);
   }

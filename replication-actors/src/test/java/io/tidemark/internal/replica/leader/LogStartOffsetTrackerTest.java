@@ -86,7 +86,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void size_retention_keeps_at_least_the_configured_bytes_and_followers_apply_it_too() {
-    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A, B, C);
+    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(8);
 
@@ -101,7 +101,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void size_retention_of_a_fast_growing_log_does_not_wait_for_the_periodic_check() {
-    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, 0, A);
+    scenario.keeping(/* bytes= */ 2L * LARGE, ReplicaTopicConfig.UNLIMITED).elect(A, /* leaderEpoch= */ 0, A);
     scenario.settle();
     int enough = (64 << 20) / LARGE + 1;
 
@@ -114,7 +114,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void time_retention_deletes_all_expired_records() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, 0, A, B, C);
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(3);
 
@@ -131,7 +131,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void a_record_with_a_far_future_timestamp_does_not_block_time_retention() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, 0, A, B, C);
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1_000).elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     RecordBatchBuilder odd = new RecordBatchBuilder(Compression.NONE, 64);
     odd.append(WRITTEN_AT * 1_000, null, ByteBuffer.allocate(LARGE), List.of());
@@ -147,7 +147,7 @@ class LogStartOffsetTrackerTest {
   @Test
   void retention_never_goes_beyond_the_high_watermark() {
     scenario.holdController();
-    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, 0, A, B, C);
+    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(2);
     scenario.isolate(B);
@@ -165,14 +165,14 @@ class LogStartOffsetTrackerTest {
   void no_records_are_deleted_without_retention_or_by_a_follower_on_its_own() {
     scenario
         .keeping(ReplicaTopicConfig.UNLIMITED, ReplicaTopicConfig.UNLIMITED)
-        .elect(A, 0, A, B, C);
+        .elect(A, /* leaderEpoch= */ 0, A, B, C);
     scenario.settle();
     write(3);
     checkRetention(A, Long.MAX_VALUE);
     scenario.settle();
     assertEquals(0, a.start());
 
-    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, 0, A, B, C);
+    scenario.keeping(/* bytes= */ 1, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A, B, C);
     checkRetention(B, Long.MAX_VALUE);
     scenario.settle();
 
@@ -181,7 +181,7 @@ class LogStartOffsetTrackerTest {
 
   @Test
   void a_new_log_start_is_written_after_the_pending_append() {
-    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1).elect(A, 0, A);
+    scenario.keeping(ReplicaTopicConfig.UNLIMITED, /* millis= */ 1).elect(A, /* leaderEpoch= */ 0, A);
     scenario.settle();
     write(1);
     scenario.produce(A, Acks.LEADER, "in flight");

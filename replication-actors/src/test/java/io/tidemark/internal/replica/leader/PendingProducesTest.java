@@ -40,7 +40,7 @@ class PendingProducesTest {
   }
 
   private long write(Acks acks, int sequence, String... values) {
-    return scenario.produce(A, acks, batchOf(PRODUCER, 0, sequence, values));
+    return scenario.produce(A, acks, batchOf(PRODUCER, /* producerEpoch= */ 0, sequence, values));
   }
 
   private void refusedOnce(int sequence) {
@@ -215,8 +215,8 @@ class PendingProducesTest {
     scenario.elect(B, /* leaderEpoch= */ 2, B);
     scenario.pump();
 
-    long overtaking = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER + 1, 0, 1, "second"));
-    long next = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER, 0, 1, "next"));
+    long overtaking = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER + 1, /* producerEpoch= */ 0, /* sequence= */ 1, "second"));
+    long next = scenario.produce(B, Acks.LEADER, batchOf(PRODUCER, /* producerEpoch= */ 0, /* sequence= */ 1, "next"));
     scenario.pump();
 
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(overtaking));
@@ -288,8 +288,8 @@ class PendingProducesTest {
   @Test
   void an_older_producer_epoch_is_rejected_and_a_newer_epoch_must_start_at_sequence_number_zero() {
     write(Acks.LEADER, 0, "m");
-    long late = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, 1, 1, "not the first"));
-    long first = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, 1, 0, "the first"));
+    long late = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, /* producerEpoch= */ 1, /* sequence= */ 1, "not the first"));
+    long first = scenario.produce(A, Acks.LEADER, batchOf(PRODUCER, /* producerEpoch= */ 1, /* sequence= */ 0, "the first"));
     scenario.pump();
     long older = write(Acks.LEADER, 1, "of epoch 0");
 
@@ -340,7 +340,7 @@ class PendingProducesTest {
     leadWithMemory(20_000);
     long last = 0;
     for (int producer = 0; producer < 40; producer++) {
-      last = scenario.produce(A, Acks.LEADER, batchOf(producer, 0, 0, "m"));
+      last = scenario.produce(A, Acks.LEADER, batchOf(producer, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
       scenario.pump();
     }
     long known = write(Acks.LEADER, 1, "m");
@@ -351,7 +351,7 @@ class PendingProducesTest {
   }
 
   private ErrorCode firstWriteOf(int producer) {
-    long write = scenario.produce(A, Acks.LEADER, batchOf(producer, 0, 0, "m"));
+    long write = scenario.produce(A, Acks.LEADER, batchOf(producer, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
     scenario.pump();
     return scenario.errorOf(write);
   }
@@ -371,12 +371,12 @@ class PendingProducesTest {
     }
     passHours(24);
     assertEquals(ErrorCode.MEMORY_FULL, firstWriteOf(200));
-    scenario.produce(A, Acks.LEADER, batchOf(100, 0, 1, "m"));
+    scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 100, /* producerEpoch= */ 0, /* sequence= */ 1, "m"));
     passHours(1);
 
     assertEquals(ErrorCode.NONE, firstWriteOf(200));
     assertEquals(Set.of(100L, 200L), a.core.log().producers().asMap().keySet());
-    long resumed = scenario.produce(A, Acks.LEADER, batchOf(101, 0, 1, "m"));
+    long resumed = scenario.produce(A, Acks.LEADER, batchOf(/* producerId= */ 101, /* producerEpoch= */ 0, /* sequence= */ 1, "m"));
     scenario.pump();
     assertEquals(ErrorCode.NONE, scenario.errorOf(resumed));
   }

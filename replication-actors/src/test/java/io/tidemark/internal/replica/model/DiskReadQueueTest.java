@@ -88,7 +88,7 @@ class DiskReadQueueTest {
   @Test
   void reads_before_and_after_a_truncation_are_not_shared() {
     var batch = new RecordBatchBuilder(Compression.NONE, 64);
-    batch.append(0, null, null, List.of());
+    batch.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, /* headers= */ List.of());
     LogState grown = LogState.EMPTY.apply(new LogEvent.BatchesAppended(batch.build(0, 1), 0));
 
     assertThat(keyIn(grown))
@@ -97,6 +97,6 @@ class DiskReadQueueTest {
   }
 
   private static Object keyIn(LogState log) {
-    return DiskRead.of(new ReplicaEffect.FindAndAnswer(0, null, 0, log.endOffset(), log)).key();
+    return DiskRead.of(new ReplicaEffect.FindAndAnswer(/* token= */ 0, /* notFound= */ null, /* timestamp= */ 0, log.endOffset(), log)).key();
   }
 }

@@ -243,7 +243,7 @@ class CatchUpThrottleTest {
     for (int i = 0; i < 5; i++) {
       scenario.deliver(fetch());
       long id = answer().requestId();
-      scenario.input(B, new Answered(id, FetchResponse.of(3, 0, A, 1)));
+      scenario.input(B, new Answered(id, FetchResponse.of(/* highWatermark= */ 3, /* logStartOffset= */ 0, A, /* leaderEpoch= */ 1)));
     }
 
     assertEquals(ReplicaSettings.DEFAULT.fetchMaxWaitMs(), fetched().maxWaitMs());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -71,12 +72,12 @@ class EpochScenariosTest {
   void s03_after_a_fast_failover_the_follower_truncates_to_the_end_of_its_own_epoch() {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(7).inEpoch(2).withBatchUpTo(9);
     b.inEpoch(0).withBatchUpTo(5).inEpoch(1).withBatchUpTo(9);
-    assertEquals(5, FollowerLogRules.cutAt(b.disk.state(), 0, 0, 7));
+    assertEquals(5, FollowerLogRules.cutAt(b.disk.state(), /* highWatermark= */ 0, /* leaderEpoch= */ 0, /* leaderEnd= */ 7));
 
     scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.settle();
 
-    assertEquals("0@0 2@7", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 7)), b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -96,7 +97,7 @@ class EpochScenariosTest {
     scenario.settle();
 
     assertThat(fetchOffsets).as("each round truncates one epoch").startsWith(3L, 2L, 1L);
-    assertEquals("0@0 2@1 5@2", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(2, /* startOffset= */ 1), epochEntry(5, /* startOffset= */ 2)), b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -119,7 +120,7 @@ class EpochScenariosTest {
   void s05_the_leader_finds_the_end_of_every_epoch() {
     leaderWithSixEpochs();
 
-    assertEquals("0@0 3@2 4@8 7@13 9@14 10@17", a.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0), epochEntry(3, /* startOffset= */ 2), epochEntry(4, /* startOffset= */ 8), epochEntry(7, /* startOffset= */ 13), epochEntry(9, /* startOffset= */ 14), epochEntry(10, /* startOffset= */ 17)), a.epochs());
     assertEquals(
         new Diverging(/* epoch= */ 0, /* endOffset= */ 2),
         scenario.fetchAs(B, A, /* offset= */ 5, /* lastEpoch= */ 2).diverging());
@@ -171,7 +172,7 @@ class EpochScenariosTest {
     scenario.produce(A, Acks.LEADER, "next");
     scenario.settle();
 
-    assertEquals("4@0 6@5", b.epochs());
+    assertEquals(List.of(epochEntry(4, /* startOffset= */ 0), epochEntry(6, /* startOffset= */ 5)), b.epochs());
     assertEquals(a.log(), b.log());
   }
 
@@ -217,7 +218,7 @@ class EpochScenariosTest {
     scenario.crash(B);
     scenario.restart(B);
 
-    assertEquals("0@0", b.epochs());
+    assertEquals(List.of(epochEntry(0, /* startOffset= */ 0)), b.epochs());
     assertEquals(0, b.disk.state().lastEpoch());
   }
 }

@@ -34,6 +34,8 @@ class DelayedFetchesTest {
     scenario.pump();
   }
 
+  private long fetch(int follower, long offset, long highWatermark) { return fetch(follower, offset, highWatermark, /* minBytes= */ 1); }
+
   private long fetch(int follower, long offset, long highWatermark, int minBytes) {
     return fetch(follower, offset, highWatermark, minBytes, /* hasWaitingConsumers= */ false);
   }
@@ -72,7 +74,7 @@ class DelayedFetchesTest {
 
   @Test
   void a_waiting_follower_fetch_gets_a_record_before_the_leader_has_flushed_it() {
-    long waiting = fetch(B, 0, 0, 1);
+    long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
     assertNull(scenario.fetchedBy(waiting));
 
     scenario.produce(A, Acks.LEADER, "m");
@@ -83,7 +85,7 @@ class DelayedFetchesTest {
 
   @Test
   void a_fetch_waits_until_min_bytes_are_available() {
-    long waiting = fetch(B, 0, 0, 200);
+    long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0, /* minBytes= */ 200);
     append("short");
     assertNull(scenario.fetchedBy(waiting));
 
@@ -94,7 +96,7 @@ class DelayedFetchesTest {
 
   @Test
   void a_fetch_returns_the_available_records_when_its_max_wait_expires() {
-    long waiting = fetch(B, 0, 0, 200);
+    long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0, /* minBytes= */ 200);
     append("short");
 
     scenario.pass(500);
@@ -104,8 +106,8 @@ class DelayedFetchesTest {
 
   @Test
   void a_new_fetch_from_a_follower_completes_its_previous_fetch_without_records() {
-    long older = fetch(B, 0, 0, 1);
-    long newer = fetch(B, 0, 0, 1);
+    long older = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
+    long newer = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
     assertFalse(scenario.fetchedBy(older).records().hasRemaining());
     assertNull(scenario.fetchedBy(newer));
 
@@ -120,13 +122,13 @@ class DelayedFetchesTest {
       boolean hasWaitingConsumers, int minBytes, int millis) {
     append("m0");
     append("m1");
-    long first = fetch(B, 2, 0, minBytes, hasWaitingConsumers);
+    long first = fetch(B, /* offset= */ 2, /* highWatermark= */ 0, minBytes, hasWaitingConsumers);
     assertNull(scenario.fetchedBy(first));
-    fetch(C, 1, 0, 1);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
     assertEquals(1, scenario.fetchedBy(first).highWatermark());
 
-    long second = fetch(B, 2, 1, minBytes, hasWaitingConsumers);
-    fetch(C, 2, 1, 1);
+    long second = fetch(B, /* offset= */ 2, /* highWatermark= */ 1, minBytes, hasWaitingConsumers);
+    fetch(C, /* offset= */ 2, /* highWatermark= */ 1);
     assertNull(scenario.fetchedBy(second));
     assertThat(scenario.replica(A).core.nextDeadline(scenario.now()))
         .isLessThanOrEqualTo(scenario.now() + millis * ReplicaScenario.MS);
@@ -141,17 +143,17 @@ class DelayedFetchesTest {
   @Test
   void under_steady_writes_the_high_watermark_travels_only_with_records() {
     append("m0");
-    fetch(B, 1, 0, 1);
-    fetch(C, 1, 0, 1);
+    fetch(B, /* offset= */ 1, /* highWatermark= */ 0);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
     long known = 1;
 
     for (int end = 2; end < 12; end++) {
       append("m");
-      FetchResponse records = scenario.fetchedBy(fetch(B, end - 1, known, 1));
+      FetchResponse records = scenario.fetchedBy(fetch(B, end - 1, known));
       assertTrue(records.records().hasRemaining());
       known = records.highWatermark();
-      long waiting = fetch(B, end, known, 1);
-      fetch(C, end, end, 1);
+      long waiting = fetch(B, end, known);
+      fetch(C, end, end);
       scenario.pass(30);
 
       assertNull(scenario.fetchedBy(waiting), "an answer without records at offset " + end);
@@ -161,12 +163,12 @@ class DelayedFetchesTest {
   @Test
   void after_the_last_write_the_follower_learns_the_high_watermark_within_the_interval() {
     append("m0");
-    fetch(B, 1, 1, 1);
-    fetch(C, 1, 1, 1);
+    fetch(B, /* offset= */ 1, /* highWatermark= */ 1);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 1);
     append("m1");
-    assertEquals(1, scenario.fetchedBy(fetch(B, 1, 0, 1)).highWatermark());
-    long waiting = fetch(B, 2, 1, 1);
-    fetch(C, 2, 2, 1);
+    assertEquals(1, scenario.fetchedBy(fetch(B, /* offset= */ 1, /* highWatermark= */ 0)).highWatermark());
+    long waiting = fetch(B, /* offset= */ 2, /* highWatermark= */ 1);
+    fetch(C, /* offset= */ 2, /* highWatermark= */ 2);
 
     scenario.pass(99);
     assertNull(scenario.fetchedBy(waiting));
@@ -178,15 +180,15 @@ class DelayedFetchesTest {
   @Test
   void records_do_not_delay_the_high_watermark_for_a_follower_with_readers() {
     append("m0");
-    fetch(B, 1, 1, 1, /* hasWaitingConsumers= */ true);
-    fetch(C, 1, 1, 1);
+    fetch(B, /* offset= */ 1, /* highWatermark= */ 1, /* minBytes= */ 1, /* hasWaitingConsumers= */ true);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 1);
     scenario.pass(5);
     append("m1");
     assertEquals(
-        1, scenario.fetchedBy(fetch(B, 1, 0, 1, /* hasWaitingConsumers= */ true)).highWatermark());
-    long waiting = fetch(B, 2, 1, 1, /* hasWaitingConsumers= */ true);
+        1, scenario.fetchedBy(fetch(B, /* offset= */ 1, /* highWatermark= */ 0, /* minBytes= */ 1, /* hasWaitingConsumers= */ true)).highWatermark());
+    long waiting = fetch(B, /* offset= */ 2, /* highWatermark= */ 1, /* minBytes= */ 1, /* hasWaitingConsumers= */ true);
 
-    fetch(C, 2, 2, 1);
+    fetch(C, /* offset= */ 2, /* highWatermark= */ 2);
 
     assertEquals(2, scenario.fetchedBy(waiting).highWatermark());
   }
@@ -194,17 +196,17 @@ class DelayedFetchesTest {
   @Test
   void records_with_an_unchanged_high_watermark_do_not_delay_the_next_update() {
     append("m0");
-    assertEquals(0, scenario.fetchedBy(fetch(B, 0, 0, 1)).highWatermark());
-    long waiting = fetch(B, 1, 0, 1);
+    assertEquals(0, scenario.fetchedBy(fetch(B, /* offset= */ 0, /* highWatermark= */ 0)).highWatermark());
+    long waiting = fetch(B, /* offset= */ 1, /* highWatermark= */ 0);
 
-    fetch(C, 1, 0, 1);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
 
     assertEquals(1, scenario.fetchedBy(waiting).highWatermark());
   }
 
   @Test
   void a_waiting_fetch_fails_when_leadership_ends_and_does_not_name_the_old_leader() {
-    long waiting = fetch(B, 0, 0, 1);
+    long waiting = fetch(B, /* offset= */ 0, /* highWatermark= */ 0);
 
     scenario.elect(C, /* leaderEpoch= */ 1, C);
 
@@ -218,8 +220,8 @@ class DelayedFetchesTest {
     append("m");
     assertNull(scenario.fetchedBy(waiting));
 
-    fetch(B, 1, 0, 1);
-    fetch(C, 1, 0, 1);
+    fetch(B, /* offset= */ 1, /* highWatermark= */ 0);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
 
     assertTrue(scenario.fetchedBy(waiting).records().hasRemaining());
   }
@@ -237,8 +239,8 @@ class DelayedFetchesTest {
   void a_non_leader_rejects_a_fetch_with_a_mismatched_leader_epoch_with_the_epoch_error() {
     scenario.elect(C, /* leaderEpoch= */ 2, C);
 
-    FetchRequest newer = FetchRequest.reader(ReplicaScenario.PARTITION, 3, 0, 0, 1);
-    FetchRequest older = FetchRequest.reader(ReplicaScenario.PARTITION, 1, 0, 0, 1);
+    FetchRequest newer = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 3, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1);
+    FetchRequest older = FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ 1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 1);
 
     assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, scenario.fetch(A, newer).error());
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, scenario.fetch(A, older).error());
@@ -247,8 +249,8 @@ class DelayedFetchesTest {
   @Test
   void a_consumer_that_asks_for_zero_bytes_gets_the_first_batch() {
     append("m");
-    fetch(B, 1, 0, 1);
-    fetch(C, 1, 0, 1);
+    fetch(B, /* offset= */ 1, /* highWatermark= */ 0);
+    fetch(C, /* offset= */ 1, /* highWatermark= */ 0);
 
     FetchRequest request =
         FetchRequest.reader(

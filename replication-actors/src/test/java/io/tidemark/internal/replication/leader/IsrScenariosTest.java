@@ -308,11 +308,11 @@ class IsrScenariosTest {
     long ms = MILLISECONDS.toNanos(1);
     FollowerProgress follower = FollowerProgress.at(0, false);
 
-    follower.fetched(5, 1, 10, 5_000 * ms);
-    follower.fetched(10, 1, 15, 10_000 * ms);
+    follower.fetched(/* ackOffset= */ 5, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 10, /* nowNanos= */ 5_000 * ms);
+    follower.fetched(/* ackOffset= */ 10, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 15, /* nowNanos= */ 10_000 * ms);
 
-    assertTrue(follower.isCaughtUp(15, 35_000 * ms, 30_000 * ms));
-    assertTrue(!follower.isCaughtUp(15, 35_001 * ms, 30_000 * ms));
+    assertTrue(follower.isCaughtUp(/* leaderEndOffset= */ 15, /* nowNanos= */ 35_000 * ms, /* lagTimeNanos= */ 30_000 * ms));
+    assertTrue(!follower.isCaughtUp(/* leaderEndOffset= */ 15, /* nowNanos= */ 35_001 * ms, /* lagTimeNanos= */ 30_000 * ms));
   }
 
   @Test
@@ -342,10 +342,10 @@ class IsrScenariosTest {
   @Test
   void s37_a_backward_clock_jump_does_not_penalize_a_follower() {
     FollowerProgress follower = FollowerProgress.at(0, true);
-    follower.fetched(5, 1, 5, 100);
+    follower.fetched(/* ackOffset= */ 5, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 5, /* nowNanos= */ 100);
 
-    follower.fetched(5, 1, 5, 50);
+    follower.fetched(/* ackOffset= */ 5, /* fetchBrokerEpoch= */ 1, /* leaderEndOffset= */ 5, /* nowNanos= */ 50);
 
-    assertTrue(follower.isCaughtUp(9, 110, 10));
+    assertTrue(follower.isCaughtUp(/* leaderEndOffset= */ 9, /* nowNanos= */ 110, /* lagTimeNanos= */ 10));
   }
 }

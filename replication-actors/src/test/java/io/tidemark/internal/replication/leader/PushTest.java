@@ -37,7 +37,7 @@ class PushTest {
 
   @BeforeEach
   void commitFirstRecord() {
-    cluster.elect(1, 1, 1, 2);
+    cluster.elect(/* leader= */ 1, /* leaderEpoch= */ 1, /* isr...= */ 1, 2);
     cluster.settle();
     append("first");
     cluster.settle();
@@ -120,7 +120,7 @@ class PushTest {
     cluster.deliver(appendAndIntercept("a"));
     cluster.persisted(2);
     Packet late = appendAndIntercept("b");
-    cluster.elect(1, 2, 1, 2);
+    cluster.elect(/* leader= */ 1, /* leaderEpoch= */ 2, /* isr...= */ 1, 2);
     cluster.network.clear();
     cluster.deliver(late);
     cluster.pump();
@@ -216,12 +216,7 @@ class PushTest {
   /** Fetches from the follower's high watermark, as the standby on its node does. */
   private long fetchAsStandby(int minBytes) {
     var request =
-        FetchRequest.reader(
-            ReplicaScenario.PARTITION,
-            -1,
-            committed(2),
-            /* maxWaitMs= */ 250,
-            /* maxBytes= */ 1 << 20);
+        FetchRequest.reader(ReplicaScenario.PARTITION, /* leaderEpoch= */ -1, committed(2), /* maxWaitMs= */ 250, /* maxBytes= */ 1 << 20);
     return cluster.ask(2, request.withMinBytes(minBytes), /* internal= */ true);
   }
 
@@ -289,7 +284,7 @@ class PushTest {
             defaults.pendingMaxBytes(),
             defaults.retentionCheckMs());
     ReplicaScenario partition = new ReplicaScenario(settings, 1, 2).ruledBy(INTERNAL_TOPIC);
-    partition.elect(1, 1, 1, 2);
+    partition.elect(/* leader= */ 1, /* leaderEpoch= */ 1, /* isr...= */ 1, 2);
     partition.settle();
 
     for (String value : List.of("first", "second")) {
