@@ -40,7 +40,7 @@ final class MetricsRouteProvider implements ManagementRouteProvider {
     return Directives.path("metrics", () -> Directives.get(answer));
   }
 
-  /** Rejects rather than answers, because the application may have its own route for this path. */
+  /** Returns a route that rejects the request with the name of the missing dependency. It does not complete the request, because the application may have its own route for this path. */
   private static Route nameMissingDependency() {
     return Directives.reject(
         Rejections.validationRejection(
@@ -48,7 +48,7 @@ final class MetricsRouteProvider implements ManagementRouteProvider {
                 + " io.micrometer:micrometer-registry-prometheus, version 1.13 or later"));
   }
 
-  /** A class of its own, so that the optional dependency is loaded only if it is present. */
+  /** Responds with the current metrics. It is a separate class, so that the optional dependency is loaded only if it is present. */
   private static final class Scrape implements Supplier<Route> {
     private final PrometheusMeterRegistry registry =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

@@ -61,9 +61,9 @@ public final class TidemarkManagement {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
     Config config = typed.settings().config();
     String host = bound(config, "hostname");
-    InetSocketAddress address =
-        new InetSocketAddress(
-            host.isEmpty() || host.startsWith("<") ? typed.address().getHost().orElseThrow() : host,
+    // Akka Management's default is the placeholder "<hostname>".
+boolean isHostUnset = host.isEmpty() || host.startsWith("<");
+InetSocketAddress address = new InetSocketAddress(isHostUnset ? typed.address().getHost().orElseThrow() : host,
             Integer.parseInt(bound(config, "port")));
     return ForeignStages.detach(
             Http.get(system)
@@ -90,6 +90,7 @@ public final class TidemarkManagement {
     return stopped.copy();
   }
 
+  /** Returns one of Akka Management's {@code bind-} settings, such as {@code bind-port}. If that is empty, it returns the setting without the prefix. */
   private static String bound(Config config, String setting) {
     String bind = config.getString(HTTP + "bind-" + setting);
     return bind.isEmpty() ? config.getString(HTTP + setting) : bind;

@@ -110,9 +110,7 @@ public final class TidemarkMetrics implements MeterBinder {
     return CompletableFuture.completedFuture(Done.done());
   }
 
-  /**
-   * Synchronized, because an update that overlaps with {@link #stop} would register meters again.
-   */
+  /** Updates the meters from the latest monitoring data. It is synchronized, because an update that overlaps with {@link #stop} would register meters again. */
   private synchronized void update(ClusterMonitor.Snapshot snapshot) {
     updates.forEach(update -> update.accept(snapshot));
   }
@@ -190,6 +188,7 @@ public final class TidemarkMetrics implements MeterBinder {
         ClusterHealth::underMinIsr);
   }
 
+  /** Registers a gauge over the partitions that this node leads. On the active controller, it also covers the partitions without a leader. */
   private void partitions(
       MeterRegistry registry,
       String name,
@@ -209,6 +208,7 @@ public final class TidemarkMetrics implements MeterBinder {
                             : leader == self.brokerId())));
   }
 
+  /** Registers a gauge that has the whole cluster's value on the active controller, and 0 on the other nodes. */
   private void cluster(
       MeterRegistry registry,
       String name,
@@ -244,6 +244,7 @@ public final class TidemarkMetrics implements MeterBinder {
         registry, "isr.expands", "Replicas that joined the ISR", ClusterHistory.Kind.ISR_EXPANDED);
   }
 
+  /** Registers a counter of the metadata changes of these kinds that occur while this node is the active controller. */
   private void event(
       MeterRegistry registry, String name, String description, ClusterHistory.Kind... kinds) {
     FunctionCounter.builder(
@@ -275,6 +276,7 @@ public final class TidemarkMetrics implements MeterBinder {
         failover -> failover.downtime().toMillis() / 1e3);
   }
 
+  /** Registers a gauge that describes the most recent entity failover, and is NaN until there has been one. */
   private void lastFailover(
       MeterRegistry registry,
       String name,

@@ -1,5 +1,7 @@
 package io.tidemark.management;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
@@ -101,6 +103,7 @@ public final class TidemarkTracing {
         .setAttribute("messaging.destination.name", topic);
   }
 
+  /** Starts the work with the span as the current span, and ends the span when the work completes or throws. */
   private static <T> CompletionStage<T> within(Span span, Supplier<CompletionStage<T>> work) {
     try {
       return ForeignStages.detach(Context.current().with(span).wrapSupplier(work).get())
@@ -111,12 +114,10 @@ public final class TidemarkTracing {
     }
   }
 
-  private static void end(Span span, Throwable failure) {
+  private static void end(Span span, @Nullable Throwable failure) {
     if (failure != null) {
       Throwable cause =
-          failure instanceof CompletionException && failure.getCause() != null
-              ? failure.getCause()
-              : failure;
+          FailureCauses.cause(failure);
       span.recordException(cause)
           .setStatus(StatusCode.ERROR)
           .setAttribute("error.type", cause.getClass().getName());

@@ -63,7 +63,7 @@ public final class HealthRouteProvider implements ManagementRouteProvider {
     return checks.stream().anyMatch(it -> it.fullyQualifiedClassName().equals(check.getName()));
   }
 
-  /** Returns a route that answers while the check fails, and otherwise rejects the request. */
+  /** Returns a route that responds with status 500 and the reason while the check fails. Otherwise it rejects the request, which passes it on to Akka Management's route. */
   private static Route explain(String path, Supplier<Optional<String>> check) {
     AtomicReference<Optional<String>> logged = new AtomicReference<>(Optional.empty());
     Supplier<Route> answer =

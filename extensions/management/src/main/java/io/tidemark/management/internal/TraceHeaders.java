@@ -47,6 +47,7 @@ public final class TraceHeaders implements TextMapGetter<List<Header>> {
         headers);
   }
 
+  /** Returns the trace context in a record's headers, or the root context if they contain none. */
   public static Context extract(List<Header> headers) {
     return W3C.extract(Context.root(), headers, new TraceHeaders());
   }

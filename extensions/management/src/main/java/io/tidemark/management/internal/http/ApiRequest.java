@@ -17,10 +17,12 @@ import java.util.Map;
  * the appropriate status, so that all routes report such errors in the same way.
  */
 record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
+  /** Returns whether the cluster's ACLs grant the permission to the caller. */
   boolean may(RequiredPermission access) {
     return node.broker().allows(caller, access);
   }
 
+  /** Fails the request with status 403 unless the caller has the permission. */
   void require(RequiredPermission access) {
     if (!may(access)) {
       throw new HttpException(
@@ -30,11 +32,12 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
     }
   }
 
+  /** Returns whether the query parameter is present and not empty. */
   boolean has(String name) {
     return !text(name).isEmpty();
   }
 
-  /** Empty when the parameter is missing. */
+  /** Returns the value of a query parameter, or an empty string if it is missing. */
   String text(String name) {
     return parameters.getOrDefault(name, "");
   }
@@ -48,6 +51,7 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
     }
   }
 
+  /** Returns a required query parameter, which must be an integer from 0 to {@code most}. */
   long number(String name, long most) {
     if (!text(name).matches("\\d{1,18}") || Long.parseLong(text(name)) > most) {
       throw wrong(name, "a number from 0" + (most < Integer.MAX_VALUE ? " to " + most : ""));
@@ -69,6 +73,7 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
     return new TopicPartition(topic.name(), (int) number("partition", topic.partitions() - 1));
   }
 
+  /** Creates an error with status 400 that quotes a parameter's value and says which values are allowed. */
   HttpException wrong(String name, String allowed) {
     return new HttpException(
         StatusCodes.BAD_REQUEST, "%s = '%s'; allowed: %s".formatted(name, text(name), allowed));

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.http;
 
+import org.jspecify.annotations.Nullable;
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
@@ -23,6 +24,7 @@ import java.util.regex.Pattern;
  */
 final class BackupRoutes {
   private static final String ID = "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";
+  /** The format of the parameter {@code after}: the cluster ID, ID and time of a backup. */
   private static final Pattern AFTER = Pattern.compile(ID + "(_\\d{1,18}){2}");
 
   /**
@@ -38,7 +40,7 @@ final class BackupRoutes {
       boolean done,
       BackupProgress progress,
       List<Backup> backups,
-      BackupCheck check,
+      @Nullable BackupCheck check,
       boolean warning) {}
 
   private BackupRoutes() {}
@@ -65,6 +67,7 @@ final class BackupRoutes {
     return run(request, new BackupTask(kind, request.text("from")));
   }
 
+  /** Starts or polls the restore of the whole cluster, or of one topic under a new name. */
   static CompletionStage<TaskResponse> restore(ApiRequest request) {
     if (request.has("topic") != request.has("as")) {
       throw request.wrong("as", "the new name of the topic, together with the parameter topic");
@@ -80,6 +83,7 @@ final class BackupRoutes {
             request.text("as")));
   }
 
+  /** Sends the task to the active controller. This starts a new task, unless the parameter {@code task} has the ID of an existing one. */
   private static CompletionStage<TaskResponse> run(ApiRequest request, BackupTask task) {
     UUID id = request.has("task") ? id(request, "task") : UUID.randomUUID();
     ControllerRequest step = new ControllerRequest.RunBackupTask(id, task, after(request));
@@ -89,6 +93,7 @@ final class BackupRoutes {
     return answer.thenApply(it -> answerOf(id, request.text("after"), it));
   }
 
+  /** Converts the controller's response for the HTTP caller, and advances the cursor past the backups that it lists. Throws an {@link HttpException} if the controller reports an error. */
   private static TaskResponse answerOf(UUID id, String after, ControllerResponse response) {
     if (response instanceof ControllerResponse.Failed failed) {
       throw new HttpException(
@@ -105,7 +110,8 @@ final class BackupRoutes {
         id, next, state.done(), state.progress(), state.backups(), state.check(), state.warning());
   }
 
-  private static Backup after(ApiRequest request) {
+  /** Parses the parameter {@code after}, which names the last backup that the caller has received. Returns null if the parameter is missing. */
+  private static @Nullable Backup after(ApiRequest request) {
     if (!request.has("after")) {
       return null;
     }

@@ -25,6 +25,8 @@ public final class DashboardLogin {
   private final byte[] password;
 
   /**
+   * Reads the password from the configuration.
+   *
    * @throws IllegalArgumentException when the password is too short
    */
   public DashboardLogin(SettingsReader read) {
@@ -38,6 +40,7 @@ public final class DashboardLogin {
     this.password = text.getBytes(UTF_8);
   }
 
+  /** Returns whether a password is configured. */
   public boolean isOn() {
     return password.length > 0;
   }

@@ -42,8 +42,10 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
   }
 
   /**
-   * @param principal the user whom your application has authenticated; the cluster's ACLs apply
-   * @param readOnly whether to refuse all changes, whatever the ACLs allow
+   * Returns the dashboard's routes for one user, without any authentication of their own.
+   *
+   * @param principal the user whom the application has authenticated; the cluster's ACLs apply
+   * @param readOnly whether to reject all changes, even those that the ACLs allow
    */
   public Route routes(String principal, boolean readOnly) {
     return routes(principal, readOnly ? Permissions.READ : Permissions.CHANGE).all();
@@ -65,6 +67,7 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
     return routes(system.settings().config(), settings.readOnly());
   }
 
+  /** Returns the routes for the management port, protected according to the configuration as the class comment describes. */
   public Route routes(Config config, boolean readOnly) {
     String named = config.getString(PRINCIPAL);
     String principal = named.isEmpty() ? "ANONYMOUS" : named;

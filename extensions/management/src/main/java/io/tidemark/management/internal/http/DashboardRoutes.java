@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.http;
 
+import io.tidemark.internal.dispatch.FailureCauses;
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpRequest;
@@ -75,6 +76,7 @@ public final class DashboardRoutes {
     this.permissions = permissions;
   }
 
+  /** Returns the routes for the page and the API. They check the ACLs, but no password. */
   public Route all() {
     return Directives.pathPrefix(
         ROOT,
@@ -89,6 +91,7 @@ public final class DashboardRoutes {
                             request -> Directives.completeWithFuture(answer(name, request))))));
   }
 
+  /** Returns a route that responds to every request for the dashboard with status 403 and the reason. */
   public static Route refuseAll(String reason) {
     return Directives.pathPrefix(
         ROOT, () -> Directives.complete(failure(new HttpException(StatusCodes.FORBIDDEN, reason))));
@@ -111,6 +114,7 @@ public final class DashboardRoutes {
     return Directives.extractRequest(request -> login.admits(request) ? routes : refusal);
   }
 
+  /** Runs a request to an endpoint under {@code /tidemark/api/}, and responds with its result or error as JSON. */
   private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
     String method = request.method().value();
     Node node = Node.of(Tidemark.get(system).system());
@@ -119,9 +123,7 @@ public final class DashboardRoutes {
         .thenCompose(
             apiRequest -> {
               apiRequest.require(RequiredPermission.cluster(Operation.DESCRIBE));
-              return (method.equals("GET")
-                      ? read(name, apiRequest)
-                      : change(method + " " + name, apiRequest))
+              return dispatch(method, name, apiRequest)
                   .thenApplyAsync(
                       result -> json(StatusCodes.OK, result), system.executionContext());
             })
@@ -160,7 +162,13 @@ public final class DashboardRoutes {
     }
   }
 
-  private CompletionStage<?> read(String name, ApiRequest apiRequest) {
+  private CompletionStage<?> dispatch(String method, String endpoint, ApiRequest apiRequest) {
+if (method.equals("GET")) { return read(endpoint, apiRequest); }
+return change(method + " " + endpoint, apiRequest);
+}
+
+/** Passes a GET request to its endpoint's handler, and returns the value to send as JSON. */
+private CompletionStage<?> read(String name, ApiRequest apiRequest) {
     return switch (name) {
       case "status" ->
           clusterSnapshot()
@@ -209,7 +217,8 @@ public final class DashboardRoutes {
   private CompletionStage<PartitionReport> partition(ApiRequest apiRequest, ClusterView view) {
     TopicPartition asked = apiRequest.partition(Operation.DESCRIBE);
     List<PartitionId> known = view.image().partitionsOf(asked.topic());
-    if (asked.partition() >= known.size()) {
+    // The view can be slightly older than the metadata against which the request was validated.
+if (asked.partition() >= known.size()) {
       throw new HttpException(
           StatusCodes.SERVICE_UNAVAILABLE,
           "Partition %s has only just been created. Try again in a second".formatted(asked));
@@ -217,6 +226,11 @@ public final class DashboardRoutes {
     return ClusterMonitor.get(system).describe(view, known.get(asked.partition()));
   }
 
+  /**
+   * Passes a PUT or DELETE request to its handler, unless the dashboard is read-only.
+   *
+   * @param call the HTTP method and the endpoint, such as {@code PUT drain}
+   */
   private CompletionStage<?> change(String call, ApiRequest apiRequest) {
     requireLogin();
     if (permissions != Permissions.CHANGE) {
@@ -277,6 +291,7 @@ public final class DashboardRoutes {
             && apiRequest.may(RequiredPermission.group(Operation.READ, apiRequest.text("group"))));
   }
 
+  /** Returns whether the caller may read all state machines and entities. Only then may the status include details, such as exception messages, that can quote their data. */
   private boolean maySeeData(ApiRequest apiRequest) {
     return permissions != Permissions.OVERVIEW
         && apiRequest.node().broker().image().topicsByName().keySet().stream()
@@ -284,6 +299,7 @@ public final class DashboardRoutes {
             .allMatch(it -> apiRequest.may(RequiredPermission.topic(Operation.READ, it)));
   }
 
+  /** Fails the request with status 403 if the visitor may see only the cluster's status. */
   private void requireLogin() {
     if (permissions == Permissions.OVERVIEW) {
       throw new HttpException(
@@ -301,8 +317,9 @@ public final class DashboardRoutes {
         StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/how-to/dashboard.md");
   }
 
+  /** Converts an exception to a JSON error, with status 503 unless it is an {@link HttpException}. */
   private static HttpResponse failure(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = FailureCauses.cause(failure);
     StatusCode status =
         cause instanceof HttpException refusal ? refusal.status() : StatusCodes.SERVICE_UNAVAILABLE;
     return json(

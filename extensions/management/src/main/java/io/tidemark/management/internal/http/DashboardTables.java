@@ -23,6 +23,11 @@ final class DashboardTables {
   private static final int PAGE_ROWS = 50;
 
   /**
+   * One page of a table.
+   *
+   * @param total the number of rows on all pages
+   * @param from the index of this page's first row
+   * @param pageRows the maximum number of rows on a page
    * @param foldable the number of rows of internal topics that the parameter {@code fold} can hide
    */
   record Page<T>(int total, int from, int pageRows, int foldable, List<T> rows) {}
@@ -31,7 +36,7 @@ final class DashboardTables {
 
   private DashboardTables() {}
 
-  /** Internal topics come last. */
+  /** Returns a page of topics, sorted by name but with the internal topics last. */
   static Page<TopicRow> topics(ApiRequest apiRequest, Snapshot snapshot) {
     return page(
         apiRequest,
@@ -43,6 +48,7 @@ final class DashboardTables {
         topic -> rowOf(apiRequest, snapshot, topic));
   }
 
+  /** Returns the row of the topic that the parameter {@code id} names. */
   static TopicRow topic(ApiRequest apiRequest, Snapshot snapshot) {
     String name = apiRequest.text("id");
     apiRequest.require(RequiredPermission.topic(Operation.DESCRIBE, name));
@@ -59,6 +65,7 @@ final class DashboardTables {
         apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, topic)));
   }
 
+  /** Returns a page of partitions, starting with those that are offline or under-replicated. */
   static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot snapshot) {
     return page(
         apiRequest,
@@ -89,6 +96,7 @@ final class DashboardTables {
                 group.stalledMs()));
   }
 
+  /** Returns a page of the offsets and lag in each partition, for the consumer group that the parameter {@code id} names. */
   static Page<GroupLag.Position> group(ApiRequest apiRequest, Snapshot snapshot) {
     String id = apiRequest.text("id");
     apiRequest.require(RequiredPermission.group(Operation.DESCRIBE, id));
@@ -108,6 +116,7 @@ final class DashboardTables {
         it -> it);
   }
 
+  /** Returns whether the topic matches the request's filter, and the caller may describe it. */
   private static boolean showsTopic(ApiRequest apiRequest, String topic) {
     return topic.contains(apiRequest.text("filter"))
         && apiRequest.may(RequiredPermission.topic(Operation.DESCRIBE, topic));
@@ -117,6 +126,11 @@ final class DashboardTables {
     return page(apiRequest, all, it -> false, row);
   }
 
+  /**
+   * Returns the page that starts at the parameter {@code from}, and builds only that page's rows.
+   *
+   * @param isFoldable selects the items to hide if the parameter {@code fold} is true
+   */
   private static <A, T> Page<T> page(
       ApiRequest apiRequest, List<A> all, Predicate<A> isFoldable, Function<A, T> row) {
     int from = apiRequest.has("from") ? (int) apiRequest.number("from", Integer.MAX_VALUE) : 0;

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.http;
 
+import org.jspecify.annotations.Nullable;
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
@@ -36,13 +37,17 @@ final class EntityHistory {
   private static final String OUTBOX = "outbox/";
 
   /**
+   * An event or a durable state, formatted for display.
+   *
    * @param type the serializer's manifest, usually a class name
    * @param value the first bytes of the serialized event or state, as text or in hexadecimal
    */
   record DisplayedEntry(
-      long sequenceNr, long timeMs, String type, List<String> tags, String value) {}
+      long sequenceNr, long timeMs, String type, List<String> tags, @Nullable String value) {}
 
   /**
+   * One page of an entity's events, together with its durable state.
+   *
    * @param highest the highest sequence number of the entity's events, or 0 if it has none
    * @param deletedTo the sequence number up to which events are deleted, or 0 if the deletion does
    *     not reach this page
@@ -51,7 +56,7 @@ final class EntityHistory {
    *     it has none
    */
   record HistoryPage(
-      long highest, long deletedTo, List<DisplayedEntry> events, long next, DisplayedEntry state) {}
+      long highest, long deletedTo, List<DisplayedEntry> events, long next, @Nullable DisplayedEntry state) {}
 
   private EntityHistory() {}
 
@@ -72,13 +77,14 @@ final class EntityHistory {
               if (failure == null) {
                 return Map.of("skipped", true);
               }
-              throw FailureCauses.cause(failure) instanceof JournalException it
-                      && it.error() == ErrorCode.INVALID_REQUEST
-                  ? new HttpException(StatusCodes.NOT_FOUND, it.getMessage())
-                  : new CompletionException(FailureCauses.cause(failure));
+              Throwable cause = FailureCauses.cause(failure);
+if (cause instanceof JournalException rejection && rejection.error() == ErrorCode.INVALID_REQUEST) {
+throw new HttpException(StatusCodes.NOT_FOUND, rejection.getMessage()); }
+throw new CompletionException(cause);
             });
   }
 
+  /** Makes the outbox of a state machine type skip the event on which it is failing. */
   private static CompletionStage<?> skipOfMachine(ApiRequest request, String topic) {
     MachineTypeClient.authorize(
         request, Operation.WRITE, topic.substring(TopicName.MACHINES.length()));
@@ -100,6 +106,7 @@ final class EntityHistory {
         .thenApply(done -> Map.of("skipped", true));
   }
 
+  /** Checks the caller's ACLs, and returns the journal that the parameter {@code topic} names, or else the default journal. The request must also name an entity. */
   private static JournalPartitions journalOf(ApiRequest request, Operation operation) {
     String topic = request.has("topic") ? request.text("topic") : TopicName.JOURNAL;
     request.require(RequiredPermission.topic(operation, topic));
@@ -115,6 +122,7 @@ final class EntityHistory {
     return streams;
   }
 
+  /** Returns a page of the events of the entity {@code id}, starting at the sequence number in the parameter {@code from}. */
   static CompletionStage<HistoryPage> read(ApiRequest request) {
     JournalPartitions streams = journalOf(request, Operation.READ);
     String id = request.text("id");
@@ -132,8 +140,8 @@ final class EntityHistory {
                   .thenCombine(
                       state,
                       (events, shown) -> {
-                        long next =
-                            events.size() > MAX_EVENTS ? events.remove(MAX_EVENTS).sequenceNr() : 0;
+                        long next = 0;
+if (events.size() > MAX_EVENTS) { next = events.remove(MAX_EVENTS).sequenceNr(); }
                         return new HistoryPage(
                             head.number(), replay.deletedTo(), events, next, shown);
                       });

@@ -30,10 +30,12 @@ import java.util.stream.Collectors;
 final class GroupOffsetReset {
   private static final int PARALLELISM = 16;
 
+  /** Looks up the offset to which the group is reset in one partition. */
   private interface Target extends Function<PartitionReader, CompletionStage<Long>> {}
 
   private GroupOffsetReset() {}
 
+  /** Resets the offsets of the group that the request names, and returns the number of affected partitions. */
   static CompletionStage<Map<String, Integer>> run(ApiRequest request) {
     String id = request.text("id");
     if (id.isEmpty()) {
@@ -61,6 +63,7 @@ final class GroupOffsetReset {
                     .thenApply(done -> Map.of("partitions", found.size())));
   }
 
+  /** Parses the parameter {@code to}, which is {@code earliest}, {@code latest} or a time. */
   private static Target targetOf(ApiRequest request) {
     String to = request.text("to");
     if (to.equals("earliest")) {
@@ -82,6 +85,7 @@ final class GroupOffsetReset {
     }
   }
 
+  /** Returns the group's partitions, or only those of the requested topic. Fails the request if there are none, if the caller may not read them, or if the group has members. */
   private static List<TopicPartition> partitionsOf(ApiRequest request, GroupDescription group) {
     if (request.has("topic")) {
       request.require(RequiredPermission.topic(Operation.READ, request.text("topic")));

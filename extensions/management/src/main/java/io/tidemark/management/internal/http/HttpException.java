@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.http;
 
+import org.jspecify.annotations.Nullable;
 import akka.http.javadsl.model.StatusCode;
 
 /**
@@ -9,7 +10,7 @@ import akka.http.javadsl.model.StatusCode;
 final class HttpException extends RuntimeException {
   private final transient StatusCode status;
 
-  HttpException(StatusCode status, String message) {
+  HttpException(StatusCode status, @Nullable String message) {
     super(message);
     this.status = status;
   }

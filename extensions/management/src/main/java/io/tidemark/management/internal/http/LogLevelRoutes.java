@@ -22,12 +22,13 @@ final class LogLevelRoutes {
 
   private LogLevelRoutes() {}
 
-  /** The loggers that have a level of their own. */
+  /** Returns the levels by logger name, without the loggers that inherit their level. */
   static Map<String, String> all() {
     requireLogback();
     return Logback.all();
   }
 
+  /** Sets the level of the logger that the request names, and returns the resulting levels. */
   static Map<String, String> set(ApiRequest apiRequest) {
     apiRequest.require(RequiredPermission.cluster(Operation.ALTER));
     requireLogback();

@@ -30,6 +30,7 @@ final class MachineRoutes {
 
   private MachineRoutes() {}
 
+  /** Returns a state machine's state, its pending timers, messages and external calls, and a page of its history. */
   static CompletionStage<?> inspect(ApiRequest request, ClusterView cluster) {
     MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
     String id = request.name("id");
@@ -61,6 +62,7 @@ final class MachineRoutes {
         .thenApply(MachineTypeDescription::decode);
   }
 
+  /** Returns a page of the state machine IDs in one of a type's lists, merged from all partitions. */
   static CompletionStage<?> readList(ApiRequest request) {
     MachineTypeClient type = MachineTypeClient.authorize(request, Operation.READ);
     MachineCall call =
@@ -69,13 +71,14 @@ final class MachineRoutes {
             .call();
     String what = "Reading the list '%s'".formatted(request.text("list"));
     return MachineTypeClient.all(
-            IntStream.range(0, type.topic.partitions())
+            IntStream.range(0, type.topic().partitions())
                 .mapToObj(
                     partition -> type.read(what, partition, call).thenApply(ListPage::decode)))
         .thenApply(pages -> ListPage.merge(pages, PAGE_IDS))
         .thenApply(page -> Map.of("ids", page.ids(), "next", page.hasMore() ? page.lastId() : ""));
   }
 
+  /** Sends an operator's command, given as a name and JSON, to a state machine, and returns the reply as text. */
   static CompletionStage<?> sendCommand(ApiRequest request) {
     MachineTypeClient type = MachineTypeClient.authorize(request, Operation.WRITE);
     String id = request.name("id");
@@ -89,6 +92,7 @@ final class MachineRoutes {
         .thenApply(reply -> Map.of("reply", StoredValueFormatter.ofReply(reply)));
   }
 
+  /** Removes a state machine type that is no longer used, together with its data. */
   static CompletionStage<?> removeType(ApiRequest request) {
     MachineTypeClient.authorize(request, Operation.DELETE);
     return request
@@ -106,6 +110,7 @@ final class MachineRoutes {
             });
   }
 
+  /** Releases a distributed lock regardless of who holds it, and returns the former holder, if any. */
   static CompletionStage<?> releaseLock(ApiRequest request, ActorSystem<?> system) {
     MachineTypeClient.authorize(request, Operation.WRITE, "locks");
     if (!request.has("name")) {

@@ -25,17 +25,14 @@ import java.util.stream.Stream;
  * the operator's ACLs, the only way to obtain an instance is {@code authorize}, which checks them.
  */
 final class MachineTypeClient {
-  /**
-   * Shorter than the dashboard's timeout in the browser, so that the user sees why a request
-   * failed.
-   */
+  /** How long to wait for a leader. It is shorter than the dashboard's timeout in the browser, so that the user sees why a request failed. */
   private static final Duration TIMEOUT = Duration.ofSeconds(12);
 
   /** With these errors, the leader has rejected the request, and repeating it will not help. */
   private static final Set<ErrorCode> REJECTIONS =
       Set.of(ErrorCode.INVALID_REQUEST, ErrorCode.HANDLER_FAILED, ErrorCode.MESSAGE_TOO_LARGE);
 
-  final TopicImage topic;
+  private final TopicImage topic;
   private final ApiRequest request;
 
   private MachineTypeClient(ApiRequest request, TopicImage topic) {
@@ -59,21 +56,32 @@ final class MachineTypeClient {
     return new MachineTypeClient(request, topic);
   }
 
+  /** Checks the caller's ACLs and returns a client for the type in the parameter {@code type}. */
   static MachineTypeClient authorize(ApiRequest request, Operation operation) {
     return authorize(request, operation, request.text("type"));
   }
 
-  int partitionOf(String id) {
+  /** Returns the topic that stores the type's state machines. */
+TopicImage topic() { return topic; }
+
+int partitionOf(String id) {
     return MachineCall.partitionOf(id, topic.partitions());
   }
 
   /**
+   * Sends a read-only request to a partition, and returns the reply.
+   *
    * @param what describes the operation at the start of an error message
    */
   CompletionStage<Payload> read(String what, int partition, MachineCall call) {
     return sender().call(what, OperationKind.READ, call, count -> partition);
   }
 
+  /**
+   * Sends a command to the partition of the state machine that it addresses, and returns the reply.
+   *
+   * @param what describes the operation at the start of an error message
+   */
   CompletionStage<Payload> change(String what, MachineCall call) {
     return sender()
         .call(

@@ -34,6 +34,7 @@ final class ParkedAtReceiverSearch {
 
   private ParkedAtReceiverSearch() {}
 
+  /** Returns a copy of the sender's view whose pending work includes its messages that are parked at their receivers. */
   static CompletionStage<MachineView> addTo(
       MachineView view, ApiRequest request, ClusterView cluster) {
     List<MachineReplicaReport> receivers =
@@ -67,6 +68,7 @@ final class ParkedAtReceiverSearch {
             });
   }
 
+  /** Reads the sender's parked messages from one receiving partition. After a failure or a timeout, the result is empty and marked as incomplete. */
   private static CompletionStage<Found> search(ApiRequest request, MachineReplicaReport receiver) {
     String type = receiver.state().type();
     return MachineTypeClient.authorize(request, Operation.READ, type)
@@ -85,7 +87,7 @@ final class ParkedAtReceiverSearch {
                     page.next() >= 0))
         .toCompletableFuture()
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .exceptionally(failure -> new Found(List.of(), true));
+        .exceptionally(failure -> new Found(List.of(), /* mayHaveMore= */ true));
   }
 
   /**
@@ -95,8 +97,7 @@ final class ParkedAtReceiverSearch {
   private static Work asSent(String receiverType, ParkedWorkPage.Item item) {
     Work parked = item.work();
     return new Work(
-        "message to",
-        "",
+        "message to", /* key= */ "",
         receiverType,
         item.machineId(),
         parked.type(),

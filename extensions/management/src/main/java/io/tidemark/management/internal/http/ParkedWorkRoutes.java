@@ -32,15 +32,19 @@ final class ParkedWorkRoutes {
   /** A page continues in the next partition until it has this many items. */
   private static final int MIN_PAGE_ITEMS = 25;
 
+  /** The format of a cursor: a partition, optionally followed by the start and the end of the range that remains to be read in it. */
   private static final Pattern CURSOR = Pattern.compile("(\\d{1,4})(?:_(\\d{1,18})_(\\d{1,18}))?");
 
   /**
+   * One page of parked work.
+   *
    * @param next the parameter {@code from} for the next page; empty on the last page
    */
   record Page(List<ParkedWorkPage.Item> parked, String next) {}
 
   private final ApiRequest request;
   private final MachineTypeClient type;
+  /** The ID of the failure cause that selects the items, or an empty string for any cause. */
   private final String cause;
 
   private ParkedWorkRoutes(ApiRequest request, Operation operation) {
@@ -52,15 +56,18 @@ final class ParkedWorkRoutes {
     }
   }
 
+  /** Returns a page of a state machine type's parked work, optionally only for one cause. */
   static CompletionStage<?> list(ApiRequest request) {
     return new ParkedWorkRoutes(request, Operation.READ).readPage();
   }
 
+  /** Retries one parked item, or a page of the items with a given cause. */
   static CompletionStage<?> retry(ApiRequest request, ActorSystem<?> system) {
     return new ParkedWorkRoutes(request, Operation.WRITE)
         .change(MachineOperation.RETRY_TIMER, system);
   }
 
+  /** Discards one parked item, or a page of the items with a given cause. With the parameter {@code to}, it discards the messages to that state machine type instead. */
   static CompletionStage<?> discard(ApiRequest request, ActorSystem<?> system) {
     ParkedWorkRoutes authorized = new ParkedWorkRoutes(request, Operation.WRITE);
     if (request.has("to")) {
@@ -72,19 +79,19 @@ final class ParkedWorkRoutes {
     return authorized.change(MachineOperation.DISCARD_TIMER, system);
   }
 
+  /** Reads the page that starts at the cursor in the parameter {@code from}, or else the first page. */
   private CompletionStage<Page> readPage() {
     Matcher from = CURSOR.matcher(request.has("from") ? request.text("from") : "0");
-    if (!from.matches() || Integer.parseInt(from.group(1)) >= type.topic.partitions()) {
+    if (!from.matches() || Integer.parseInt(from.group(1)) >= type.topic().partitions()) {
       throw request.wrong("from", "the cursor that the previous page returned");
     }
-    ParkedWorkPage.Request first =
-        from.group(2) == null
-            ? ParkedWorkPage.Request.first(cause, "")
-            : new ParkedWorkPage.Request(
-                cause, "", Long.parseLong(from.group(2)), Long.parseLong(from.group(3)));
+    ParkedWorkPage.Request first;
+if (from.group(2) == null) { first = ParkedWorkPage.Request.first(cause, ""); } else {
+first = new ParkedWorkPage.Request(cause, "", Long.parseLong(from.group(2)), Long.parseLong(from.group(3))); }
     return fill(new ArrayList<>(), Integer.parseInt(from.group(1)), first);
   }
 
+  /** Adds a partition's parked work to {@code items}, and continues with the next partition if this one is exhausted and the page is still short. */
   private CompletionStage<Page> fill(
       List<ParkedWorkPage.Item> items, int partition, ParkedWorkPage.Request asked) {
     return type.read("Reading the parked work of partition " + partition, partition, asked.call())
@@ -95,7 +102,7 @@ final class ParkedWorkRoutes {
               String next;
               if (page.next() >= 0) {
                 next = partition + "_" + page.next() + "_" + page.until();
-              } else if (partition + 1 == type.topic.partitions()) {
+              } else if (partition + 1 == type.topic().partitions()) {
                 next = "";
               } else if (items.size() >= MIN_PAGE_ITEMS) {
                 next = String.valueOf(partition + 1);
@@ -106,6 +113,7 @@ final class ParkedWorkRoutes {
             });
   }
 
+  /** Retries or discards the item that the request names or, if it names only a cause, a page of the items with that cause. */
   private CompletionStage<?> change(MachineOperation operation, ActorSystem<?> system) {
     if (cause.isEmpty() || request.has("id") || request.has("key")) {
       return changeItem(operation, request.name("id"), request.name("key"), system)
@@ -130,24 +138,22 @@ final class ParkedWorkRoutes {
                                 page.next())));
   }
 
+  /** Retries or discards one parked item, and returns whether the leader found it. */
   private CompletionStage<Boolean> changeItem(
       MachineOperation operation, String id, String key, ActorSystem<?> system) {
     MachineCall call =
         new MachineCall(operation, id, key, new Payload(cause, Payload.NONE.bytes()));
     boolean restartsJob =
         operation == MachineOperation.RETRY_TIMER
-            && type.topic.name().equals(TopicName.JOBS)
+            && type.topic().name().equals(TopicName.JOBS)
             && key.equals("overdue");
     return type.change("Changing the parked work", call)
         .thenApply(reply -> Boolean.valueOf(reply.type()))
         // A scheduled job that is overdue has not failed and still holds its lock. It runs again
         // only if that lock is released.
         .thenCompose(
-            isFound ->
-                isFound && restartsJob
-                    ? Locks.get(system)
-                        .forceRelease(TopicName.JOBS_TYPE + "." + id)
-                        .thenApply(holder -> true)
-                    : CompletableFuture.completedFuture(isFound));
+            isFound -> {
+if (isFound && restartsJob) { return Locks.get(system).forceRelease(TopicName.JOBS_TYPE + "." + id).thenApply(holder -> true); }
+return CompletableFuture.completedFuture(isFound); });
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.http;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.actor.typed.ActorSystem;
@@ -44,6 +45,8 @@ final class RecordSearch {
   private static final Semaphore SEARCHES = new Semaphore(8);
 
   /**
+   * The records that one request has found.
+   *
    * @param next the offset from which to continue the search
    * @param end the last stable offset
    * @param partitions the topic's partition count
@@ -51,10 +54,11 @@ final class RecordSearch {
   record SearchResult(List<DisplayedRecord> records, long next, long end, int partitions) {}
 
   record DisplayedRecord(
-      int partition, long offset, long timeMs, String key, String value, List<String> headers) {}
+      int partition, long offset, long timeMs, @Nullable String key, @Nullable String value, List<String> headers) {}
 
   private RecordSearch() {}
 
+  /** Searches the partition that the request names. Fails with status 429 if too many searches are already running. */
   static CompletionStage<SearchResult> run(ApiRequest apiRequest, ActorSystem<?> system) {
     TopicPartition at = apiRequest.partition(Operation.READ);
     if (!SEARCHES.tryAcquire()) {
@@ -77,6 +81,7 @@ final class RecordSearch {
         .whenComplete((found, failure) -> SEARCHES.release());
   }
 
+  /** Returns the offset at which to start scanning. Unless the request has an offset or a time, a search by key starts at the log start offset, and any other search one page before the end. */
   private static CompletionStage<Long> start(
       ApiRequest apiRequest, PartitionReader reader, long end) {
     if (apiRequest.has("offset")) {
@@ -98,6 +103,7 @@ final class RecordSearch {
     }
   }
 
+  /** Collects the matching records in a range of offsets, until the page is full or the time limit is reached. */
   private static CompletionStage<SearchResult> scan(
       ApiRequest apiRequest, PartitionReader reader, long from, long end, ActorSystem<?> system) {
     int partitions =

@@ -25,17 +25,19 @@ final class RepairRoutes {
 
   private RepairRoutes() {}
 
-  /** Sends a request about the node that the parameter {@code node} names. */
+  /** Sends the active controller a request about the node that the parameter {@code node} names. */
   static CompletionStage<Map<String, Boolean>> control(
       ApiRequest apiRequest, IntFunction<ControllerRequest> about) {
     return send(apiRequest, about.apply((int) apiRequest.number("node", Integer.MAX_VALUE)));
   }
 
+  /** Sends a request to the active controller, and reports only that it has succeeded. */
   static CompletionStage<Map<String, Boolean>> send(
       ApiRequest apiRequest, ControllerRequest request) {
     return ask(apiRequest, request).thenApply(response -> Map.of("done", true));
   }
 
+  /** Raises the cluster's feature level to the highest that all nodes support, and returns that level. */
   static CompletionStage<Map<String, Integer>> raiseLevel(ApiRequest apiRequest) {
     return ask(apiRequest, new ControllerRequest.RaiseLevel())
         .thenApply(it -> Map.of("level", ((ControllerResponse.LevelRaised) it).level()));
@@ -54,9 +56,7 @@ final class RepairRoutes {
                 .map(
                     partition ->
                         new ControllerRequest.ElectLeader(
-                            image.topicsById().get(partition.topicId()).name(),
-                            partition.partition(),
-                            true))
+                            image.requireTopic(partition.topicId()).name(), partition.partition(), /* unclean= */ true))
                 .map(it -> ask(apiRequest, it).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -68,6 +68,7 @@ final class RepairRoutes {
                     lost.stream().map(image::nameOf).sorted().toList()));
   }
 
+  /** Checks the caller's ACLs and sends a request to the active controller. An error response fails the stage with status 409. */
   private static CompletionStage<ControllerResponse> ask(
       ApiRequest apiRequest, ControllerRequest request) {
     apiRequest.require(request.access());
@@ -82,6 +83,7 @@ final class RepairRoutes {
         });
   }
 
+  /** Deletes a partition's records below the offset in the parameter {@code before}, and returns the new log start offset. */
   static CompletionStage<Map<String, Long>> deleteRecords(ApiRequest apiRequest) {
     TopicPartition at = apiRequest.partition(Operation.DELETE);
     return apiRequest

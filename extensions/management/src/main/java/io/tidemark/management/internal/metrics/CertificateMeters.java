@@ -18,6 +18,7 @@ import java.util.function.Supplier;
 public final class CertificateMeters {
   private CertificateMeters() {}
 
+  /** Registers the gauges for the certificates that the node uses towards other nodes and on its Kafka port. */
   public static void bind(MeterRegistry registry, Node node) {
     bind(registry, "node", () -> TlsFileWatcher.expiryIn(node.system().classicSystem()));
     bind(registry, "kafka", node::kafkaCertificateExpiry);

@@ -31,8 +31,7 @@ public final class JournalMeters {
         registry, "dead", "bytes", "Deleted records that the last pass has left", () -> deadBytes);
     gauge(
         registry,
-        "streams",
-        null,
+        "streams", /* unit= */ null,
         "Histories in the index",
         () -> sum(JournalReplicaStatus::streams));
     gauge(
@@ -55,6 +54,7 @@ public final class JournalMeters {
         .register(registry);
   }
 
+  /** Sums a value over this node's replicas of the journal's partitions. */
   private long sum(ToLongFunction<JournalReplicaStatus> part) {
     return node.standbys().status().stream()
         .mapToLong(

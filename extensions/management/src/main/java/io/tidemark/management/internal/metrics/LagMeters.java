@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.metrics;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -59,7 +60,7 @@ public final class LagMeters {
   }
 
   public void update(ClusterMonitor.Snapshot snapshot) {
-    BrokerStatus broker = snapshot.view().peer(snapshot.view().self()).report().broker();
+    BrokerStatus broker = snapshot.view().ownReport().broker();
     followerLagMs = broker.maxFollowerLagMs();
     truncatedRecords = broker.truncatedRecords();
     followerLag = snapshot.view().maxFollowerLag();
@@ -70,7 +71,7 @@ public final class LagMeters {
             .limit(MAX_GROUPS)
             .collect(Collectors.toMap(GroupLag::id, it -> it));
     register(lag, GroupLag::lag);
-    register(stalled, it -> it.members().isEmpty() ? 0 : it.stalledMs() / 1_000);
+    register(stalled, it -> it.members().isEmpty() ? 0 : MILLISECONDS.toSeconds(it.stalledMs()));
   }
 
   /**

@@ -24,13 +24,14 @@ final class LatencyTimer {
   private final Supplier<LatencyHistogram> source;
   private LatencyHistogram copied;
 
-  /** Counts the durations from now on, so that no update has to copy a node's whole past. */
+  /** Registers the timer. It counts only the durations from now on, so that no update has to copy everything that the node has measured since it started. */
   LatencyTimer(MeterRegistry registry, Timer.Builder timer, Supplier<LatencyHistogram> source) {
     this.timer = timer.serviceLevelObjectives(BOUNDS).register(registry);
     this.source = source;
     this.copied = source.get();
   }
 
+  /** Copies the durations that the histogram has gained since the last update into the timer. */
   void update() {
     LatencyHistogram current = source.get();
     current.forEachSince(copied, nanos -> timer.record(nanos, TimeUnit.NANOSECONDS));

@@ -73,6 +73,7 @@ public final class MachineMeters {
         / 1e3;
   }
 
+  /** Registers a gauge that sums a value over this node's replicas. */
   private void gauge(String name, String description, ToLongFunction<MachineReplicaReport> value) {
     Gauge.builder("tidemark." + name, () -> replicas.stream().mapToLong(value).sum())
         .description(description)
@@ -84,9 +85,7 @@ public final class MachineMeters {
         Counter.builder("tidemark." + name).description(description).register(registry), value);
   }
 
-  /**
-   * Adds only increases to the counters, because a replica's counts restart at 0 when it reloads.
-   */
+  /** Updates the meters from this node's latest report. The counters grow by each replica's increase since the previous report, because a replica's counts restart at 0 when it reloads. */
   public synchronized void update(ClusterMonitor.Snapshot snapshot) {
     NodeReport own = snapshot.view().peer(snapshot.view().self()).report();
     if (own == null) {

@@ -52,7 +52,7 @@ public final class ProjectionMeters {
     register(failing, it -> (double) it.failing());
   }
 
-  /** A row reads its value at each scrape, and shows an unknown value as NaN. */
+  /** Registers one row per projection. Each row reads its current value at every scrape, and shows an unknown value as NaN. */
   private void register(MultiGauge gauge, Function<ProjectionSummary, Double> value) {
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     for (String name : projections.keySet()) {

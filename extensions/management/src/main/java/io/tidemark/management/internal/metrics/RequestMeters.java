@@ -35,6 +35,7 @@ public final class RequestMeters {
     KINDS.forEach(kind -> bind(registry, kind));
   }
 
+  /** Copies the requests' new durations into the timers. */
   public void update() {
     durations.forEach(LatencyTimer::update);
   }

@@ -63,6 +63,7 @@ public final class ResourceLimitMeters {
         .register(registry);
   }
 
+  /** Updates the heap usage of each owner, and adds or removes time series if the largest owners have changed. */
   public void update() {
     Map<Tags, Long> all = new HashMap<>();
     for (MemoryCategory use : MemoryCategory.values()) {

@@ -34,6 +34,7 @@ public final class StorageMeters {
     this.flushes = new LatencyTimer(registry, timer, () -> storage.metrics().flush());
   }
 
+  /** Copies the new flush durations into the timer. */
   public void update() {
     flushes.update();
   }
@@ -45,7 +46,7 @@ public final class StorageMeters {
         .register(registry);
   }
 
-  /** Returns NaN if the disk cannot be read, because 0 would look like a full disk. */
+  /** Returns the disk's free or total space in bytes. If the disk cannot be read, it returns NaN, because 0 would look like a full disk. */
   private static double read(LocalStorage storage, Space space) {
     try {
       return space.of(Files.getFileStore(storage.directory().path()));

@@ -75,7 +75,9 @@ public final class ClusterMonitor implements Extension {
   private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
   private final ClusterHistory history = new ClusterHistory();
   private final Map<ClusterHistory.Kind, Long> counts = new ConcurrentHashMap<>();
+  /** The ID of the last known active controller, or -1 if none has been seen. */
   private int controller = -1;
+  /** The offset in the metadata log after the last change that was added to the history. */
   private long seenOffset;
 
   /** The timer's ticks since the last periodic poll. Ticks never overlap, so no lock is needed. */
@@ -121,8 +123,10 @@ public final class ClusterMonitor implements Extension {
             system.executionContext());
   }
 
+  /** Polls the nodes if enough ticks of the timer have passed for the cluster's number of partitions. */
   private void refresh() {
-    if (++intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions().size()) {
+    intervals++;
+if (intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions().size()) {
       intervals = 0;
       snapshot.get();
     }
@@ -188,6 +192,7 @@ public final class ClusterMonitor implements Extension {
     }
   }
 
+  /** Derives the consumer lag and the cluster's status from the nodes' reports, and passes the result to the listeners. */
   private synchronized Snapshot diagnose(ClusterView view) {
     if (view.controller() >= 0 && view.controller() != controller) {
       controller = view.controller();

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.monitor;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.metrics.LatencyHistogram;
 import io.tidemark.management.internal.status.NodeReport.Disk;
@@ -41,7 +42,7 @@ final class DiskProbe {
     this.storage = storage;
     this.directory = storage.directory().path().toString();
     this.windowStart = storage.metrics().flush();
-    this.last = unknown(null);
+    this.last = unknown(/* failure= */ null);
     this.measurement =
         new SingleFlight<>(
             Duration.ofSeconds(1),
@@ -51,6 +52,7 @@ final class DiskProbe {
             });
   }
 
+  /** Returns a recent measurement of the disk. The stage completes promptly even if the disk hangs. */
   CompletionStage<Disk> get() {
     CompletableFuture<Disk> answer = measurement.get();
     if (!answer.isDone() && System.nanoTime() - measuringSince > HANGS_NANOS) {
@@ -59,6 +61,7 @@ final class DiskProbe {
     return answer.copy().completeOnTimeout(last, WAIT_MS, TimeUnit.MILLISECONDS);
   }
 
+  /** Measures the disk. This can block indefinitely if the disk is failing. */
   private Disk read() {
     if (storage.directory().isGone()) {
       return unknown("is gone or unreadable");
@@ -70,13 +73,13 @@ final class DiskProbe {
           store.getUsableSpace(),
           store.getTotalSpace(),
           storage.diskFull() != null,
-          flushMs(),
-          null);
+          flushMs(), /* failure= */ null);
     } catch (IOException e) {
       return unknown("cannot be read (" + e + ")");
     }
   }
 
+  /** Returns the mean flush latency in the last complete window, and starts a new window if the current one has ended. */
   private long flushMs() {
     if (System.nanoTime() - windowStartedAt >= WINDOW_NANOS) {
       LatencyHistogram now = storage.metrics().flush();
@@ -88,7 +91,8 @@ final class DiskProbe {
     return flushMs;
   }
 
-  private Disk unknown(String failure) {
-    return new Disk(directory, 0, 0, false, 0, failure);
+  /** Returns a result without any figures, for a disk that has failed or has not been measured yet. */
+  private Disk unknown(@Nullable String failure) {
+    return new Disk(directory, /* freeBytes= */ 0, /* sizeBytes= */ 0, /* full= */ false, /* flushMs= */ 0, failure);
   }
 }

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Asks every node for a report on its replicas, disk, consumer groups and state machines, and
- * combines the answers into the {@link ClusterView} on which the dashboard and the metrics are
+ * combines the responses into the {@link ClusterView} on which the dashboard and the metrics are
  * based. This class is thread-safe.
  *
  * <p>A slow or dead node must not delay the status. The collector therefore waits only 300 ms for
@@ -91,7 +91,8 @@ final class NodeReportCollector implements NodeObserver {
       if (broker.id() != node.brokerId() && !hasEnded(broker)) {
         Link link = linkTo(broker);
         CompletableFuture<NodeObservation> answer = link.request.get();
-        if (link.last.contact() != Contact.SILENT) {
+        // Do not wait for a node that failed to respond last time, or it would delay every poll.
+if (link.last.contact() != Contact.SILENT) {
           awaited.add(answer);
         }
       }
@@ -117,6 +118,7 @@ final class NodeReportCollector implements NodeObserver {
     return links.computeIfAbsent(broker.incarnation(), it -> new Link(broker.address()));
   }
 
+  /** Combines this node's report with the current metadata and the latest result from each other node. It also records the unresponsive nodes for this node's next report. */
   private ClusterView view(NodeReport report) {
     MetadataImage image = node.broker().image();
     Map<Integer, NodeObservation> peers = new TreeMap<>();
@@ -125,9 +127,9 @@ final class NodeReportCollector implements NodeObserver {
           broker.id(),
           hasEnded(broker) ? NodeObservation.without(Contact.ENDED) : linkTo(broker).last);
     }
-    peers.put(node.brokerId(), NodeObservation.of(report, 0));
+    peers.put(node.brokerId(), NodeObservation.of(report, /* clockAheadMs= */ 0));
     own.silent(
-        peers.keySet().stream().filter(it -> peers.get(it).contact() == Contact.SILENT).toList());
+        peers.entrySet().stream().filter(it -> it.getValue().contact() == Contact.SILENT).map(Map.Entry::getKey).toList());
     return new ClusterView(
         node.brokerId(),
         image,

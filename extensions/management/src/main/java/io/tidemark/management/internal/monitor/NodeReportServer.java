@@ -110,6 +110,7 @@ final class NodeReportServer extends AbstractActor {
     send(lastReportId, 0);
   }
 
+  /** Sends the requester the part of a report that starts at a byte offset. If that report is no longer kept, it sends nothing, and the request times out. */
   private void send(long report, int from) {
     byte[] bytes = kept.get(report);
     if (bytes != null && from >= 0 && from < bytes.length) {
@@ -119,8 +120,7 @@ final class NodeReportServer extends AbstractActor {
   }
 
   /**
-   * Fetches the report of the node at {@code host:port}. The stage fails if the node does not
-   * answer.
+   * Fetches the report of the node at {@code host:port}. The stage fails if the node does not respond.
    */
   static CompletionStage<NodeObservation> fetch(ActorSystem<?> system, String address) {
     ActorSelection server =
@@ -147,10 +147,9 @@ final class NodeReportServer extends AbstractActor {
             answer -> {
               Part part = (Part) answer;
               bytes.writeBytes(part.bytes());
-              long ahead = part.clockMs() - System.currentTimeMillis();
-              return bytes.size() < part.totalBytes()
-                  ? fetch(server, part.report(), bytes)
-                  : CompletableFuture.completedFuture(Math.abs(ahead) < CLOCK_ERROR_MS ? 0 : ahead);
+              if (bytes.size() < part.totalBytes()) { return fetch(server, part.report(), bytes); }
+long ahead = part.clockMs() - System.currentTimeMillis();
+return CompletableFuture.completedFuture(Math.abs(ahead) < CLOCK_ERROR_MS ? 0L : ahead);
             });
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.monitor;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
@@ -71,6 +72,7 @@ public final class NodeReporter implements Extension {
     return report.get();
   }
 
+  /** Sets the nodes that later reports list as not responding to this node. */
   void silent(List<Integer> nodes) {
     silent = nodes;
   }
@@ -88,7 +90,7 @@ public final class NodeReporter implements Extension {
                         groups,
                         (space, listed) ->
                             new NodeReport(
-                                system.uptime() * 1_000,
+                                SECONDS.toMillis(system.uptime()),
                                 status,
                                 space,
                                 listed,
@@ -118,10 +120,7 @@ public final class NodeReporter implements Extension {
     return found;
   }
 
-  /**
-   * Lists the consumer groups that this node coordinates. A coordinator answers only once its log
-   * is committed, so its previous answer is used while replication is stalled.
-   */
+  /** Lists the consumer groups that this node coordinates. A coordinator responds only once its log is committed, so its previous response is used while replication is stalled. */
   private CompletionStage<List<ListedGroup>> groups() {
     MetadataImage image = node.broker().image();
     List<Integer> led =
@@ -138,6 +137,7 @@ public final class NodeReporter implements Extension {
         .thenApply(done -> lastGroups.values().stream().flatMap(List::stream).toList());
   }
 
+  /** Reads the remaining pages of one coordinator partition's groups into {@code known}, and caches the list once it is complete. */
   private CompletableFuture<Void> list(int partition, List<ListedGroup> known) {
     String after = known.isEmpty() ? "" : known.get(known.size() - 1).id();
     CompletableFuture<GroupResponse> answer = new CompletableFuture<>();

@@ -1,5 +1,7 @@
 package io.tidemark.management.internal.monitor;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import static io.tidemark.management.internal.status.ProjectionSummary.UNKNOWN;
 
 import io.tidemark.cluster.internal.hosting.NodeJournal;
@@ -38,22 +40,24 @@ final class ProjectionLagProbe {
 
   private final Node node;
   private final SingleFlight<Void> measurement = new SingleFlight<>(MIN_INTERVAL, this::measure);
-  private volatile ClusterView view;
+  /** The view for the next measurement, or null before the first call of {@link #summaries}. */
+  private volatile @Nullable ClusterView view;
   private volatile List<ProjectionSummary> last = List.of();
 
   ProjectionLagProbe(Node node) {
     this.node = node;
   }
 
-  /** Returns the projections in the order of their names. */
+  /** Returns the last measured lag and the current failures of each projection, sorted by name. It also starts a new measurement if one is due. */
   List<ProjectionSummary> summaries(ClusterView current) {
     view = current;
     measurement.get();
     return last.stream().map(it -> it.withFailuresIn(current)).toList();
   }
 
+  /** Measures the lag of all projections, and stores the result. If the projections cannot be listed, the known ones are kept with an unknown lag. */
   private CompletionStage<Void> measure() {
-    ClusterView seen = view;
+    ClusterView seen = requireNonNull(view, "the view is set before a measurement starts");
     // This node may lack the application's settings, which say which journal holds the offsets.
     List<NodeJournal> journals =
         seen.image().topicsByName().keySet().stream()
@@ -74,11 +78,12 @@ final class ProjectionLagProbe {
         .thenAccept(summaries -> last = summaries);
   }
 
+  /** Adds up the lag of one projection over all its stored offsets. */
   private CompletionStage<ProjectionSummary> summaryOf(
       List<StoredProjection> records, ClusterView seen) {
     String name = records.get(0).id().name();
     int paused = (int) records.stream().filter(it -> it.record().isPaused()).count();
-    var unknown = new ProjectionSummary(name, UNKNOWN, UNKNOWN, paused, 0, null);
+    var unknown = new ProjectionSummary(name, UNKNOWN, UNKNOWN, paused, /* failing= */ 0, /* failure= */ null);
     return Stages.all(records, record -> lagOf(record, seen))
         .thenApply(
             lags ->
@@ -87,11 +92,12 @@ final class ProjectionLagProbe {
                     .reduce(Lag::plus)
                     .map(
                         lag ->
-                            new ProjectionSummary(name, lag.events(), ageOf(lag), paused, 0, null))
+                            new ProjectionSummary(name, lag.events(), ageOf(lag), paused, /* failing= */ 0, /* failure= */ null))
                     .orElse(unknown))
         .exceptionally(unavailable -> unknown);
   }
 
+  /** Returns the age of the oldest unprocessed event in milliseconds, 0 if there is none, or {@code UNKNOWN} if its timestamp is not known. */
   private static long ageOf(Lag lag) {
     if (lag.events() == 0) {
       return 0;
@@ -102,7 +108,7 @@ final class ProjectionLagProbe {
     return Math.max(0, System.currentTimeMillis() - lag.oldestTimestamp());
   }
 
-  /** The result is empty if the record tracks nothing in this cluster. */
+  /** Returns how far a projection's stored offset is behind its source. The result is empty if the source is not a topic or journal of this cluster. */
   private CompletionStage<Optional<Lag>> lagOf(StoredProjection stored, ClusterView seen) {
     if (stored.record().source() instanceof ProjectionSource.Topic source) {
       return CompletableFuture.completedFuture(lagInTopic(source, stored.record(), seen));
@@ -114,6 +120,7 @@ final class ProjectionLagProbe {
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
 
+  /** Returns the distance from a projection's stored offset to the high watermark, or nothing if the partition does not exist or no replica has reported it. */
   private static Optional<Lag> lagInTopic(
       ProjectionSource.Topic source, ProjectionRecord record, ClusterView seen) {
     TopicImage topic = seen.image().topicsByName().get(source.topic());

@@ -34,7 +34,7 @@ final class ReplicaProbe {
     this.node = node;
   }
 
-  /** Returns the answers that arrive in time, by node. It does not wait for nodes that are down. */
+  /** Requests the state of each of a partition's replicas, and returns the responses that arrive in time, by node ID. It does not wait for nodes that are down. */
   CompletionStage<Map<Integer, Described>> describe(ClusterView view, PartitionId partition) {
     // Use the current metadata instead of the view, which can be slightly older. A request to a
     // replica that was just removed would start it again.
@@ -46,7 +46,7 @@ final class ReplicaProbe {
                 .filter(id -> view.replica(partition, id).endOffset() >= 0)
                 .map(
                     id ->
-                        ask(view.image().brokers().get(id).address(), partition)
+                        ask(view.image().requireBroker(id).address(), partition)
                             .thenAccept(it -> answers.put(id, it)))
                 .toArray(CompletableFuture<?>[]::new))
         .handle((done, timeout) -> answers);

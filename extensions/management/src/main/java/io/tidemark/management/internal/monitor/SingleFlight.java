@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.monitor;
 
+import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,7 +14,7 @@ import java.util.function.Supplier;
 final class SingleFlight<T> {
   private final long freshNanos;
   private final Supplier<CompletionStage<T>> work;
-  private CompletableFuture<T> last;
+  private @Nullable CompletableFuture<T> last;
   private long startedAt;
 
   SingleFlight(Duration fresh, Supplier<CompletionStage<T>> work) {
@@ -21,8 +22,9 @@ final class SingleFlight<T> {
     this.work = work;
   }
 
+  /** Returns the result of the running or recent execution, or starts a new one. Callers share the future, so they must not complete it. */
   synchronized CompletableFuture<T> get() {
-    if (last == null || last.isDone() && System.nanoTime() - startedAt >= freshNanos) {
+    if (last == null || (last.isDone() && System.nanoTime() - startedAt >= freshNanos)) {
       startedAt = System.nanoTime();
       // Call the supplier within a stage, so that an exception becomes a failed future.
       last = CompletableFuture.completedFuture(work).thenCompose(Supplier::get);

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>The offsets between a group's committed offset and the high watermark may hold only
  * transaction markers, aborted records or gaps left by compaction. The group's lag then never
  * reaches zero although nothing is wrong. To avoid a false alarm, this class reads the range in the
- * background and caches the answer.
+ * background and caches the result.
  */
 final class UnreadRecordsProbe {
   private static final int MAX_WAITING = 1_000;
@@ -53,18 +53,17 @@ final class UnreadRecordsProbe {
       known.remove(range);
     }
     // An open transaction will end, so drop that result from the cache to force a new scan.
-    return known.remove(range, Content.OPEN_TRANSACTION)
-        ? Content.OPEN_TRANSACTION
-        : known.getOrDefault(range, Content.UNKNOWN);
+    if (known.remove(range, Content.OPEN_TRANSACTION)) { return Content.OPEN_TRANSACTION; }
+return known.getOrDefault(range, Content.UNKNOWN);
   }
 
-  /** Forgets the ranges that nobody has asked about since the last call. */
+  /** Removes the ranges from the cache that nobody has looked up since the last call. */
   void forgetOthers() {
     known.keySet().retainAll(asked);
     asked.clear();
   }
 
-  /** An unreadable range counts as containing records, because it blocks the consumers too. */
+  /** Reads a range, and caches what it contains. An unreadable range counts as containing records, because it blocks the consumers too. */
   private CompletionStage<Range> scanRange(Range range) {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
@@ -84,6 +83,7 @@ final class UnreadRecordsProbe {
             first -> reader.latest().thenCompose(end -> contentOf(reader, range, first, end)));
   }
 
+  /** Looks for one record in the part of the range that a {@code read_committed} consumer can read. */
   private CompletionStage<Content> contentOf(
       PartitionReader reader, Range range, long first, long stable) {
     Content otherwise = stable < range.until() ? Content.OPEN_TRANSACTION : Content.NOTHING;

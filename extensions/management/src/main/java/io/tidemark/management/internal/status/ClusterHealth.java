@@ -45,10 +45,10 @@ public record ClusterHealth(
         continue;
       }
       partitions++;
-      TopicImage topic = image.topicsById().get(partition.getKey().topicId());
-      offline += state.leader() == PartitionState.NO_LEADER ? 1 : 0;
-      underReplicated += state.isr().size() < state.replicationFactor() ? 1 : 0;
-      underMinIsr += state.isr().size() < topic.config().minIsr(state.replicationFactor()) ? 1 : 0;
+      TopicImage topic = image.requireTopic(partition.getKey().topicId());
+      if (state.leader() == PartitionState.NO_LEADER) { offline++; }
+if (state.isr().size() < state.replicationFactor()) { underReplicated++; }
+if (state.isr().size() < topic.config().minIsr(state.replicationFactor())) { underMinIsr++; }
     }
     List<RegisteredBroker> needed =
         image.brokers().values().stream()

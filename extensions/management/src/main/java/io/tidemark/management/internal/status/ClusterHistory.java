@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -60,20 +61,21 @@ public final class ClusterHistory {
   }
 
   /**
-   * One change.
+   * A change of one node, or of its role in one partition.
    *
    * @param partition null for a change of the node itself
    * @param partitionName kept here, because the metadata forgets the name when the topic is deleted
    * @param leaderEpoch the partition's leader epoch after the change
    */
   public record Change(
-      Kind kind, int node, PartitionId partition, String partitionName, int leaderEpoch) {
-    /** A change of the node itself. */
+      Kind kind, int node, @Nullable PartitionId partition, String partitionName, int leaderEpoch) {
+    /** Creates a change of the node itself. */
     public Change(Kind kind, int node) {
-      this(kind, node, null, "", -1);
+      this(kind, node, /* partition= */ null, /* partitionName= */ "", /* leaderEpoch= */ -1);
     }
   }
 
+  /** One line of the history, which stands for {@code count} similar changes. */
   private record Entry(long timeMs, Change first, int count) {}
 
   private final List<Entry> entries = new ArrayList<>();
@@ -102,12 +104,13 @@ public final class ClusterHistory {
                       node,
                       id,
                       change.after().nameOf(id),
-                      change.after().partition(id).leaderEpoch())));
+                      change.after().requirePartition(id).leaderEpoch())));
     }
     return found;
   }
 
-  private static Optional<Kind> compare(RegisteredBroker before, RegisteredBroker after) {
+  /** Returns the event, if any, that explains the difference between two states of a broker. {@code after} is null if the broker was unregistered. */
+  private static Optional<Kind> compare(RegisteredBroker before, @Nullable RegisteredBroker after) {
     if (after == null) {
       return Optional.of(Kind.UNREGISTERED);
     } else if (!before.directoryId().equals(after.directoryId())) {
@@ -120,8 +123,9 @@ public final class ClusterHistory {
     return Optional.of(after.shuttingDown() ? Kind.STOPPING : Kind.UNFENCED);
   }
 
+  /** Reports each election and ISR change between two states of a partition to {@code found}, with the ID of the affected node. A null state means that the partition does not exist. */
   private static void compare(
-      PartitionState before, PartitionState after, BiConsumer<Kind, Integer> found) {
+      @Nullable PartitionState before, @Nullable PartitionState after, BiConsumer<Kind, Integer> found) {
     if (after == null) {
       return;
     }
@@ -138,18 +142,18 @@ public final class ClusterHistory {
     after.isr().stream()
         .filter(it -> !before.isr().contains(it))
         .forEach(it -> found.accept(Kind.ISR_EXPANDED, it));
-    if (isLed
-        && (after.leader() != before.leader() || after.recovering() && !before.recovering())) {
+    boolean isUncleanElection = after.recovering() && !before.recovering();
+if (isLed && (after.leader() != before.leader() || isUncleanElection)) {
       found.accept(after.recovering() ? Kind.ELECTED_UNCLEANLY : Kind.ELECTED, after.leader());
     } else if (!isLed && before.leader() != after.leader()) {
       found.accept(Kind.LEADERLESS, before.leader());
     }
   }
 
-  /** The recent elections and ISR changes of one partition, newest first. */
+  /** Returns the recent elections and ISR changes of one partition, newest first. */
   public List<ClusterHistoryEvent> eventsOf(PartitionId partition) {
     return partitionChanges.stream()
-        .filter(it -> it.first().partition().equals(partition))
+        .filter(it -> partition.equals(it.first().partition()))
         .limit(MAX_EVENTS)
         .map(ClusterHistory::withLeaderEpoch)
         .toList();
@@ -165,6 +169,7 @@ public final class ClusterHistory {
         change.kind().text.formatted(change.node(), partition));
   }
 
+  /** Adds a change to the history. A change of a partition is merged into a recent line about the same node and kind of change, if there is one. */
   public void add(Change change, long timeMs) {
     if (change.partition() != null) {
       if (partitionChanges.size() == MAX_PARTITION_CHANGES) {
@@ -204,7 +209,7 @@ public final class ClusterHistory {
       all.add(new ClusterHistoryEvent(entry.timeMs(), first.kind().severity, text));
     }
     view.peers().values().stream()
-        .filter(it -> it.report() != null)
+        
         .flatMap(ClusterHistory::noticesOf)
         .forEach(all::add);
     failovers.forEach(it -> all.add(it.event()));
@@ -221,8 +226,11 @@ public final class ClusterHistory {
     return line.split("\\. ", 2)[0].replaceAll("broker(?= \\d)", "node");
   }
 
+  /** Returns the notable log messages in a node's report as events, with times converted to this node's clock. */
   private static Stream<ClusterHistoryEvent> noticesOf(NodeObservation peer) {
-    return peer.report().broker().notices().stream()
+    NodeReport report = peer.report();
+if (report == null) { return Stream.empty(); }
+return report.broker().notices().stream()
         .map(
             notice ->
                 new ClusterHistoryEvent(

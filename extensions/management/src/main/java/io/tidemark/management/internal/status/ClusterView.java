@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import java.util.stream.Stream;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -36,11 +37,23 @@ public record ClusterView(
     DOWN
   }
 
+  /** Returns a node's latest report, or the reason why there is none. */
   public NodeObservation peer(int id) {
     return peers.getOrDefault(id, NodeObservation.without(NodeObservation.Contact.AWAITED));
   }
 
-  public State stateOf(RegisteredBroker broker) {
+  /** Returns the report of the observing node, without which no view is built. */
+public NodeReport ownReport() {
+NodeReport report = peer(self).report();
+if (report == null) { throw new IllegalStateException("the view lacks the report of its own node " + self); }
+return report;
+}
+
+/** Returns the reports of all nodes that have responded. */
+Stream<NodeReport> reports() { return peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.report())); }
+
+/** Derives a node's condition from its registration and from whether it responds to this node. */
+public State stateOf(RegisteredBroker broker) {
     return switch (peer(broker.id()).contact()) {
       case ENDED -> State.DOWN;
       case ANSWERED -> broker.eligible() ? State.UP : State.FENCED;
@@ -60,12 +73,14 @@ public record ClusterView(
    * exited.
    */
   private static State absence(RegisteredBroker broker) {
-    if (broker.shuttingDown() || broker.fenced() && broker.interrupted() && !broker.expired()) {
+    boolean hasExited = broker.fenced() && broker.interrupted() && !broker.expired();
+if (broker.shuttingDown() || hasExited) {
       return State.DOWN;
     }
     return State.UNREACHABLE;
   }
 
+  /** Returns the IDs of the nodes in this state, except for those that the cluster {@linkplain #mayStop does not need}. */
   public List<Integer> nodesThatAre(State state) {
     return image.brokers().values().stream()
         .filter(it -> stateOf(it) == state && !mayStop(it.id()))
@@ -81,15 +96,17 @@ public record ClusterView(
     return ClusterHealth.isSpare(id, image) && voters.stream().noneMatch(it -> it.id() == id);
   }
 
+  /** Returns whether a registered node is a voter of the controller quorum. A vote belongs to a data directory, so a node that has lost its directory does not count. */
   public boolean isVoter(int id) {
-    UUID directory = image.brokers().get(id).directoryId();
+    UUID directory = image.requireBroker(id).directoryId();
     return voters.stream().anyMatch(it -> it.id() == id && it.directoryId().equals(directory));
   }
 
   /** Returns a replica's reported status, with offsets of −1 if the node has not reported it. */
   public ReplicaStatus replica(PartitionId partition, int node) {
     ReplicaStatus known = peer(node).replicas().get(partition);
-    return known != null ? known : new ReplicaStatus(partition, -1, -1, -1, null, false);
+    if (known != null) { return known; }
+return new ReplicaStatus(partition, /* startOffset= */ -1, /* endOffset= */ -1, /* highWatermark= */ -1, /* failure= */ null, /* damaged= */ false);
   }
 
   /**
@@ -97,7 +114,7 @@ public record ClusterView(
    * even without a report from its leader.
    */
   public ReplicaStatus furthest(PartitionId partition) {
-    return image.partition(partition).replicas().stream()
+    return image.requirePartition(partition).replicas().stream()
         .map(node -> replica(partition, node))
         .max(Comparator.comparingLong(ReplicaStatus::highWatermark))
         .orElseThrow();
@@ -108,20 +125,20 @@ public record ClusterView(
    * unknown.
    */
   public long lag(PartitionId partition, int node) {
-    long leader = replica(partition, image.partition(partition).leader()).endOffset();
+    long leader = replica(partition, image.requirePartition(partition).leader()).endOffset();
     long own = replica(partition, node).endOffset();
     return leader < 0 || own < 0 ? -1 : Math.max(0, leader - own);
   }
 
-  /** The largest lag of a follower in the partitions that this node leads. */
+  /** Returns the largest lag, in offsets, of a follower in the partitions that this node leads. */
   public long maxFollowerLag() {
     return image.partitionsOn(self).stream()
-        .filter(it -> image.partition(it).leader() == self)
-        .flatMap(it -> image.partition(it).replicas().stream().map(node -> lag(it, node)))
+        .filter(it -> image.requirePartition(it).leader() == self)
+        .flatMap(it -> image.requirePartition(it).replicas().stream().map(node -> lag(it, node)))
         .reduce(0L, Math::max);
   }
 
   public String topicOf(PartitionId partition) {
-    return image.topicsById().get(partition.topicId()).name();
+    return image.requireTopic(partition.topicId()).name();
   }
 }

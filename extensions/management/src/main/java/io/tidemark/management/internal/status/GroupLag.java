@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 
 /**
@@ -31,7 +32,7 @@ public record GroupLag(
   public record Position(
       String topic,
       int partition,
-      String member,
+      @Nullable String member,
       long committed,
       long highWatermark,
       long lag,

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
@@ -63,6 +64,8 @@ public final class GroupLagTracker {
   private Map<Key, LastProgress> lastProgress = new HashMap<>();
 
   /**
+   * Creates a tracker that reports a group as stalled after {@code stalledAfterMs} without a commit.
+   *
    * @param contents finds out what a range holds. It is called only for groups that appear to be
    *     stuck
    */
@@ -92,6 +95,7 @@ public final class GroupLagTracker {
     return List.copyOf(groups.values());
   }
 
+  /** Combines a group's positions in its partitions into its total lag and its longest stall. */
   private static GroupLag sum(ListedGroup group, int coordinator, List<Position> positions) {
     return new GroupLag(
         group.id(),
@@ -102,6 +106,7 @@ public final class GroupLagTracker {
         positions);
   }
 
+  /** Records a group's progress in each partition that it reads or has an offset for, and returns its positions, sorted by topic and partition. */
   private List<Position> positions(
       ListedGroup group, ClusterView view, Map<Key, LastProgress> before, long nowMs) {
     Map<PartitionId, String> readers = new HashMap<>();
@@ -120,27 +125,28 @@ public final class GroupLagTracker {
           ReplicaStatus log = view.furthest(partition);
           LastProgress last = before.get(key);
           long offset = committed >= 0 ? committed : assumedStart(last, log);
-          boolean isSame = last != null && last.offset() == offset;
-          long unread = isSame ? last.unread() : offset;
+          // The earlier observation counts only while the group's offset has not moved.
+LastProgress unmoved = last != null && last.offset() == offset ? last : null;
+long unread = unmoved == null ? offset : unmoved.unread();
           // A group keeps the offsets of topics that its members no longer read. Those offsets
           // never advance, and must not make the group look stalled.
           boolean isRead = readers.isEmpty() || readers.containsKey(partition);
-          boolean isStuck = isSame && last.lags() && isRead && lagOf(unread, log) > 0;
-          long stuckMs = isStuck ? nowMs - last.sinceMs() : 0;
-          Content content =
-              stuckMs > checkAfterMs(view, partition)
-                  ? contents.apply(
-                      new Range(
-                          view.topicOf(partition), partition.partition(), unread, last.until()))
-                  : Content.UNKNOWN;
-          unread = content == Content.NOTHING ? Math.max(unread, last.until()) : unread;
-          long lag = lagOf(unread, log);
-          lastProgress.put(
-              key,
-              isStuck && (content == Content.UNKNOWN || content == Content.RECORDS)
-                  ? last
-                  : new LastProgress(
-                      offset, unread, isRead && lag > 0, nowMs, log.highWatermark()));
+          long stuckMs = 0;
+Content content = Content.UNKNOWN;
+LastProgress progress = null;
+if (unmoved != null && unmoved.lags() && isRead && lagOf(unread, log) > 0) {
+stuckMs = nowMs - unmoved.sinceMs();
+if (stuckMs > checkAfterMs(view, partition)) {
+content = contents.apply(new Range(view.topicOf(partition), partition.partition(), unread, unmoved.until()));
+}
+if (content == Content.NOTHING) { unread = Math.max(unread, unmoved.until()); }
+else if (content != Content.OPEN_TRANSACTION) {
+// The group may have records to read, so its time without progress keeps growing.
+progress = unmoved; }
+}
+long lag = lagOf(unread, log);
+if (progress == null) { progress = new LastProgress(offset, unread, isRead && lag > 0, nowMs, log.highWatermark()); }
+lastProgress.put(key, progress);
           positions.add(
               new Position(
                   view.topicOf(partition),
@@ -155,12 +161,14 @@ public final class GroupLagTracker {
     return positions;
   }
 
+  /** Returns the distance from an offset to the high watermark, without the offsets that have been deleted. */
   private static long lagOf(long offset, ReplicaStatus log) {
     return Math.max(0, log.highWatermark() - Math.max(offset, log.startOffset()));
   }
 
+  /** Returns how long a group's offset in this partition must stay unchanged before the log is checked for unread records. */
   private long checkAfterMs(ClusterView view, PartitionId partition) {
-    return view.image().topicsById().get(partition.topicId()).config().compaction() == null
+    return view.image().requireTopic(partition.topicId()).config().compaction() == null
         ? stalledAfterMs
         : Math.min(stalledAfterMs, COMPACTED_CHECK_MS);
   }
@@ -169,7 +177,7 @@ public final class GroupLagTracker {
    * Returns the position to assume for a group without a commit: the high watermark when it was
    * first seen. The group may have started at the log's end, so older records do not count as lag.
    */
-  private static long assumedStart(LastProgress last, ReplicaStatus log) {
+  private static long assumedStart(@Nullable LastProgress last, ReplicaStatus log) {
     return last == null || last.offset() < 0 ? log.highWatermark() : last.offset();
   }
 }

@@ -33,11 +33,10 @@ public record MachineSummary(
     int loaded,
     int replicas) {
 
+  /** Returns the totals of every state machine type, sorted by the type's name. */
   public static List<MachineSummary> of(ClusterView view) {
     List<MachineReplicaReport> reported =
-        view.peers().values().stream()
-            .filter(it -> it.report() != null)
-            .flatMap(it -> it.report().machines().stream())
+        view.reports().flatMap(it -> it.machines().stream())
             .toList();
     List<MachineReplicaReport> leaders = leadersOf(view);
     return view.image().topicsById().values().stream()
@@ -96,7 +95,7 @@ public record MachineSummary(
         leaders.size(),
         partitions.size(),
         (int) replicas.stream().filter(MachineReplicaReport::loaded).count(),
-        partitions.stream().mapToInt(it -> view.image().partition(it).replicas().size()).sum());
+        partitions.stream().mapToInt(it -> view.image().requirePartition(it).replicas().size()).sum());
   }
 
   private static long sum(List<MachinesStatus> all, ToLongFunction<MachinesStatus> figure) {

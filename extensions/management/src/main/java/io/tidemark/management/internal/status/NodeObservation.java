@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.ReplicaStatus;
 import java.util.HashMap;
@@ -8,29 +9,30 @@ import java.util.Map;
 /**
  * The outcome of asking one node for its status report: either the report, or the reason why there
  * is none. The status uses it to distinguish a node that has exited from one that is unreachable or
- * has not answered yet.
+ * has not responded yet.
  *
- * @param report null unless the node has answered
+ * @param report null unless the node has responded
  * @param replicas the report's replicas, indexed by partition
  * @param clockAheadMs how far that node's clock is ahead of the local clock, or 0 if they differ by
  *     less than three seconds
  */
 public record NodeObservation(
-    Contact contact,
-    NodeReport report,
+    Contact contact, @Nullable NodeReport report,
     Map<PartitionId, ReplicaStatus> replicas,
     long clockAheadMs) {
   /** The result of the last requests for a report. */
   public enum Contact {
     ANSWERED,
-    AWAITED,
-    SILENT,
+    /** The first request to the node's current process has not completed yet. */
+AWAITED,
+/** The last request failed or timed out. */
+SILENT,
     /** The node's process is known to have exited. */
     ENDED
   }
 
   public static NodeObservation without(Contact contact) {
-    return new NodeObservation(contact, null, Map.of(), 0);
+    return new NodeObservation(contact, /* report= */ null, Map.of(), /* clockAheadMs= */ 0);
   }
 
   public static NodeObservation of(NodeReport report, long clockAheadMs) {

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.ClockSkew;
 import io.tidemark.internal.protocol.PartitionId;
@@ -14,7 +15,7 @@ import java.util.Set;
  * tasks.
  *
  * @param groups the consumer groups that the node coordinates
- * @param silent the IDs of the nodes that do not answer this node's requests for reports
+ * @param silent the IDs of the nodes that do not respond to this node's requests for reports
  * @param loaded the state machine and journal partitions whose state the node has loaded, so that
  *     it could lead them immediately
  * @param hasOutdatedVoters whether the node's setting {@code tidemark.controller.voters} lists none
@@ -33,6 +34,8 @@ public record NodeReport(
     Set<PartitionId> loaded,
     boolean hasOutdatedVoters) {
   /**
+   * The state of the disk that holds the node's data directory.
+   *
    * @param full whether the node rejects records for lack of space
    * @param flushMs mean time of the last flushes
    * @param failure why the directory cannot be used; null when it can
@@ -43,5 +46,5 @@ public record NodeReport(
       long sizeBytes,
       boolean full,
       long flushMs,
-      String failure) {}
+      @Nullable String failure) {}
 }

@@ -31,7 +31,7 @@ public record PartitionReport(
   private static final int MAX_CHANGES = 20;
 
   /**
-   * One replica. Its offsets are −1 if it did not answer, and its lag is −1 if unknown.
+   * One replica. Its offsets are −1 if it did not respond, and its lag is −1 if unknown.
    *
    * @param failed whether its log has failed or is damaged
    * @param joining whether a reassignment is adding it
@@ -52,9 +52,9 @@ public record PartitionReport(
       long lagMs) {}
 
   /**
-   * Combines the metadata with the replicas' answers.
+   * Combines the metadata with the replicas' responses.
    *
-   * @param answers the answers by node ID, without the replicas that did not answer
+   * @param answers the responses by node ID, without the replicas that did not respond
    * @param changes the partition's elections and ISR changes, newest first
    */
   public static PartitionReport of(
@@ -65,13 +65,13 @@ public record PartitionReport(
       long nowMs) {
     PartitionRow row = PartitionRow.of(view, id);
     Described leader =
-        answers.getOrDefault(row.leader(), Described.offline(id, row.leader(), null));
+        answers.getOrDefault(row.leader(), Described.offline(id, row.leader(), /* failure= */ null));
     List<Replica> replicas = new ArrayList<>();
     List<ClusterHistoryEvent> events =
         new ArrayList<>(changes.stream().limit(MAX_CHANGES).toList());
     for (PartitionRow.Replica replica : row.replicas()) {
       Described log =
-          answers.getOrDefault(replica.node(), Described.offline(id, replica.node(), null));
+          answers.getOrDefault(replica.node(), Described.offline(id, replica.node(), /* failure= */ null));
       replicas.add(replicaOf(replica, log, leader));
       for (ReplicationDetails.Truncation truncation : log.details().truncations()) {
         events.add(
@@ -84,7 +84,7 @@ public record PartitionReport(
         row.topic(), row.partition(), row.leader(), row.epoch(), replicas, List.copyOf(events));
   }
 
-  /** The lag comes from the leader, because a follower's own log may end with diverged records. */
+  /** Combines a replica's metadata with its own response and the leader's. The lag comes from the leader, because a follower's own log may end with diverged records. */
   private static Replica replicaOf(PartitionRow.Replica replica, Described log, Described leader) {
     Optional<ReplicationDetails.Follower> progress =
         leader.details().followers().stream()

@@ -20,7 +20,9 @@ import java.util.function.Predicate;
  */
 public record PartitionRow(
     String topic, int partition, int leader, int epoch, List<Replica> replicas) {
-  private static final int IN_SYNC = 2;
+  private static final int OFFLINE = 0;
+private static final int UNDER_REPLICATED = 1;
+private static final int IN_SYNC = 2;
 
   /**
    * One replica of the partition.
@@ -49,23 +51,24 @@ public record PartitionRow(
         .filter(topics)
         .sorted(Comparator.comparing(TopicName::isInternal))
         .flatMap(it -> image.partitionsOf(it).stream())
-        .forEach(it -> ranks.get(rankOf(image.partition(it))).add(it));
+        .forEach(it -> ranks.get(rankOf(image.requirePartition(it))).add(it));
     return ranks.stream().flatMap(List::stream).toList();
   }
 
   public static boolean isInternalAndInSync(ClusterView view, PartitionId id) {
-    return TopicName.isInternal(view.topicOf(id)) && rankOf(view.image().partition(id)) == IN_SYNC;
+    return TopicName.isInternal(view.topicOf(id)) && rankOf(view.image().requirePartition(id)) == IN_SYNC;
   }
 
+  /** Returns a partition's sort key, which is lowest if it is offline and highest if all replicas are in sync. */
   private static int rankOf(PartitionState state) {
     if (state.leader() == PartitionState.NO_LEADER) {
-      return 0;
+      return OFFLINE;
     }
-    return state.isr().size() < state.replicas().size() ? 1 : IN_SYNC;
+    return state.isr().size() < state.replicas().size() ? UNDER_REPLICATED : IN_SYNC;
   }
 
   public static PartitionRow of(ClusterView view, PartitionId id) {
-    PartitionState state = view.image().partition(id);
+    PartitionState state = view.image().requirePartition(id);
     List<Replica> replicas = new ArrayList<>();
     for (int node : new TreeSet<>(state.replicas())) {
       ReplicaStatus log = view.replica(id, node);

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.util.List;
@@ -16,22 +17,21 @@ import java.util.List;
  *     if the user may not read the application's data
  */
 public record ProjectionSummary(
-    String name, long lag, long lagMs, int paused, int failing, String failure) {
+    String name, long lag, long lagMs, int paused, int failing, @Nullable String failure) {
   public static final long UNKNOWN = -1;
 
   /** Returns a copy with the failures that the nodes have reported for the projection. */
   public ProjectionSummary withFailuresIn(ClusterView view) {
     String prefix = ProjectionRecordId.Instance.descriptionPrefix(name);
     List<BackgroundFailures.Failure> failures =
-        view.peers().values().stream()
-            .filter(peer -> peer.report() != null)
-            .flatMap(peer -> peer.report().failures().stream())
+        view.reports().flatMap(report -> report.failures().stream())
             .filter(it -> it.work().startsWith(prefix))
             .toList();
     String first = failures.isEmpty() ? null : failures.get(0).reason();
     return new ProjectionSummary(name, lag, lagMs, paused, failures.size(), first);
   }
 
+  /** Returns a copy without the failure's description, which may quote the application's data. */
   public ProjectionSummary withoutData() {
     return new ProjectionSummary(name, lag, lagMs, paused, failing, null);
   }

@@ -1,5 +1,8 @@
 package io.tidemark.management.internal.status;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.HOURS;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -34,11 +37,13 @@ public final class QuantityFormatter {
     return Character.toUpperCase(text.charAt(0)) + text.substring(1);
   }
 
+  /** Formats a duration as "90 s", "5 min" or "3 h", in the largest unit that fits at least twice. */
   public static String duration(long ms) {
     long seconds = Math.round(ms / 1e3);
-    if (seconds < 120) {
+    if (seconds < MINUTES.toSeconds(2)) {
       return seconds + " s";
     }
-    return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+    if (seconds < HOURS.toSeconds(2)) { return SECONDS.toMinutes(seconds) + " min"; }
+return SECONDS.toHours(seconds) + " h";
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -27,7 +28,7 @@ public record TopicRow(
     int replicas,
     long bytes,
     long offsets,
-    Settings settings) {
+    @Nullable Settings settings) {
   /**
    * The topic's configuration.
    *
@@ -63,16 +64,18 @@ public record TopicRow(
         TopicName.isInternal(name),
         partitions.size(),
         partitions.stream()
-            .map(view.image()::partition)
+            .map(view.image()::requirePartition)
             .mapToInt(it -> it.replicas().size() - it.adding().size())
             .max()
             .orElse(0),
         isKnown ? logs.stream().mapToLong(ReplicaStatus::bytes).sum() : -1,
         isKnown
             ? logs.stream()
-                .mapToLong(it -> Math.max(0, it.highWatermark() - it.startOffset()))
+                .mapToLong(TopicRow::countCommittedOffsets)
                 .sum()
             : -1,
-        withSettings ? Settings.of(view.image().topicsByName().get(name)) : null);
+        withSettings ? Settings.of(view.image().requireTopic(name)) : null);
   }
+
+private static long countCommittedOffsets(ReplicaStatus log) { return Math.max(0, log.highWatermark() - log.startOffset()); }
 }

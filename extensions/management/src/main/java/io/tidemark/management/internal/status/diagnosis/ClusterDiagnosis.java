@@ -33,6 +33,7 @@ final class ClusterDiagnosis {
 
   private ClusterDiagnosis() {}
 
+  /** Runs all checks, and returns the cluster's problems with likely causes before their effects. */
   static List<Problem> problems(ClusterView view, ClusterHealth counts, List<GroupLag> stalled) {
     List<Problem> found = new ArrayList<>();
     view.image().brokers().values().forEach(it -> found.addAll(NodeDiagnosis.of(view, it)));
@@ -65,6 +66,7 @@ final class ClusterDiagnosis {
     return found;
   }
 
+  /** Adds problems for overdue or failing backups, and for a restore that has not been finished. */
   private static void checkBackups(ClusterView view, List<Problem> found) {
     BackupStatus status = view.image().backups().status();
     RestoreState restore = view.image().backups().restore();
@@ -107,6 +109,7 @@ final class ClusterDiagnosis {
     }
   }
 
+  /** Adds a problem if there are partitions whose committed records no replica is known to have. */
   private static void checkLosses(MetadataImage image, List<Problem> found) {
     List<String> lost =
         image.partitions().keySet().stream().filter(image::isLost).map(image::nameOf).toList();
@@ -118,6 +121,7 @@ final class ClusterDiagnosis {
     }
   }
 
+  /** Adds problems for a missing active controller, and for voters that are not registered or cannot vote. */
   private static void checkQuorum(ClusterView view, List<Problem> found) {
     if (view.controller() < 0) {
       found.add(
@@ -176,6 +180,8 @@ final class ClusterDiagnosis {
   }
 
   /**
+   * Returns the status's headline, such as "Node 2 is down. 3 of 12 partitions are under-replicated".
+   *
    * @param problems the number of problems that are more severe than INFO
    */
   static String summary(ClusterView view, ClusterHealth counts, long problems) {
@@ -198,6 +204,7 @@ final class ClusterDiagnosis {
     return String.join(". ", parts);
   }
 
+  /** Adds a sentence such as "Nodes 2 and 3 are down", unless there are no such nodes. */
   private static void addNodes(List<Integer> ids, String state, List<String> parts) {
     if (!ids.isEmpty()) {
       parts.add(
@@ -207,6 +214,7 @@ final class ClusterDiagnosis {
     }
   }
 
+  /** Formats the start of a sentence, such as "3 of 12 partitions have". */
   private static String share(long some, ClusterHealth counts, String singular, String plural) {
     return String.format(
         Locale.ROOT,
@@ -216,14 +224,14 @@ final class ClusterDiagnosis {
         some == 1 ? singular : plural);
   }
 
+  /** Returns the headline for a cluster in which all partitions are in sync. */
   private static String inSync(ClusterHealth counts) {
     String nodes = QuantityFormatter.count(counts.brokers() - counts.fenced(), "node");
     if (counts.partitions() == 0) {
       return "The cluster runs on " + nodes + " and has no topics yet";
     }
-    return counts.partitions() == 1
-        ? "The only partition is in sync on " + nodes
-        : "All "
+    if (counts.partitions() == 1) { return "The only partition is in sync on " + nodes; }
+return "All "
             + QuantityFormatter.count(counts.partitions(), "partition")
             + " are in sync on "
             + nodes;

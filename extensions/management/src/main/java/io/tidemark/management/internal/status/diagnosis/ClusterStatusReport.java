@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
@@ -43,11 +44,13 @@ public record ClusterStatusReport(
     int commonLevel,
     List<Node> nodes,
     List<ClusterHistoryEvent> events,
-    LastBackup backup,
+    @Nullable LastBackup backup,
     List<EntityFailoverEvent> failovers,
     List<MachineSummary> machines,
     List<ProjectionSummary> projections) {
   /**
+   * When the cluster last completed a backup.
+   *
    * @param ageMs the age of the last complete backup or, if there is none, the time since backups
    *     were enabled
    * @param lastCompleteMs the time of that backup in milliseconds since the epoch, or 0 if there is
@@ -56,10 +59,12 @@ public record ClusterStatusReport(
   public record LastBackup(long ageMs, long lastCompleteMs) {}
 
   /**
+   * One row of the table of nodes.
+   *
    * @param drained whether the node was asked to drain, and has no replicas and no vote left
    * @param inSync how many of its replicas are in sync, leaders included
    * @param maxLevel the highest feature level that its version supports
-   * @param disk null when the node does not answer
+   * @param disk null when the node does not respond
    */
   public record Node(
       int id,
@@ -74,9 +79,11 @@ public record ClusterStatusReport(
       long leaders,
       long inSync,
       long replicas,
-      NodeReport.Disk disk) {}
+      NodeReport.@Nullable Disk disk) {}
 
   /**
+   * Diagnoses the cluster's problems, and assembles its status.
+   *
    * @param stalled the consumer groups that have unread records but have not committed for too long
    */
   public static ClusterStatusReport of(
@@ -131,7 +138,8 @@ public record ClusterStatusReport(
         projections.stream().map(ProjectionSummary::withoutData).toList());
   }
 
-  private static LastBackup lastBackupOf(ClusterView view) {
+  /** Returns the age and time of the last complete backup, or null if backups are disabled. */
+  private static @Nullable LastBackup lastBackupOf(ClusterView view) {
     BackupStatus status = view.image().backups().status();
     return status.enabled()
         ? new LastBackup(status.ageMs(view.wallClockMs()), status.lastCompleteMs())
@@ -142,7 +150,7 @@ public record ClusterStatusReport(
     int id = broker.id();
     NodeReport report = view.peer(id).report();
     List<PartitionState> states =
-        view.image().partitionsOn(id).stream().map(view.image()::partition).toList();
+        view.image().partitionsOn(id).stream().map(view.image()::requirePartition).toList();
     return new Node(
         id,
         broker.address(),

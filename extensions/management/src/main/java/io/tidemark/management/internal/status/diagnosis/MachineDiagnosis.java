@@ -75,6 +75,7 @@ final class MachineDiagnosis {
     return found;
   }
 
+  /** Groups the replicas that match the predicate by their state machine type. */
   private static Map<String, List<Replica>> byType(List<Replica> all, Predicate<Replica> isFaulty) {
     return all.stream()
         .filter(isFaulty)
@@ -85,6 +86,7 @@ final class MachineDiagnosis {
     return QuantityFormatter.nodes(replicas.stream().map(Replica::node).distinct().toList());
   }
 
+  /** Describes the problem that these replicas cannot serve some of a type's state machines. */
   private static Problem unavailable(String type, List<Replica> replicas) {
     // The replicas of a partition usually fail for the same state machines, so take the maximum per
     // partition to avoid counting them repeatedly.
@@ -102,6 +104,7 @@ final class MachineDiagnosis {
         .withData(example(replicas.get(0).report));
   }
 
+  /** Describes the problem that the state on these replicas has differed from the leader's. */
   private static Problem diverged(String type, List<Replica> replicas) {
     long comparisons = replicas.stream().mapToLong(it -> it.state().divergences()).sum();
     return Kind.MACHINE_DIVERGED
@@ -111,6 +114,7 @@ final class MachineDiagnosis {
         .withData(example(replicas.get(0).report));
   }
 
+  /** Describes the problem that the threads of these replicas have stopped updating their status. */
   private static Problem blocked(String type, List<Replica> replicas) {
     List<Integer> partitions =
         replicas.stream().map(it -> it.report.partition().partition()).distinct().toList();
@@ -124,6 +128,7 @@ final class MachineDiagnosis {
         QuantityFormatter.duration(silentMs));
   }
 
+  /** Adds a problem for each state machine type to which these senders cannot deliver their messages. */
   private static void addWaiting(String type, List<Replica> senders, List<Problem> found) {
     Map<String, List<String>> reasons = new TreeMap<>();
     for (Replica sender : senders) {
@@ -143,6 +148,7 @@ final class MachineDiagnosis {
                     QuantityFormatter.count(all.size(), "partition"), type, receiver, all.get(0))));
   }
 
+  /** Returns the state machine types that a node does not run, although it stores records of them. The list is empty while the node is still starting. */
   private static List<String> typesNotStarted(ClusterView view, int node, NodeReport report) {
     Set<PartitionId> running =
         report.machines().stream().map(MachineReplicaReport::partition).collect(Collectors.toSet());
@@ -156,6 +162,7 @@ final class MachineDiagnosis {
         .toList();
   }
 
+  /** Describes one of the replica's failing state machines, or returns an empty string if there is none. */
   private static String example(MachineReplicaReport replica) {
     return replica.state().problems().entrySet().stream()
         .findFirst()

@@ -32,26 +32,27 @@ final class NodeDiagnosis {
   private final ClusterView view;
   private final RegisteredBroker broker;
   private final int id;
-  private final NodeReport report;
+  
   private final List<Problem> found = new ArrayList<>();
 
   private NodeDiagnosis(ClusterView view, RegisteredBroker broker) {
     this.view = view;
     this.broker = broker;
     this.id = broker.id();
-    this.report = view.peer(id).report();
+    
   }
 
   static List<Problem> of(ClusterView view, RegisteredBroker broker) {
     NodeDiagnosis node = new NodeDiagnosis(view, broker);
-    if (node.report != null) {
-      node.checkReport();
+    NodeReport report = view.peer(broker.id()).report();
+if (report != null) { node.checkReport(report);
     } else if (!view.mayStop(broker.id())) {
       node.checkAbsence();
     }
     return node.found;
   }
 
+  /** Reports why the node has sent no report: it is down, unreachable or still starting. */
   private void checkAbsence() {
     ClusterView.State state = view.stateOf(broker);
     if (state == ClusterView.State.DOWN) {
@@ -61,17 +62,16 @@ final class NodeDiagnosis {
     } else if (state == ClusterView.State.FENCED) {
       found.add(Kind.NODE_FENCED.of("Node %s has registered, and is not in service yet.", id));
     } else if (state == ClusterView.State.UNREACHABLE) {
-      String why =
-          broker.fenced() || view.controller() < 0
-              ? "Its process was not seen to exit: there is a network partition, or its host hangs or is off."
-                  + votesLeft()
-              : "The controller still receives its heartbeats: there is a network partition between the two nodes, or it does not run the management module.";
+      String why;
+if (broker.fenced() || view.controller() < 0) { why = "Its process was not seen to exit: there is a network partition, or its host hangs or is off."
+                  + votesLeft(); } else { why = "The controller still receives its heartbeats: there is a network partition between the two nodes, or it does not run the management module."; }
       found.add(
           Kind.NODE_UNREACHABLE.of(
               "Node %s (%s) does not answer node %s. %s", id, broker.address(), view.self(), why));
     }
   }
 
+  /** Returns a sentence that says how many voters remain without this node, or an empty string if it is not a voter. */
   private String votesLeft() {
     if (!view.isVoter(id)) {
       return "";
@@ -82,23 +82,15 @@ final class NodeDiagnosis {
         .formatted(left, all, all / 2 + 1);
   }
 
-  private void checkReport() {
-    checkStorage();
-    checkNetwork();
+  private void checkReport(NodeReport report) { checkStorage(report); checkNetwork(report);
     // A storage or network problem already explains why a node is fenced or behind, so report those
     // symptoms only if there is no such problem.
     if (found.isEmpty()) {
-      checkReplication();
-    }
-    checkDiskLimits();
-    checkCompaction();
-    checkObjectStore();
-    checkBackgroundWork();
-
-    checkClock();
+      checkReplication(report); } checkDiskLimits(report.disk()); checkCompaction(report); checkObjectStore(report); checkBackgroundWork(report); checkClock(report);
   }
 
-  private void checkStorage() {
+  /** Reports a failed or full disk, damaged logs, and replicas with committed records that their leader lacks. */
+  private void checkStorage(NodeReport report) {
     NodeReport.Disk disk = report.disk();
     List<ReplicaStatus> replicas = report.broker().replicas();
     List<ReplicaStatus> failed =
@@ -112,7 +104,7 @@ final class NodeDiagnosis {
       found.add(
           Kind.DISK_FULL.of(
               "The disk of node %s is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free-space.",
-              id, space()));
+              id, space(disk)));
     } else if (!failed.isEmpty()) {
       found.add(
           Kind.DISK_FAILED.of(
@@ -130,13 +122,13 @@ final class NodeDiagnosis {
     }
   }
 
+  /** Returns the partition's name for a single replica, and otherwise a count such as "3 partitions". */
   private String names(List<ReplicaStatus> replicas) {
     return QuantityFormatter.partitions(
         replicas.size(), view.image().nameOf(replicas.get(0).partition()));
   }
 
-  private String space() {
-    NodeReport.Disk disk = report.disk();
+  private static String space(NodeReport.Disk disk) {
     return String.format(
         Locale.ROOT,
         "%,d of %,d MiB are free in %s",
@@ -149,7 +141,7 @@ final class NodeDiagnosis {
    * Reports a network partition only if neither node reaches the other. A one-sided failure may
    * just mean that a node has not yet noticed the other's restart.
    */
-  private void checkNetwork() {
+  private void checkNetwork(NodeReport report) {
     for (int other : report.silent()) {
       NodeReport theirs = view.peer(other).report();
       if (id < other && theirs != null && theirs.silent().contains(id)) {
@@ -161,7 +153,8 @@ final class NodeDiagnosis {
     }
   }
 
-  private void checkReplication() {
+  /** Reports a running node that is fenced, or whose replicas have dropped out of the ISR. */
+  private void checkReplication(NodeReport report) {
     String age = QuantityFormatter.duration(report.uptimeMs());
     if (!broker.eligible()) {
       found.add(Kind.NODE_FENCED.of("Node %s started %s ago, and is not in service.", id, age));
@@ -181,26 +174,27 @@ final class NodeDiagnosis {
     }
   }
 
+  /** Returns whether the node is missing from the ISR of a partition that has a leader. A replica that a reassignment is still adding does not count. */
   private boolean isBehind(PartitionId partition) {
-    PartitionState state = view.image().partition(partition);
+    PartitionState state = view.image().requirePartition(partition);
     return state.leader() != PartitionState.NO_LEADER
         && !state.isr().contains(id)
         && !state.adding().contains(id);
   }
 
-  private void checkDiskLimits() {
-    NodeReport.Disk disk = report.disk();
+  /** Reports a disk that is slow or almost full. */
+  private void checkDiskLimits(NodeReport.Disk disk) {
     if (disk.flushMs() > SLOW_FLUSH_MS) {
       found.add(
           Kind.DISK_SLOW.of(
               "The disk of node %d is slow: a flush takes %,d ms.", id, disk.flushMs()));
     }
     if (!disk.full() && disk.freeBytes() < disk.sizeBytes() / 100 * LOW_PERCENT) {
-      found.add(Kind.DISK_SPACE_LOW.of("The disk of node %s is almost full: %s.", id, space()));
+      found.add(Kind.DISK_SPACE_LOW.of("The disk of node %s is almost full: %s.", id, space(disk)));
     }
   }
 
-  private void checkCompaction() {
+  private void checkCompaction(NodeReport report) {
     List<ReplicaStatus> replicas = report.broker().replicas();
     List<ReplicaStatus> failed =
         replicas.stream().filter(it -> it.compaction().failure() != null).toList();
@@ -227,7 +221,7 @@ final class NodeDiagnosis {
     }
   }
 
-  private void checkObjectStore() {
+  private void checkObjectStore(NodeReport report) {
     List<ReplicaStatus> failed =
         report.broker().replicas().stream().filter(it -> it.archive().failure() != null).toList();
     if (!failed.isEmpty()) {
@@ -238,7 +232,7 @@ final class NodeDiagnosis {
     }
   }
 
-  private void checkBackgroundWork() {
+  private void checkBackgroundWork(NodeReport report) {
     report.failures().stream()
         .limit(MAX_FAILURES)
         .map(
@@ -249,7 +243,7 @@ final class NodeDiagnosis {
         .forEach(found::add);
   }
 
-  private void checkClock() {
+  private void checkClock(NodeReport report) {
     long ahead = report.clock().aheadMs();
     if (ahead != 0) {
       found.add(

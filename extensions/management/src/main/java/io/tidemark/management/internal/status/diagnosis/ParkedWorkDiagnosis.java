@@ -40,6 +40,7 @@ final class ParkedWorkDiagnosis {
     return found;
   }
 
+  /** Adds a problem for each of the main causes of a type's parked work, and one more that counts the remaining items. */
   private static void addProblems(
       String type, List<MachinesStatus> partitions, List<Problem> found) {
     long others = partitions.stream().mapToLong(MachinesStatus::parked).sum();

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.management.internal.status.Severity;
 import java.util.Locale;
 
@@ -15,11 +16,12 @@ import java.util.Locale;
  *     or discard together; null for other problems
  */
 public record Problem(
-    Kind kind, Severity severity, String summary, String text, String advice, Work work) {
+    Kind kind, Severity severity, String summary, String text, String advice, @Nullable Work work) {
   /** The parked work of one state machine type that has the same cause. */
   public record Work(String type, String cause, long count) {}
 
-  Problem withWork(Work parked) {
+  /** Returns a copy that offers the operator this parked work to retry or discard, or nothing if it is null. */
+  Problem withWork(@Nullable Work parked) {
     return new Problem(kind, severity, summary, text, advice, parked);
   }
 
@@ -35,9 +37,9 @@ public record Problem(
    * application's data.
    */
   Problem withoutData() {
-    return text.length() == summary.length()
-        ? this
-        : withData("The details need a login that may read state machines and entities.")
+    boolean hasDetails = text.length() != summary.length();
+if (!hasDetails) { return this; }
+return withData("The details need a login that may read state machines and entities.")
             .withWork(null);
   }
 
@@ -176,9 +178,10 @@ public record Problem(
       return severity;
     }
 
-    Problem of(String format, Object... arguments) {
+    /** Creates a problem of this kind, with a summary from a format string. */
+    Problem of(String format, @Nullable Object... arguments) {
       String text = String.format(Locale.ROOT, format, arguments);
-      return new Problem(this, severity, text, text, advice, null);
+      return new Problem(this, severity, text, text, advice, /* work= */ null);
     }
   }
 }

@@ -57,10 +57,12 @@ final class ReassignmentDiagnosis {
     return found;
   }
 
+  /** Formats a number of waiting reassignments, such as "3 moves wait". */
   private static String waits(int moves) {
     return QuantityFormatter.count(moves, "move") + (moves == 1 ? " waits" : " wait");
   }
 
+  /** Describes how far a node's drain has progressed, and warns if the drained node is still running. */
   private static Problem drainOf(int id, ClusterView view) {
     long replicas = ClusterHealth.replicasOn(id, view.image());
     if (view.mayStop(id)) {
@@ -72,15 +74,14 @@ final class ReassignmentDiagnosis {
       }
       return Kind.DRAINING.of("Node %s is drained: it has no replicas and no vote.", id);
     }
-    return replicas > 0
-        ? Kind.DRAINING.of(
+    if (replicas > 0) { return Kind.DRAINING.of(
             "Node %s is draining, and still has %s.",
-            id, QuantityFormatter.count(replicas, "replica"))
-        : Kind.DRAINING.of(
+            id, QuantityFormatter.count(replicas, "replica")); } return Kind.DRAINING.of(
             "Node %s is draining, and has only its vote left. If all other nodes vote already, add a node or remove this voter.",
             id);
   }
 
+  /** Returns the total lag of the replicas that reassignments are adding. */
   private static long recordsToCopy(ClusterView view) {
     return view.image().partitions().entrySet().stream()
         .flatMap(

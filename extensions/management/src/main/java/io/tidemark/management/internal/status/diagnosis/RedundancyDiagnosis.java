@@ -87,16 +87,17 @@ final class RedundancyDiagnosis {
             });
   }
 
+  /** Reports the topics that would lose records or become unavailable if one node failed. */
   private void checkReplicas() {
     check(
         Kind.TOO_FEW_REPLICAS,
         "The loss of one node would lose records of %s, with only one replica.",
-        (topic, id) -> image.partition(id).replicationFactor() == 1);
+        (topic, id) -> image.requirePartition(id).replicationFactor() == 1);
     check(
         Kind.TOO_FEW_REPLICAS,
         "The loss of one node would stop writes to %s, where min-insync-replicas needs all replicas.",
         (topic, id) -> {
-          int replicas = image.partition(id).replicationFactor();
+          int replicas = image.requirePartition(id).replicationFactor();
           return replicas > 1 && topic.config().minIsr(replicas) == replicas;
         });
     check(
@@ -121,6 +122,7 @@ final class RedundancyDiagnosis {
     }
   }
 
+  /** Reports a rack whose loss would leave the controller quorum without a majority, or a partition below its min ISR. */
   private void checkRack(String rack, Set<Integer> nodes) {
     long voters = view.voters().stream().filter(it -> nodes.contains(it.id())).count();
     if (voters > 1 && 2 * voters >= view.voters().size()) {
@@ -132,7 +134,7 @@ final class RedundancyDiagnosis {
     }
     topicsWhere(
             (topic, id) -> {
-              PartitionState state = image.partition(id);
+              PartitionState state = image.requirePartition(id);
               List<Integer> replicas = ReplicaAssignment.of(state).original();
               long inRack = replicas.stream().filter(nodes::contains).count();
               return inRack > 1
@@ -151,7 +153,7 @@ final class RedundancyDiagnosis {
    * state. Types that no node runs are ignored, because they have no requests to interrupt.
    */
   private boolean lacksStandby(TopicImage topic, PartitionId id) {
-    PartitionState state = image.partition(id);
+    PartitionState state = image.requirePartition(id);
     return TopicName.hasStandbys(topic.name())
         && !image.hostsOf(topic.name()).isEmpty()
         && state.isr().size() > 1
@@ -162,6 +164,11 @@ final class RedundancyDiagnosis {
             < 2;
   }
 
+  /**
+   * Adds one problem that names the topics with a partition at risk, if there are any.
+   *
+   * @param text the problem's summary, with {@code %s} in place of the topics
+   */
   private void check(Kind kind, String text, BiPredicate<TopicImage, PartitionId> isAtRisk) {
     topicsWhere(isAtRisk).ifPresent(topics -> found.add(kind.of(text, topics)));
   }
