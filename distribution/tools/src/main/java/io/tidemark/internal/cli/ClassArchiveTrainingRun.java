@@ -73,6 +73,7 @@ public final class ClassArchiveTrainingRun {
     return HOST + ports.get(NODES);
   }
 
+  /** Runs a {@code tidemark node} command on this thread, and halts the JVM if the node fails. */
   private static void run(List<String> node) {
     Main.execute(node.toArray(String[]::new));
     // The command returns only if the node has failed.

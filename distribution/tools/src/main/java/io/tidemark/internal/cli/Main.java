@@ -87,6 +87,7 @@ public final class Main implements Runnable {
     }
   }
 
+  /** Runs a command, and returns its exit code without exiting the JVM. */
   public static int execute(String... args) {
     CommandLine line = new CommandLine(new Main());
     ServiceLoader.load(Subcommand.class).forEach(line::addSubcommand);
@@ -97,13 +98,15 @@ public final class Main implements Runnable {
     return line.execute(args);
   }
 
+  /** Prints an error about invalid arguments in one line, and returns the exit code. */
   private static int usage(CommandLine.ParameterException e, String[] args) {
     String command = e.getCommandLine().getCommandSpec().qualifiedName();
     EscapingPrinter.err()
-        .println(command + ": " + oneLine(e.getMessage()) + "; see " + command + " --help");
+        .println(command + ": " + oneLine(String.valueOf(e.getMessage())) + "; see " + command + " --help");
     return USAGE;
   }
 
+  /** Prints a command's exception in one line, and returns the exit code. */
   private static int failed(Exception e, CommandLine line, CommandLine.ParseResult parsed) {
     String command = line.getCommandSpec().qualifiedName();
     EscapingPrinter.err().println(command + ": " + oneLine(FailureFormatter.of(e)));

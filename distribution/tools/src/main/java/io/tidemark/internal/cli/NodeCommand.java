@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli;
 
+import org.jspecify.annotations.Nullable;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -61,14 +62,14 @@ final class NodeCommand implements Callable<Integer> {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
 
   @Option(names = "--id", description = "The broker's id, from 0. Required with storage.")
-  private Integer id;
+  private @Nullable Integer id;
 
   @Option(
       names = "--dir",
       description =
           "The node's storage directory, which is created if it is missing. Required with"
               + " storage.")
-  private Path dir;
+  private @Nullable Path dir;
 
   @Option(names = "--no-storage", description = "The node gets no replicas and no vote.")
   private boolean noStorage;
@@ -116,23 +117,23 @@ final class NodeCommand implements Callable<Integer> {
       paramLabel = "URL",
       description =
           "Backs up continuously to a directory that all nodes share, or to s3://BUCKET/PREFIX.")
-  private String backup;
+  private @Nullable String backup;
 
   @Option(
       names = "--restore-from",
       paramLabel = "URL",
       description =
           "Restores a new cluster from this store, with side effects paused until 'restore --finish'. A cluster with data ignores it.")
-  private String restoreFrom;
+  private @Nullable String restoreFrom;
 
   @Option(
       names = "--restore-time",
       paramLabel = "TIME",
       description = "Takes the last backup at or before this time, such as 2030-01-31T09:30:00Z.")
-  private String restoreTime;
+  private @Nullable String restoreTime;
 
   @Option(names = "--config", description = "Further settings, in HOCON.")
-  private Path config;
+  private @Nullable Path config;
 
   @Option(names = "--parent-pid", hidden = true, description = "Exits when that process exits.")
   private long parent;
@@ -251,6 +252,7 @@ final class NodeCommand implements Callable<Integer> {
     system.getWhenTerminated().thenRun(() -> akka.setLevel(originalLevel));
   }
 
+  /** Builds and validates the node's configuration. The options override the file from {@code --config}, which overrides the defaults. */
   Config settings() {
     Map<String, Object> fromOptions = new HashMap<>();
     if (noStorage) {
@@ -314,6 +316,7 @@ final class NodeCommand implements Callable<Integer> {
     }
   }
 
+  /** Returns the bundled configuration for a standalone node or, in tests, the one that an application would include. */
   private Config includes() {
     if (applicationSettings) {
       return ConfigFactory.parseResources("tidemark-logging.conf")
@@ -357,10 +360,11 @@ final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  private ParameterException usageError(String message) {
+  private ParameterException usageError(@Nullable String message) {
     return new ParameterException(spec.commandLine(), message);
   }
 
+  /** Halts this JVM as soon as the process from {@code --parent-pid} exits, so that a killed demo or test leaves no nodes behind. */
   private void endWithParent() {
     if (parent > 0) {
       ProcessHandle.of(parent)

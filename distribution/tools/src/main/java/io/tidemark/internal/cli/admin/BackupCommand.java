@@ -52,11 +52,12 @@ public final class BackupCommand implements Callable<Integer> {
     return switch (action) {
       case "" -> take(tasks);
       case "list" -> print(tasks.run(from.isEmpty() ? "GET" : "PUT", "backups", store).backups());
-      case "verify" -> print(tasks.run("PUT", "verify", store).check());
+      case "verify" -> print(tasks.run("PUT", "verify", store).requireCheck());
       default -> throw usageError(action + "; allowed: list, verify, or nothing to take a backup");
     };
   }
 
+  /** Takes a backup, waits until it is complete, and returns the exit code. */
   private int take(BackupTaskClient tasks) throws IOException, InterruptedException {
     if (!from.isEmpty()) {
       throw usageError("--from needs list or verify; a backup goes to the store of node --backup");
@@ -66,6 +67,7 @@ public final class BackupCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Prints the time and cluster ID of each backup, and returns the exit code. */
   private static int print(List<Backup> backups) {
     if (backups.isEmpty()) {
       EscapingPrinter.err().println("The store has no complete backup");
@@ -75,6 +77,7 @@ public final class BackupCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Prints the result of a verification, and returns exit code 0 if the store has backups and all are intact. */
   private static int print(BackupCheck check) {
     check.problems().forEach(it -> EscapingPrinter.out().println(it));
     // An empty store counts as a failure, so that verifying a mistyped directory does not succeed.

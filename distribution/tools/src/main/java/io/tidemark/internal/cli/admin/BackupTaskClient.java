@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -33,7 +34,7 @@ import java.util.stream.Collectors;
 public final class BackupTaskClient {
   private static final long POLL_MS = 250;
 
-  /** Enough for the election of a controller, and for the restart of the node. */
+  /** How long a request is retried. It is enough for the election of a controller, and for a restart of the node. */
   private static final long RETRY_SECONDS = 120;
 
   private final ObjectMapper mapper =
@@ -43,9 +44,15 @@ public final class BackupTaskClient {
   private boolean hasAnswered;
 
   /**
+   * The result of a finished task.
+   *
    * @param check the result of a verification, or null for other tasks
    */
-  record Result(List<Backup> backups, BackupCheck check) {}
+  record Result(List<Backup> backups, @Nullable BackupCheck check) {
+/** Returns the result of a task that was a verification. */
+BackupCheck requireCheck() {
+if (check == null) { throw new IllegalStateException("the response has no result of a verification"); }
+return check; } }
 
   BackupTaskClient(DashboardApiClient api) {
     this.api = api;
@@ -60,6 +67,7 @@ public final class BackupTaskClient {
     return isPath ? Path.of(url).toAbsolutePath().normalize().toString() : url;
   }
 
+  /** Starts a task at an endpoint of the dashboard's API, and shows its progress until it is done. */
   Result run(String method, String call, Map<String, String> parameters)
       throws IOException, InterruptedException {
     Map<String, String> all = new TreeMap<>(parameters);
@@ -96,6 +104,7 @@ public final class BackupTaskClient {
         total);
   }
 
+  /** Encodes the parameters as a URL's query, and omits those with empty values. */
   private static String query(Map<String, String> parameters) {
     return parameters.entrySet().stream()
         .filter(it -> !it.getValue().isEmpty())

@@ -26,12 +26,12 @@ import picocli.CommandLine.Option;
  * to each command. It reads the password from the environment variable {@code TIDEMARK_PASSWORD}.
  */
 final class DashboardApiClient {
-  /** An environment variable, because other users of the host can see command-line arguments. */
+  /** The environment variable with the password. It is not an option, because other users of the host can see command-line arguments. */
   private static final String PASSWORD = "TIDEMARK_PASSWORD";
 
   private static final int TIMEOUT_MS = 10_000;
 
-  /** A longer timeout, because releasing the lock of an unresponsive holder alone takes 10 s. */
+  /** The timeout for slow operations. Releasing the lock of an unresponsive holder alone takes 10 s. */
   private static final int CALL_TIMEOUT_MS = 30_000;
 
   @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
@@ -65,6 +65,8 @@ final class DashboardApiClient {
   }
 
   /**
+   * Returns the URI of an API endpoint on the node that {@code --at} names.
+   *
    * @param call the path below /api/, with its query
    */
   URI uri(String call) {
@@ -82,17 +84,26 @@ final class DashboardApiClient {
   }
 
   /**
+   * Sends a GET request, and returns the JSON response.
+   *
    * @param field a JSON field that every successful response contains
    */
   static JsonNode fetch(URI uri, ObjectMapper mapper, String field) throws IOException {
     return fetch("GET", uri, mapper, field);
   }
 
+  /** Sends a request with the short timeout, and returns the JSON response, which must contain {@code field}. */
   static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String field)
       throws IOException {
     return fetch(method, uri, mapper, field, TIMEOUT_MS);
   }
 
+  /**
+   * Sends a request with the dashboard's password, if one is set, and returns the JSON response.
+   *
+   * @throws UnavailableException if the node responds with status 503, so that a retry may succeed
+   * @throws IOException if the connection fails, or the response lacks {@code field}
+   */
   private static JsonNode fetch(
       String method, URI uri, ObjectMapper mapper, String field, int timeoutMs) throws IOException {
     Map<String, String> headers = new HashMap<>();
@@ -137,7 +148,7 @@ final class DashboardApiClient {
     return request(method, call, field).get(field);
   }
 
-  /** Like {@link #call}, but returns the whole answer, which must contain the field. */
+  /** Sends a request with the long timeout, and returns the JSON response, which must contain {@code field}. */
   JsonNode request(String method, String call, String field) throws IOException {
     try {
       return fetch(method, uri(call), new ObjectMapper(), field, CALL_TIMEOUT_MS);

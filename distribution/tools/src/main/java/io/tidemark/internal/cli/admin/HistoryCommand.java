@@ -64,6 +64,7 @@ public final class HistoryCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Prints an event or a durable state as one line of text or JSON. */
   private void print(String prefix, JsonNode entry) {
     if (json) {
       EscapingPrinter.out().println(entry);

@@ -126,9 +126,11 @@ public final class MachineCommand implements Callable<Integer> {
     boolean changesKeys = retry.length + discard.length > 0;
     checkOptions(changesKeys);
     if (changesKeys) {
-      return change("PUT", retry, "Retrying") + change("DELETE", discard, "Discarded") == 0 ? 0 : 1;
+      int missingKeys = change("PUT", retry, "Retrying") + change("DELETE", discard, "Discarded");
+return missingKeys == 0 ? 0 : 1;
     } else if (retryAll || discardAll) {
-      return changeAll() > 0 ? 0 : 1;
+      long changedItems = changeAll();
+return changedItems > 0 ? 0 : 1;
     } else if (!receiver.isEmpty()) {
       JsonNode count = api.call("DELETE", path("parked") + "&to=" + encode(receiver), "discarded");
       EscapingPrinter.out()
@@ -176,12 +178,14 @@ public final class MachineCommand implements Callable<Integer> {
     return Stream.of(conditions).filter(it -> it).count();
   }
 
+  /** Fails the command with a usage error unless the condition holds. */
   private void require(boolean condition, String message) {
     if (!condition) {
       throw new CommandLine.ParameterException(spec.commandLine(), message);
     }
   }
 
+  /** Retries or discards all parked work with the selected cause, page by page, and returns the number of affected items. */
   private long changeAll() throws IOException {
     long changed = 0;
     String cursor = from;
@@ -247,6 +251,7 @@ public final class MachineCommand implements Callable<Integer> {
     printCursor(machine.at("/timeline/older"));
   }
 
+  /** Prints a value as it is for {@code --json}, and otherwise deserializes it and prints it as text. */
   private <T> void print(JsonNode value, Class<T> form, Consumer<T> asText) throws IOException {
     if (json) {
       EscapingPrinter.out().println(value);
@@ -255,7 +260,7 @@ public final class MachineCommand implements Callable<Integer> {
     }
   }
 
-  /** Created on first use, because every run of the command line constructs this command. */
+  /** Creates the mapper on first use, because every run of the command line constructs this command. */
   private static final class Json {
     static final ObjectMapper MAPPER =
         new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -276,6 +281,7 @@ public final class MachineCommand implements Callable<Integer> {
     return path("parked") + "&cause=" + encode(cause) + "&from=" + encode(cursor);
   }
 
+  /** Returns the path of an API endpoint, with the state machine's type and ID as its query. */
   private String path(String name) {
     return "%s?type=%s&id=%s".formatted(name, encode(type), encode(id));
   }

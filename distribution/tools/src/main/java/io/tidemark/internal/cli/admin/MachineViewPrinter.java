@@ -12,6 +12,7 @@ import java.time.Instant;
 final class MachineViewPrinter {
   private MachineViewPrinter() {}
 
+  /** Prints one line for a failed timer, message or external call, with its key and its last failure. */
   static void printParked(ParkedWorkPage.Item item) {
     MachineView.Work work = item.work();
     String sender =
@@ -77,10 +78,12 @@ final class MachineViewPrinter {
     progress.trace().lines().forEach(line -> print("      " + line));
   }
 
+  /** Formats the sender or receiver of a message, or returns an empty string if there is none. */
   private static String other(String type, String id) {
     return id.isEmpty() ? "" : " %s '%s'".formatted(type, id);
   }
 
+  /** Formats a timestamp after a label, or returns an empty string if the timestamp is negative. */
   private static String time(String label, long ms) {
     return ms < 0 ? "" : label + Instant.ofEpochMilli(ms);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -141,7 +142,7 @@ public final class PartitionCommand implements Callable<Integer> {
             replica.lag() < 0
                 ? "no fetch in this leader epoch"
                 : QuantityFormatter.count(replica.lag(), "record"),
-            replica.lagMs() < 2_000
+            replica.lagMs() < SECONDS.toMillis(2)
                 ? replica.lagMs() + " ms"
                 : QuantityFormatter.duration(replica.lagMs()));
   }

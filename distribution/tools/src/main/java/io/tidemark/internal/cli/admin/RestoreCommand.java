@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.cli.console.VersionProvider;
@@ -57,7 +58,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--cluster",
       paramLabel = "ID",
       description = "Chooses a cluster, if 'backup list' shows several.")
-  private UUID cluster;
+  private @Nullable UUID cluster;
 
   @Option(
       names = "--topic",
@@ -146,6 +147,7 @@ public final class RestoreCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Forces unclean elections in all partitions whose committed records no replica is known to have, and prints their names. */
   private void acceptLoss() throws IOException, InterruptedException {
     Set<String> accepted = new TreeSet<>();
     JsonNode answer;
@@ -173,6 +175,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
+  /** Fails the command with a usage error unless the condition holds. */
   private void require(boolean holds, String message) {
     if (!holds) {
       throw new CommandLine.ParameterException(spec.commandLine(), message);

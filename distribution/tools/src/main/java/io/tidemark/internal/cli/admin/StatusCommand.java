@@ -60,6 +60,7 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
+  /** Fetches the status, and returns the exit code and the text to print. A failure is returned in the same way, so that {@code --watch} keeps running. */
   private Outcome ask(URI uri, ObjectMapper mapper) {
     try {
       JsonNode answer = DashboardApiClient.fetch(uri, mapper, "problems");

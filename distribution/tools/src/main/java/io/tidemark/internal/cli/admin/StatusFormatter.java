@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
@@ -129,17 +130,16 @@ final class StatusFormatter {
     return line.toString();
   }
 
-  private static String backupLine(ClusterStatusReport.LastBackup backup) {
+  private static String backupLine(ClusterStatusReport.@Nullable LastBackup backup) {
     if (backup == null) {
       return "Backups are off; 'node --backup URL' enables them";
     }
     String age = QuantityFormatter.duration(backup.ageMs());
-    return backup.lastCompleteMs() == 0
-        ? "No backup has completed yet; backups have been on for " + age
-        : "Last complete backup: %s, %s ago"
+    if (backup.lastCompleteMs() == 0) { return "No backup has completed yet; backups have been on for " + age; } return "Last complete backup: %s, %s ago"
             .formatted(TIME.format(Instant.ofEpochMilli(backup.lastCompleteMs())), age);
   }
 
+  /** Formats the cluster's feature level, and says whether it can be raised. */
   private static String levelOf(ClusterStatusReport status) {
     String level = "Feature level " + status.featureLevel();
     if (status.commonLevel() > status.featureLevel()) {
@@ -159,7 +159,7 @@ final class StatusFormatter {
     };
   }
 
-  private static String free(NodeReport.Disk disk) {
+  private static String free(NodeReport.@Nullable Disk disk) {
     return disk == null || disk.sizeBytes() == 0
         ? "-"
         : String.format(Locale.ROOT, "%.1f GiB", disk.freeBytes() / (double) (1 << 30));

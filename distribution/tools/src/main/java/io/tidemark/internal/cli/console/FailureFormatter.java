@@ -13,7 +13,7 @@ import java.nio.file.NoSuchFileException;
 public final class FailureFormatter {
   private FailureFormatter() {}
 
-  /** Returns the message, without a stack trace. */
+  /** Returns the message to show for an exception, without a stack trace. */
   public static String of(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null

@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.console;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.internal.text.UntrustedText;
 import java.io.Console;
 import java.io.PrintStream;
@@ -12,11 +14,11 @@ import java.util.function.LongSupplier;
  */
 public final class ProgressBar {
   private static final int WIDTH = 30;
-  private static final long TERMINAL_NANOS = 100_000_000L;
-  private static final long LINE_NANOS = 2_000_000_000L;
+  private static final long TERMINAL_NANOS = MILLISECONDS.toNanos(100);
+  private static final long LINE_NANOS = SECONDS.toNanos(2);
 
   /** The longer interval between lines while there is no progress. */
-  private static final long UNCHANGED_NANOS = 20_000_000_000L;
+  private static final long UNCHANGED_NANOS = SECONDS.toNanos(20);
 
   private final PrintStream out;
   private final boolean terminal;
@@ -36,11 +38,12 @@ public final class ProgressBar {
     this.nanoTime = nanoTime;
   }
 
-  /** Writes to standard error, so that scripts can parse the results on standard output. */
+  /** Creates a progress bar on standard error, so that scripts can parse the results on standard output. */
   public static ProgressBar onStandardError() {
     return new ProgressBar(System.err, hasTerminal() && System.getenv("TERM") != null);
   }
 
+  /** Shows a step's progress. Updates of the same step are rate-limited, so callers can call this as often as they like. */
   public synchronized void show(String what, long done, long total) {
     long now = nanoTime.getAsLong();
     boolean isNewStep = !what.equals(shownStep);
@@ -70,6 +73,7 @@ public final class ProgressBar {
     }
   }
 
+  /** Returns how long after the last update this progress may be shown. */
   private long pauseBefore(long done) {
     if (terminal) {
       return TERMINAL_NANOS;
@@ -77,11 +81,13 @@ public final class ProgressBar {
     return done == shownDone ? UNCHANGED_NANOS : LINE_NANOS;
   }
 
+  /** Prints a message on a line of its own, below the current bar. */
   public synchronized void report(String message) {
     end();
     out.println(UntrustedText.escape(message));
   }
 
+  /** Ends the current bar's line, so that other output can follow. */
   public synchronized void end() {
     if (isLineOpen) {
       out.println();

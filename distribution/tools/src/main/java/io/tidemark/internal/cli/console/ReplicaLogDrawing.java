@@ -31,9 +31,9 @@ public final class ReplicaLogDrawing {
       long highWatermark,
       long endOffset,
       NavigableMap<Long, Integer> epochs) {
-    /** A replica that does not answer. */
+    /** Creates the entry for a replica that does not respond. */
     public static Log offline(int node) {
-      return new Log(node, "offline", -1, -1, -1, Collections.emptyNavigableMap());
+      return new Log(node, "offline", /* startOffset= */ -1, /* highWatermark= */ -1, /* endOffset= */ -1, Collections.emptyNavigableMap());
     }
 
     public static Log of(ReplicaDescription replica, PartitionDescription state) {
@@ -47,6 +47,7 @@ public final class ReplicaLogDrawing {
           replica.epochsByStartOffset());
     }
 
+    /** Draws the record at an offset as {@code [e1]} or {@code (e1)}, or returns an empty string if the log does not have it. */
     private String recordAt(long offset) {
       if (offset < startOffset || offset >= endOffset) {
         return "";
@@ -93,6 +94,7 @@ public final class ReplicaLogDrawing {
     return offset < 0 ? "-" : String.valueOf(offset);
   }
 
+  /** Joins a row's cells, each padded to the width of its column in all rows. */
   private static String aligned(List<String> row, List<List<String>> rows) {
     StringBuilder line = new StringBuilder();
     for (int column = 0; column < row.size(); column++) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -23,6 +24,8 @@ final class ByteLineReader implements AutoCloseable {
   private long length;
 
   /**
+   * Opens the file.
+   *
    * @param maxBytes the length above which a line is truncated; {@link #length} still reports its
    *     full size
    */
@@ -34,7 +37,7 @@ final class ByteLineReader implements AutoCloseable {
   /**
    * Returns the next line, truncated to {@code maxBytes + 1} bytes, or null at the end of the file.
    */
-  byte[] next() throws IOException {
+  byte @Nullable [] next() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     length = 0;
     boolean hasLine = false;
@@ -61,6 +64,7 @@ final class ByteLineReader implements AutoCloseable {
     return length;
   }
 
+  /** Reads the next bytes into the buffer, and returns false at the end of the file. */
   private boolean fill() throws IOException {
     position = 0;
     end = Math.max(0, in.read(buffer));

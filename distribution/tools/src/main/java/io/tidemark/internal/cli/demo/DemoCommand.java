@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Collections;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.demo.DemoRun.Fault;
 import io.tidemark.internal.cli.local.AcksOption;
@@ -84,7 +86,7 @@ public final class DemoCommand implements Callable<Integer> {
       description =
           "An empty or new directory for the nodes' data, which is kept afterwards"
               + " (default: a temporary one).")
-  private Path dir;
+  private @Nullable Path dir;
 
   @Option(names = "--watch", description = "Opens the dashboard in a browser, and runs slowly.")
   private boolean watch;
@@ -100,7 +102,7 @@ public final class DemoCommand implements Callable<Integer> {
     check(nodes >= 3 && nodes <= 9, "--nodes " + nodes + "; allowed: 3 to 9");
     check(
         partitions >= 1 && partitions <= 200, "--partitions " + partitions + "; allowed: 1 to 200");
-    int faults = (noFault ? 1 : 0) + (killController ? 1 : 0) + (killAll ? 1 : 0);
+    int faults = Collections.frequency(List.of(noFault, killController, killAll), true);
     check(faults <= 1, "--no-fault, --kill-controller and --kill-all exclude each other");
     for (Path file : files) {
       check(Files.exists(file), file + ": no such file");
@@ -115,8 +117,7 @@ public final class DemoCommand implements Callable<Integer> {
     List<Path> input = files.isEmpty() ? DemoFiles.ownSources() : files;
     check(!input.isEmpty(), "the project's own sources were not found; name a FILE");
     DemoEnvironment environment = new DemoEnvironment(dir);
-    DemoRun demo =
-        new DemoRun(
+    DemoRun.Plan plan =
             new DemoRun.Plan(
                 input,
                 nodes,
@@ -124,9 +125,8 @@ public final class DemoCommand implements Callable<Integer> {
                 AcksOption.parse(acks, this::usageError),
                 fault(),
                 watch,
-                spec.root().userObject().getClass()),
-            environment);
-    DemoResult result = environment.run(demo::run);
+                spec.root().userObject().getClass());
+DemoResult result = environment.run(() -> DemoRun.startAndRun(plan, environment));
     result.print(System.out);
     if (json) {
       System.out.println(result.json());
@@ -134,6 +134,7 @@ public final class DemoCommand implements Callable<Integer> {
     return result.ok() ? 0 : 1;
   }
 
+  /** Runs the demo of log truncation, and returns the exit code. */
   private int showDivergence() throws Exception {
     List<String> allowed = List.of("--diverge", "--dir", "--json", "--watch");
     check(
@@ -144,9 +145,11 @@ public final class DemoCommand implements Callable<Integer> {
     DemoEnvironment environment = new DemoEnvironment(dir);
     DivergenceDemo demo =
         new DivergenceDemo(environment, spec.root().userObject().getClass(), watch, json);
-    return environment.run(demo::run) ? 0 : 1;
+    boolean passed = environment.run(demo::run);
+return passed ? 0 : 1;
   }
 
+  /** Runs the benchmark of entity failover, and returns its exit code. */
   private int showEntities() {
     int given = spec.commandLine().getParseResult().matchedArgs().size();
     check(given == (json ? 2 : 1), "--entities allows only --json; see bench entities");
@@ -168,6 +171,7 @@ public final class DemoCommand implements Callable<Integer> {
     return killAll ? Fault.ALL : Fault.BUSIEST;
   }
 
+  /** Fails the command with a usage error unless the condition holds. */
   private void check(boolean holds, String message) {
     if (!holds) {
       throw usageError(message);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
@@ -23,18 +24,17 @@ public final class DemoEnvironment {
   private final boolean temporary;
   private final ProgressBar progress = ProgressBar.onStandardError();
   private final AtomicBoolean cleaned = new AtomicBoolean();
-  private volatile NodeProcesses nodes;
-  private volatile ProcessCluster cluster;
+  private volatile @Nullable NodeProcesses nodes;
+  private volatile @Nullable ProcessCluster cluster;
 
   /**
+   * Creates the directory for the nodes' data.
+   *
    * @param dir a directory that is kept; null for a temporary one
    */
-  public DemoEnvironment(Path dir) throws IOException {
+  public DemoEnvironment(@Nullable Path dir) throws IOException {
     this.temporary = dir == null;
-    this.dir =
-        temporary
-            ? Files.createTempDirectory("tidemark-demo")
-            : Files.createDirectories(dir.toAbsolutePath());
+    if (dir == null) { this.dir = Files.createTempDirectory("tidemark-demo"); } else { this.dir = Files.createDirectories(dir.toAbsolutePath()); }
   }
 
   /** Runs the demo, and then stops its nodes. */
@@ -60,6 +60,7 @@ public final class DemoEnvironment {
     return progress;
   }
 
+  /** Sets up the nodes without starting them, so that the caller can configure them first. */
   NodeProcesses prepareNodes(int count, NodeProcesses.Launch launch) {
     nodes = new NodeProcesses(dir, count, launch);
     nodes.withStandaloneTuning();
@@ -68,7 +69,8 @@ public final class DemoEnvironment {
 
   /** Starts the prepared nodes, and waits until all of them have joined. */
   ProcessCluster startNodes() throws Exception {
-    progress.show("nodes up", 0, nodes.count());
+    if (nodes == null) { throw new IllegalStateException("the nodes must be prepared before they are started"); }
+progress.show("nodes up", 0, nodes.count());
     cluster = new ProcessCluster(nodes, progress);
     cluster.awaitNodes();
     return cluster;
@@ -96,6 +98,7 @@ public final class DemoEnvironment {
     return options;
   }
 
+  /** Copies the nodes' console output out of a temporary directory, so that it survives the cleanup. */
   void keepLogs() throws IOException {
     if (!temporary || nodes == null) {
       return;
@@ -109,6 +112,7 @@ public final class DemoEnvironment {
     progress.report("the nodes' logs are kept in " + kept);
   }
 
+  /** Stops the client and the nodes, and deletes a temporary directory. Only the first call has an effect. */
   private void cleanUp() {
     if (!cleaned.compareAndSet(false, true)) {
       return;

@@ -28,6 +28,7 @@ final class DemoFiles {
     return sourcesIn(Path.of(home));
   }
 
+  /** Returns the source and documentation files under a directory, except for build output. */
   static List<Path> sourcesIn(Path home) throws IOException {
     try (Stream<Path> all = Files.walk(home)) {
       return all.filter(Files::isRegularFile)

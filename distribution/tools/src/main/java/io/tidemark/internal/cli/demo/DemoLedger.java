@@ -1,5 +1,8 @@
 package io.tidemark.internal.cli.demo;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Locale;
@@ -18,7 +21,9 @@ final class DemoLedger {
   private final long[] hashes;
   private final int partitions;
   private final BitSet acked;
+  /** For each partition, the number of records that are neither acknowledged nor failed. */
   private final long[] waiting;
+  /** For each partition, when its current wait for an acknowledgement began. */
   private final long[] progressAt;
   private int sent;
   private int ackedCount;
@@ -30,7 +35,7 @@ final class DemoLedger {
   private long longestStallNanos;
   private long longestStallAt;
   private int longestStallPartition;
-  private String firstFailure;
+  private @Nullable String firstFailure;
 
   DemoLedger(int records, int partitions) {
     this.hashes = new long[records];
@@ -69,7 +74,7 @@ final class DemoLedger {
 
   synchronized void failed(int record, String reason, long now) {
     failed++;
-    firstFailure = firstFailure == null ? reason : firstFailure;
+    if (firstFailure == null) { firstFailure = reason; }
     settled(record, now);
   }
 
@@ -84,6 +89,7 @@ final class DemoLedger {
     Arrays.fill(progressAt, now);
   }
 
+  /** Ends a partition's current stall because a record was acknowledged or has failed, and remembers the stall if it is the longest so far. */
   private void settled(int record, long now) {
     int partition = partitionOf(record);
     waiting[partition]--;
@@ -99,7 +105,7 @@ final class DemoLedger {
   static long hash(byte[] value) {
     CRC32C crc = new CRC32C();
     crc.update(value);
-    return crc.getValue() << 32 | Arrays.hashCode(value) & 0xffffffffL;
+    return (crc.getValue() << 32) | Integer.toUnsignedLong(Arrays.hashCode(value));
   }
 
   /**
@@ -113,6 +119,7 @@ final class DemoLedger {
         && hashes[(int) record] == hash(value);
   }
 
+  /** Returns the sequence numbers of the records that this partition has acknowledged. */
   synchronized BitSet acknowledgedOf(int partition) {
     BitSet own = new BitSet(sent);
     for (int i = acked.nextSetBit(0); i >= 0; i = acked.nextSetBit(i + 1)) {
@@ -136,13 +143,13 @@ final class DemoLedger {
   }
 
   /** Returns the error of the first failed record, or null if none has failed. */
-  synchronized String firstFailure() {
+  synchronized @Nullable String firstFailure() {
     return firstFailure;
   }
 
-  /** The longest time in which a partition had records waiting and acknowledged none. */
+  /** Returns the longest time in which a partition had outstanding records and acknowledged none. */
   synchronized long longestStallMillis() {
-    return longestStallNanos / 1_000_000;
+    return NANOSECONDS.toMillis(longestStallNanos);
   }
 
   /** Describes which partition had the longest stall, and when that stall began. */
@@ -154,12 +161,12 @@ final class DemoLedger {
         Locale.ROOT,
         "partition %d, from %,d ms after the %s",
         longestStallPartition,
-        Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt)) / 1_000_000,
+        NANOSECONDS.toMillis(Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt))),
         killed ? "kill" : "first record");
   }
 
   synchronized long recordsPerSecond() {
-    double seconds = (lastAckAt - firstSendAt) / 1e9;
+    double seconds = (lastAckAt - firstSendAt) / (double) SECONDS.toNanos(1);
     return seconds <= 0 ? 0 : Math.round(acked() / seconds);
   }
 }

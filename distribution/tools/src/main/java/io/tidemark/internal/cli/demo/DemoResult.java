@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -27,7 +28,7 @@ record DemoResult(
     long truncated,
     long neverSent,
     String stall,
-    String failure) {
+    @Nullable String failure) {
 
   /**
    * The summary that the option --json prints as the last line.
@@ -84,7 +85,7 @@ record DemoResult(
   }
 
   void print(PrintStream out) {
-    Figures f = figures;
+    
     out.println();
     out.printf(
         Locale.ROOT,
@@ -112,37 +113,38 @@ record DemoResult(
     out.printf(
         Locale.ROOT,
         "records     %,d sent, %,d acknowledged, %,d rejected, %,d/s%n",
-        f.records(),
-        f.acked(),
-        f.rejected(),
-        f.recordsPerSecond());
+        figures.records(),
+        figures.acked(),
+        figures.rejected(),
+        figures.recordsPerSecond());
     out.printf(
         Locale.ROOT,
         "read back   %,d; lost %,d, duplicated %,d, reordered %,d, never sent %,d%n",
-        f.read(),
-        f.lost(),
-        f.duplicated(),
-        f.reordered(),
+        figures.read(),
+        figures.lost(),
+        figures.duplicated(),
+        figures.reordered(),
         neverSent);
-    String killed = f.killedBroker() < 0 ? "none" : String.valueOf(f.killedBroker());
+    String killed = figures.killedBroker() < 0 ? "none" : String.valueOf(figures.killedBroker());
     out.printf(
         Locale.ROOT,
         "killed      %s; longest stall %,d ms (%s); %,d records truncated to follow new leaders%n",
-        f.killedBroker() == 0 ? "all" : killed,
-        f.failoverMs(),
+        figures.killedBroker() == 0 ? "all" : killed,
+        figures.failoverMs(),
         stall,
         truncated);
     out.printf(
         Locale.ROOT,
         "replicas    %s, in-sync replicas %s%n",
-        f.replicasIdentical() ? "identical" : "DIFFERENT",
-        f.isrRestored() ? "complete" : "NOT COMPLETE");
+        figures.replicasIdentical() ? "identical" : "DIFFERENT",
+        figures.isrRestored() ? "complete" : "NOT COMPLETE");
     if (failure != null) {
       out.println("failed      " + failure);
     }
-    out.println(f.ok() ? "ok" : "NOT OK");
+    out.println(figures.ok() ? "ok" : "NOT OK");
   }
 
+  /** Formats a partition's leader and leader epoch, such as {@code 2@5}. */
   private static String leader(PartitionDescription state) {
     return (state.leader() < 0 ? "none" : state.leader()) + "@" + state.leaderEpoch();
   }

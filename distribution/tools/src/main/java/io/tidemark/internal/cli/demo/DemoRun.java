@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
+import io.tidemark.internal.dispatch.FailureCauses;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import static io.tidemark.internal.cli.local.BlockingRequests.awaitQuietly;
 
@@ -70,35 +72,39 @@ final class DemoRun {
   private final Plan plan;
   private final DemoEnvironment environment;
   private final ProgressBar progress;
+  /** Completes after the fault with the killed node's ID, with -1 if none was killed, or with 0 if all were. */
   private final CompletableFuture<Integer> killed = new CompletableFuture<>();
-  private NodeProcesses nodes;
-  private TidemarkClient client;
-  private DemoLedger ledger;
-  private long rejected;
-  private DemoWatchMode watchMode;
+  private final AtomicBoolean faultStarted = new AtomicBoolean();
+private final NodeProcesses nodes;
+private final ProcessCluster cluster;
+private final TidemarkClient client;
+private final DemoLedger ledger;
+private long rejected;
 
-  DemoRun(Plan plan, DemoEnvironment environment) {
-    this.plan = plan;
-    this.environment = environment;
-    this.progress = environment.progress();
-  }
+/** Slows the demo down for {@code --watch}. It is null without that option, and until the topic is ready. */
+private @Nullable DemoWatchMode watchMode;
 
-  DemoResult run() throws Exception {
-    int records = countRecords();
-    ledger = new DemoLedger(records, plan.partitions());
-    nodes =
-        environment.prepareNodes(
-            plan.nodes(), new NodeProcesses.Launch(plan.main(), DemoRun::jvmOptionsOf));
-    if (plan.watch()) {
-      nodes.withHttp();
-    }
-    ProcessCluster cluster = environment.startNodes();
-    client = cluster.client();
+private DemoRun(Plan plan, DemoEnvironment environment, ProcessCluster cluster, DemoLedger ledger) {
+this.plan = plan; this.environment = environment; this.progress = environment.progress();
+this.nodes = cluster.nodes(); this.cluster = cluster; this.client = cluster.client(); this.ledger = ledger;
+}
+
+/** Starts the nodes and runs the scenario. Call it within {@link DemoEnvironment#run}, which stops the nodes afterwards. */
+static DemoResult startAndRun(Plan plan, DemoEnvironment environment) throws Exception {
+int records = countRecords(plan.files());
+DemoLedger ledger = new DemoLedger(records, plan.partitions());
+NodeProcesses nodes = environment.prepareNodes(plan.nodes(), new NodeProcesses.Launch(plan.main(), DemoRun::jvmOptionsOf));
+if (plan.watch()) { nodes.withHttp(); }
+return new DemoRun(plan, environment, environment.startNodes(), ledger).run(records);
+}
+
+private DemoResult run(int records) throws Exception {
     await(
         client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
     TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
     if (plan.watch()) {
-      watchMode = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), "", progress);
+      int survivor = victim() == 2 ? 3 : 2;
+watchMode = new DemoWatchMode(nodes.httpOf(survivor), /* fragment= */ "", progress);
     }
     send(records);
     int killedBroker = killed.get(1, TimeUnit.MINUTES);
@@ -110,27 +116,27 @@ final class DemoRun {
     try {
       after = cluster.awaitInSync("replicas in sync", TOPIC);
     } catch (IllegalStateException e) {
-      progress.report(e.getMessage());
+      progress.report(String.valueOf(e.getMessage()));
       restored = false;
       after = await(client.describeTopic(TOPIC));
     }
     DemoVerifier verifier = new DemoVerifier(client, after, ledger);
     verifier.run(progress);
     progress.end();
-    if (plan.watch()) {
-      watchMode.linger();
+    if (watchMode != null) { watchMode.linger();
     }
     return result(before, after, verifier, killedBroker, restored);
   }
 
   /**
-   * Node 1 gets a shorter election timeout, so that it tends to host the controller as well as the
+   * Returns the options for a node's JVM. Node 1 gets a shorter election timeout, so that it tends to host the controller as well as the
    * shard coordinator.
    */
   private static List<String> jvmOptionsOf(int id) {
     return DemoEnvironment.jvmOptions(id == 1);
   }
 
+  /** Decides whether the demo has passed, and collects its figures. If it has failed, the nodes' console output is kept. */
   private DemoResult result(
       TopicDescription before,
       TopicDescription after,
@@ -176,25 +182,26 @@ final class DemoRun {
   }
 
   /** Counts the lines that fit into a record. Longer lines are reported later, during sending. */
-  private int countRecords() throws IOException {
-    int count = 0;
-    for (Path file : plan.files()) {
+  private static int countRecords(List<Path> files) throws IOException { int count = 0; for (Path file : files) {
       try (ByteLineReader lines = new ByteLineReader(file, MAX_RECORD_BYTES)) {
         while (lines.next() != null) {
-          count += lines.length() <= MAX_RECORD_BYTES ? 1 : 0;
+          if (lines.length() <= MAX_RECORD_BYTES) { count++; }
         }
       }
     }
     return count;
   }
 
+  /** Sends each line of the input files as a record, and waits until all are acknowledged or have failed. */
   private void send(int records) throws Exception {
     Semaphore room = new Semaphore(MAX_WAITING_BYTES);
     Producer<ByteBuffer, byte[]> producer =
         Producer.create(
             ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.bytes())
                 .withAcks(plan.acks()));
-    injectFaultAt(records / 2);
+    if (records < 2) {
+// There is no first half of the records to wait for.
+startFaultOnce(); }
     for (Path file : plan.files()) {
       try (ByteLineReader lines = new ByteLineReader(file, MAX_RECORD_BYTES)) {
         byte[] value;
@@ -221,15 +228,16 @@ final class DemoRun {
       awaitQuietly(flushed, POLL_MILLIS * 4);
     }
     producer.close();
-    injectFaultAt(0);
+// If most records have failed, the fault has not started yet.
+startFaultOnce();
     progress.show("acknowledged", ledger.acked(), records);
   }
 
+  /** Sends one record, after waiting until the unacknowledged records leave enough memory for it. */
   private void send(
       Producer<ByteBuffer, byte[]> producer, byte[] value, Semaphore room, int records)
       throws InterruptedException {
-    if (plan.watch()) {
-      watchMode.pace(ledger.sent(), records);
+    if (watchMode != null) { watchMode.pace(ledger.sent(), records);
     }
     int cost = Math.min(value.length + 100, MAX_WAITING_BYTES);
     while (!room.tryAcquire(cost, POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -250,27 +258,26 @@ final class DemoRun {
             });
   }
 
-  private void settled(int record, Throwable failure, int records) {
+  /** Records the outcome of a send, and starts the fault once half of all records are acknowledged. */
+  private void settled(int record, @Nullable Throwable failure, int records) {
     if (failure == null) {
       ledger.acknowledged(record, System.nanoTime());
       if (ledger.acked() >= records / 2) {
-        injectFaultAt(0);
+        startFaultOnce();
       }
       return;
     }
-    Throwable cause = failure instanceof CompletionException c ? c.getCause() : failure;
-    ledger.failed(record, cause.getMessage(), System.nanoTime());
+    Throwable cause = FailureCauses.cause(failure);
+String reason = String.valueOf(cause.getMessage());
+ledger.failed(record, reason, System.nanoTime());
     if (cause instanceof ProducerException refused
         && refused.error() == ErrorCode.MESSAGE_TOO_LARGE) {
-      progress.report(cause.getMessage());
+      progress.report(reason);
     }
   }
 
-  /**
-   * Starts the fault, unless it has started already or acknowledgements are still required first.
-   */
-  private void injectFaultAt(int acknowledgedFirst) {
-    if (acknowledgedFirst > 0 || !faultStarted.compareAndSet(false, true)) {
+  /** Injects the fault on a background thread, unless that has already begun. */
+  private void startFaultOnce() { if ( !faultStarted.compareAndSet(false, true)) {
       return;
     }
     Thread faultThread = new Thread(this::injectFault, "demo-fault");
@@ -278,8 +285,9 @@ final class DemoRun {
     faultThread.start();
   }
 
-  private final AtomicBoolean faultStarted = new AtomicBoolean();
+  
 
+  /** Kills the nodes that the plan selects. If it kills all nodes, it also restarts them. */
   private void injectFault() {
     try {
       switch (plan.fault()) {
@@ -304,6 +312,7 @@ final class DemoRun {
     }
   }
 
+  /** Returns the ID of the node to kill: the active controller if the plan says so, and otherwise the node that leads the most partitions. */
   private int victim() throws Exception {
     TopicDescription topic = await(client.describeTopic(TOPIC));
     if (plan.fault() == Fault.CONTROLLER) {

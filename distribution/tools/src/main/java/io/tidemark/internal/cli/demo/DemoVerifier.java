@@ -37,6 +37,7 @@ final class DemoVerifier {
     this.ledger = ledger;
   }
 
+  /** Verifies every partition. The other methods then return the findings. */
   void run(ProgressBar progress) throws Exception {
     for (int partition = 0; partition < topic.partitions().size(); partition++) {
       progress.show("reading back", partition, topic.partitions().size());
@@ -48,6 +49,7 @@ final class DemoVerifier {
     }
   }
 
+  /** Reads a partition, and counts the records that are lost, duplicated, reordered or were never sent. */
   private void compare(int partition, PartitionReader reader, long end) throws Exception {
     BitSet expected = ledger.acknowledgedOf(partition);
     BitSet seen = new BitSet();
@@ -58,8 +60,8 @@ final class DemoVerifier {
         batch.validate();
         for (Record record : batch.records()) {
           long number = record.key() == null ? -1 : record.key().getLong(record.key().position());
-          byte[] value = new byte[record.value().remaining()];
-          record.value().duplicate().get(value);
+          byte[] value = new byte[record.requireValue().remaining()];
+          record.requireValue().duplicate().get(value);
           if (!ledger.isRecord(number, partition, value)) {
             neverSent++;
           } else if (seen.get((int) number)) {
@@ -67,7 +69,7 @@ final class DemoVerifier {
           } else {
             read++;
             seen.set((int) number);
-            reordered += number < last ? 1 : 0;
+            if (number < last) { reordered++; }
             last = number;
           }
         }
@@ -78,6 +80,7 @@ final class DemoVerifier {
     lost += expected.cardinality();
   }
 
+  /** Checks that a partition's replicas are identical, and adds up the records that they have truncated. */
   private void compareReplicas(int partition, long end) throws Exception {
     for (int broker : topic.partitions().get(partition).replicas()) {
       ReplicaDescription replica = await(client.admin().describeReplica(topic, partition, broker));

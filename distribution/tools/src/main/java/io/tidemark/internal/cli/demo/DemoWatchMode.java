@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
+import java.io.Console;
 import io.tidemark.internal.cli.console.ProgressBar;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +22,8 @@ final class DemoWatchMode {
   private final long start = System.nanoTime();
 
   /**
+   * Prints the dashboard's URL, and tries to open it in a browser.
+   *
    * @param address the management port of a node that survives
    * @param fragment selects the dashboard's page; empty for the first page
    */
@@ -54,11 +57,11 @@ final class DemoWatchMode {
    * seconds.
    */
   void linger() throws InterruptedException {
-    if (!ProgressBar.hasTerminal()) {
+    Console terminal = ProgressBar.hasTerminal() ? System.console() : null;
+if (terminal == null) {
       TimeUnit.SECONDS.sleep(LAST_LOOK_SECONDS);
     } else {
-      System.console()
-          .readLine("The cluster still runs. Press Enter to shut it down and see the result. ");
+      terminal.readLine("The cluster still runs. Press Enter to shut it down and see the result. ");
     }
   }
 }

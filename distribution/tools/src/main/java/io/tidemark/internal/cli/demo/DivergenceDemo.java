@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -26,7 +27,8 @@ final class DivergenceDemo {
   private final ObjectMapper mapper = new ObjectMapper();
   private final ArrayNode steps = mapper.createArrayNode();
   private final Map<Integer, ReplicaLogDrawing.Log> logs = new TreeMap<>();
-  private DemoWatchMode watchMode;
+  /** Slows the demo down for {@code --watch}. It is null without that option, and before the first step. */
+  private @Nullable DemoWatchMode watchMode;
 
   DivergenceDemo(DemoEnvironment environment, Class<?> main, boolean watch, boolean json)
       throws IOException {
@@ -36,11 +38,10 @@ final class DivergenceDemo {
     this.json = json;
   }
 
-  /** Returns whether all checks have passed. */
+  /** Runs the demo, prints its result, and returns whether all checks have passed. */
   boolean run() throws Exception {
     DivergenceResult result = timeline.run(this::show);
-    if (watch) {
-      watchMode.linger();
+    if (watchMode != null) { watchMode.linger();
     }
     System.out.println("Replicas identical: " + (result.replicasIdentical() ? "yes" : "NO"));
     System.out.println("Acknowledged records lost: " + result.lost() + " of " + result.acked());
@@ -57,6 +58,7 @@ final class DivergenceDemo {
     return result.ok();
   }
 
+  /** Prints a completed step with a drawing of the logs, and adds it to the JSON summary. */
   private void show(
       DivergenceTimeline.Step step, PartitionDescription state, List<ReplicaDescription> replicas)
       throws Exception {

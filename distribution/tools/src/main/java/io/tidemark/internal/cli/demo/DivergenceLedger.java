@@ -15,7 +15,7 @@ final class DivergenceLedger {
   private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
   private final List<String> consumed = new ArrayList<>();
 
-  /** May be called from any thread. */
+  /** Remembers the offset at which a record was acknowledged. This may be called from any thread. */
   void acknowledged(String value, long offset) {
     acknowledged.put(value, offset);
   }
@@ -30,6 +30,8 @@ final class DivergenceLedger {
   }
 
   /**
+   * Checks that the final log contains every acknowledged record, and equals what the consumer received.
+   *
    * @param log the values of the final log, from offset 0
    */
   DivergenceResult compareWith(List<String> log, boolean replicasIdentical) {

@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.demo;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import akka.actor.typed.ActorSystem;
@@ -93,6 +95,8 @@ public final class DivergenceTimeline {
   /** Looks at the cluster after each step. The timeline continues when the observer returns. */
   public interface Observer {
     /**
+     * Receives the partition's state after a step has completed.
+     *
      * @param state the leader, leader epoch and ISR
      * @param replicas what the running nodes report, in the order of their IDs
      */
@@ -102,15 +106,18 @@ public final class DivergenceTimeline {
 
   private final DemoEnvironment environment;
   private final NodeProcesses nodes;
-  private final Map<Integer, NodeFaults> faults = new HashMap<>();
+  private final List<NodeFaults> faults = new ArrayList<>();
+  /** The state that each running node's replica last reported, by node ID. */
   private final Map<Integer, ReplicaDescription> replicas = new TreeMap<>();
   private final DivergenceLedger ledger = new DivergenceLedger();
-  private ProcessCluster cluster;
-  private TidemarkClient client;
-  private TopicDescription topic;
+  private @Nullable ProcessCluster cluster;
+  
+  private @Nullable TopicDescription topic;
   private int sent;
 
   /**
+   * Prepares three nodes with fault injection, without starting them.
+   *
    * @param main the class that starts a node
    */
   public DivergenceTimeline(DemoEnvironment environment, Class<?> main) throws IOException {
@@ -120,29 +127,29 @@ public final class DivergenceTimeline {
     nodes.withSettings(SETTINGS);
     nodes.withHttp();
     for (int id : NODES) {
-      faults.put(id, new NodeFaults(nodes.directoryOf(id).resolve("agent")).withLinks());
+      faults.add( new NodeFaults(nodes.directoryOf(id).resolve("agent")).withLinks());
     }
   }
 
   private List<String> jvmOptionsOf(int id) {
     List<String> options = DemoEnvironment.jvmOptions(id == 3);
-    options.addAll(faults.get(id).jvmOptions());
+    options.addAll(faultsOf(id).jvmOptions());
     return options;
   }
 
-  /** The nodes, each of which has a management port. */
+  /** Returns the nodes, each of which has a management port. */
   public NodeProcesses nodes() {
     return nodes;
   }
 
   /**
-   * Starts the nodes and takes all steps. Call it within {@link DemoEnvironment#run}.
+   * Starts the nodes and runs all steps. Call it within {@link DemoEnvironment#run}.
    *
    * @throws IllegalStateException if the nodes do not reach a step's outcome
    */
   public DivergenceResult run(Observer observer) throws Exception {
     cluster = environment.startNodes();
-    client = cluster.client();
+    
     // The producers get their own actor system, so that they can be stopped before the failover.
     // Otherwise, they would send the uncommitted records again to the new leader.
     ActorSystem<Void> producerSystem =
@@ -164,14 +171,14 @@ public final class DivergenceTimeline {
     await(producerSystem.getWhenTerminated());
     failOver();
     reached(Step.FAILED_OVER, observer);
-    await(send(producerOf(client), 3));
+    await(send(producerOf(client()), 3));
     awaitCommitted(List.of(2, 3), 1012);
     reached(Step.OVERWRITTEN, observer);
     rejoin();
     reached(Step.REJOINED, observer);
     List<String> log = readFrom(0);
     return ledger.compareWith(
-        log, ReplicaContentComparison.isIdentical(client, topic, 0, log.size()));
+        log, ReplicaContentComparison.isIdentical(client(), topic(), 0, log.size()));
   }
 
   /**
@@ -180,11 +187,11 @@ public final class DivergenceTimeline {
    */
   private void replicate(Producer<String, String> first, Producer<String, String> second)
       throws Exception {
-    await(client.admin().createTopic(NewTopic.assigned(TOPIC, List.of(List.of(2, 1, 3)))));
-    topic = cluster.awaitInSync("topic ready", TOPIC);
+    await(client().admin().createTopic(NewTopic.assigned(TOPIC, List.of(List.of(2, 1, 3)))));
+    topic = cluster().awaitInSync("topic ready", TOPIC);
     await(send(first, 1000));
-    await(client.admin().reassignPartition(TOPIC, 0, NODES));
-    await(client.admin().electPreferredLeader(TOPIC, 0));
+    await(client().admin().reassignPartition(TOPIC, 0, NODES));
+    await(client().admin().electPreferredLeader(TOPIC, 0));
     for (int id : NODES) {
       awaitReplica(id, "enter leader epoch 1", it -> it.leaderEpoch() == 1);
     }
@@ -209,6 +216,7 @@ public final class DivergenceTimeline {
     awaitCommitted(List.of(2), 1009);
   }
 
+  /** Kills node 1, and waits until node 2 leads and node 3 has truncated its log. */
   private void failOver() throws InterruptedException {
     nodes.kill(1);
     replicas.remove(1);
@@ -216,25 +224,25 @@ public final class DivergenceTimeline {
     awaitReplica(3, "truncate its log to 1009", it -> it.endOffset() == 1009);
     // Heal only now. Before the new epoch, the followers could still have accepted the records that
     // were held back.
-    faults.values().forEach(NodeFaults::heal);
+    faults.forEach(NodeFaults::heal);
   }
 
+  /** Restarts node 1, and waits until it has truncated its log and caught up. */
   private void rejoin() throws Exception {
     nodes.start(1);
-    cluster.awaitNodes();
+    cluster().awaitNodes();
     awaitReplica(1, "truncate two records", it -> it.truncatedRecords() == 2);
     awaitCommitted(NODES, 1012);
   }
 
   /** Holds back what node 1 sends to a follower, and returns when both nodes apply the fault. */
   private void holdTrafficTo(int follower) {
-    faults
-        .get(1)
-        .cutLink(replicationPortsOf(1), faults.get(follower), replicationPortsOf(follower));
+    faultsOf(1)
+        .cutLink(replicationPortsOf(1), faultsOf(follower), replicationPortsOf(follower));
     for (int id : List.of(1, follower)) {
       ConditionPoller.until(
           "node " + id + " to apply the network fault",
-          faults.get(id).askIfReady(),
+          faultsOf(id).askIfReady(),
           Optional::isPresent);
     }
   }
@@ -253,9 +261,9 @@ public final class DivergenceTimeline {
    */
   private void reached(Step step, Observer observer) throws Exception {
     ledger.consumed(readFrom(ledger.consumerOffset()));
-    // Poll, because the node that answers may not have the latest metadata yet.
+    // Poll, because the node that responds may not have the latest metadata yet.
     TopicDescription current =
-        cluster.awaitTopic(
+        cluster().awaitTopic(
             "running nodes in sync",
             TOPIC,
             it -> it.partitions().stream().anyMatch(this::isCurrent));
@@ -263,11 +271,14 @@ public final class DivergenceTimeline {
     observer.reached(step, current.partitions().get(0), List.copyOf(replicas.values()));
   }
 
+  /** Returns whether the metadata has the latest leader epoch, and all running nodes in the ISR. */
   private boolean isCurrent(PartitionDescription state) {
-    return state.leaderEpoch() == replicas.get(2).leaderEpoch()
+    ReplicaDescription survivor = requireNonNull(replicas.get(2), "node 2 reports in every step");
+return state.leaderEpoch() == survivor.leaderEpoch()
         && state.isr().size() == replicas.size();
   }
 
+  /** Waits until both the log end offset and the high watermark on these nodes are {@code end}. */
   private void awaitCommitted(List<Integer> ids, long end) {
     for (int id : ids) {
       awaitReplica(
@@ -277,6 +288,11 @@ public final class DivergenceTimeline {
     }
   }
 
+  /**
+   * Waits until a node's replica meets the condition, and remembers its state for the observer.
+   *
+   * @param goal describes the condition in the error after a timeout
+   */
   private void awaitReplica(int id, String goal, Predicate<ReplicaDescription> condition) {
     replicas.put(
         id,
@@ -286,12 +302,11 @@ public final class DivergenceTimeline {
             it -> it != null && condition.test(it)));
   }
 
-  /** Returns null if the node does not answer in time. */
-  private ReplicaDescription describe(int id) {
-    cluster.checkNodes();
-    return client
-        .admin()
-        .describeReplica(topic, 0, id)
+  /** Requests the state of a node's replica, and returns null if the node does not respond in time. */
+  private @Nullable ReplicaDescription describe(int id) {
+    cluster().checkNodes();
+    return client().admin()
+        .describeReplica(topic(), 0, id)
         .exceptionally(noAnswer -> null)
         .toCompletableFuture()
         .join();
@@ -303,7 +318,7 @@ public final class DivergenceTimeline {
             .withAcks(Acks.ALL));
   }
 
-  /** The result completes when all of the records are acknowledged. */
+  /** Sends records with unique values. The result completes when all of the records are acknowledged. */
   private CompletionStage<Void> send(Producer<String, String> producer, int count) {
     CompletableFuture<?>[] acknowledgements = new CompletableFuture<?>[count];
     for (int i = 0; i < count; i++) {
@@ -320,18 +335,30 @@ public final class DivergenceTimeline {
   /** Fetches as a consumer until the leader returns no more records. */
   private List<String> readFrom(long offset) throws Exception {
     List<String> values = new ArrayList<>();
-    PartitionReader reader = await(client.reader(TOPIC, 0));
+    PartitionReader reader = await(client().reader(TOPIC, 0));
     try {
       List<RecordBatch> batches;
       do {
         batches = RecordBatches.list(await(reader.fetch(offset + values.size())).records());
         batches.stream()
             .flatMap(batch -> batch.records().stream())
-            .forEach(it -> values.add(StandardCharsets.UTF_8.decode(it.value()).toString()));
+            .forEach(it -> values.add(StandardCharsets.UTF_8.decode(it.requireValue()).toString()));
       } while (!batches.isEmpty());
       return values;
     } finally {
       reader.stop();
     }
   }
+
+private NodeFaults faultsOf(int id) { return faults.get(NODES.indexOf(id)); }
+
+private ProcessCluster cluster() {
+if (cluster == null) { throw new IllegalStateException("the nodes have not been started"); }
+return cluster; }
+
+private TidemarkClient client() { return cluster().client(); }
+
+private TopicDescription topic() {
+if (topic == null) { throw new IllegalStateException("the topic has not been created"); }
+return topic; }
 }

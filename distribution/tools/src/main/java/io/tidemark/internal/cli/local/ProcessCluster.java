@@ -42,7 +42,7 @@ public final class ProcessCluster {
   private final ActorSystem<Void> system;
   private final TidemarkClient client;
 
-  /** Starts the nodes. */
+  /** Starts the nodes, and connects a client with the default settings. */
   public ProcessCluster(NodeProcesses nodes, ProgressBar progress) throws IOException {
     this(nodes, progress, ConfigFactory.empty());
   }
@@ -131,6 +131,7 @@ public final class ProcessCluster {
         });
   }
 
+  /** Repeats a request until its result meets the condition, and returns that result. It ignores failed requests, but throws after the timeout or if a node exits. */
   private <T> T poll(
       String what, Duration timeout, Supplier<CompletionStage<T>> describe, Predicate<T> condition)
       throws Exception {
@@ -151,6 +152,8 @@ public final class ProcessCluster {
   }
 
   /**
+   * Checks that no node has exited unexpectedly.
+   *
    * @throws IllegalStateException when a node has exited by itself
    */
   public void checkNodes() {
@@ -161,6 +164,8 @@ public final class ProcessCluster {
   }
 
   /**
+   * Returns whether all nodes are in service, and every replica of the topic is in sync and has responded.
+   *
    * @param started the partition and broker ID of each replica that has responded. The set is kept
    *     between polls, because on a busy host the replicas rarely all respond within one poll
    */
@@ -182,6 +187,7 @@ public final class ProcessCluster {
     return true;
   }
 
+  /** Returns whether a replica responds within a second, and knows its leader epoch. */
   private boolean answers(TopicDescription topic, int partition, int broker) {
     try {
       return client

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.local;
 
+import io.tidemark.internal.record.Record;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.client.PartitionReader;
@@ -34,6 +35,8 @@ public final class ReplicaContentComparison {
   private ReplicaContentComparison() {}
 
   /**
+   * Returns whether all replicas of a partition have the same content. A replica that does not catch up within a minute counts as different.
+   *
    * @param end the exclusive offset up to which the replicas are compared
    */
   public static boolean isIdentical(
@@ -51,35 +54,34 @@ public final class ReplicaContentComparison {
     return contents.size() == 1 && !contents.contains(INCOMPLETE);
   }
 
+  /** Returns a hash of the replica's batches, or {@link #INCOMPLETE} if the replica does not reach {@code end}. */
   private static String contentOf(PartitionReader reader, long end) throws Exception {
     MessageDigest digest = sha256();
     long next = read(reader, end, batch -> digest.update(batch.buffer().duplicate()));
     return next < end ? INCOMPLETE : HexFormat.of().formatHex(digest.digest()) + " up to " + next;
   }
 
+  /** Returns the offset and a hash of each key's last value, or {@link #INCOMPLETE} if the replica does not reach {@code end}. */
   private static Object valuesOf(PartitionReader reader, long end) throws Exception {
     Map<String, String> values = new HashMap<>();
     long next =
         read(
             reader,
             end,
-            batch ->
-                batch.records().stream()
-                    .filter(
-                        record ->
-                            !batch.isControl() && record.key() != null && record.offset() < end)
-                    .forEach(
-                        record ->
-                            values.compute(
-                                hashOf(record.key()),
-                                (key, old) ->
-                                    record.value() == null
-                                        ? null
-                                        : record.offset() + hashOf(record.value()))));
+            batch -> applyBatch(batch, end, values));
     return next < end ? INCOMPLETE : values;
   }
 
-  private static String hashOf(ByteBuffer bytes) {
+  /** Updates the hashes of the keys' last values from a batch. A tombstone removes its key. */
+private static void applyBatch(RecordBatch batch, long endOffset, Map<String, String> values) {
+for (Record record : batch.records()) {
+ByteBuffer key = record.key();
+ByteBuffer value = record.value();
+if (batch.isControl() || key == null || record.offset() >= endOffset) { continue; }
+if (value == null) { values.remove(hashOf(key)); } else { values.put(hashOf(key), record.offset() + hashOf(value)); }
+} }
+
+private static String hashOf(ByteBuffer bytes) {
     MessageDigest digest = sha256();
     digest.update(bytes);
     return HexFormat.of().formatHex(digest.digest());

@@ -32,7 +32,7 @@ interface InspectionOutput {
    */
   record Range(
       long from, long to, boolean byOffset, long fromOffset, long toOffset, boolean records) {
-    static final Range ALL = new Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, false);
+    static final Range ALL = new Range(/* from= */ 1, /* to= */ Long.MAX_VALUE, /* byOffset= */ false, /* fromOffset= */ 0, /* toOffset= */ Long.MAX_VALUE, /* records= */ false);
 
     boolean touches(RecordBatch batch) {
       return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
@@ -70,6 +70,8 @@ interface InspectionOutput {
   void snapshot(InspectedSnapshot snapshot);
 
   /**
+   * Prints one journal entry of the current log.
+   *
    * @param batches the entry's record batches that overlap the requested offsets
    * @param range says whether to print the batches' records, and for which offsets
    */
@@ -81,8 +83,9 @@ interface InspectionOutput {
   /** Reports a storage directory, or a folder or file in it, that cannot be read. */
   void unreadable(String path, String why);
 
-  /** A directory that was not read, because this build does not support its feature level. */
+  /** Reports a directory that was not read, because this build does not support its feature level. */
   void unsupported(String path, String why);
 
+  /** Prints the totals at the end of a verification. */
   void total(Total total);
 }

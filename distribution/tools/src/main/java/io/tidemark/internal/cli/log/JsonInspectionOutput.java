@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.log;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.common.Header;
@@ -30,13 +32,14 @@ final class JsonInspectionOutput implements InspectionOutput {
 
   private final EscapingPrinter out;
   private String directory = "";
-  private PartitionNames names;
+  private PartitionNames names = new PartitionNames();
   private String persistenceId = "";
 
   JsonInspectionOutput(PrintStream out) {
     this.out = new EscapingPrinter(out);
   }
 
+  /** Returns the fields of a new output line, which so far has only its {@code type}. */
   private static Map<String, Object> line(String type) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("type", type);
@@ -149,7 +152,7 @@ final class JsonInspectionOutput implements InspectionOutput {
    * Adds the bytes as text if they are valid UTF-8, and otherwise in Base64 under {@code
    * <name>Base64}.
    */
-  private static void putBytes(Map<String, Object> fields, String name, ByteBuffer bytes) {
+  private static void putBytes(Map<String, Object> fields, String name, @Nullable ByteBuffer bytes) {
     if (bytes == null) {
       fields.put(name, null);
       return;
@@ -215,7 +218,7 @@ final class JsonInspectionOutput implements InspectionOutput {
     fields.put("logs", total.logs());
     fields.put("entries", total.entries());
     fields.put("bytes", total.bytes());
-    fields.put("millis", total.nanos() / 1_000_000);
+    fields.put("millis", NANOSECONDS.toMillis(total.nanos()));
     fields.put("megabytesPerSecond", total.bytes() * 1_000 / Math.max(1, total.nanos()));
     fields.put("damages", total.damages());
     fields.put("unsupported", total.unsupported());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.log;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.cli.console.ProgressBar;
@@ -70,6 +71,7 @@ public final class LogCommand implements Runnable {
     @Option(names = "--json", description = "Prints the output as lines of JSON.")
     private boolean json;
 
+    /** Validates the arguments, inspects the selected logs, and returns the exit code. */
     private int run(InspectionOutput.Task task, InspectionOutput.Range range) throws Exception {
       for (Path directory : directories) {
         check(Files.exists(directory), directory + ": no such directory");
@@ -98,6 +100,7 @@ public final class LogCommand implements Runnable {
       return sound ? 0 : 1;
     }
 
+    /** Fails the command with a usage error unless the condition holds. */
     private void check(boolean holds, String message) {
       if (!holds) {
         throw new ParameterException(spec.commandLine(), message);
@@ -153,10 +156,10 @@ public final class LogCommand implements Runnable {
     private long to = Long.MAX_VALUE;
 
     @Option(names = "--from-offset", description = "Only batches with this offset or later ones.")
-    private Long fromOffset;
+    private @Nullable Long fromOffset;
 
     @Option(names = "--to-offset", description = "Only batches with this offset or earlier ones.")
-    private Long toOffset;
+    private @Nullable Long toOffset;
 
     @Option(names = "--records", description = "Prints the records of the batches too.")
     private boolean records;

@@ -44,6 +44,8 @@ final class LogInspectionRun {
   private int unsupported;
 
   /**
+   * Prepares a run, without reading any files yet.
+   *
    * @param ids the persistence IDs to inspect, or an empty list for all
    */
   LogInspectionRun(
@@ -60,7 +62,7 @@ final class LogInspectionRun {
     return found.contains(id);
   }
 
-  /** Returns whether all directories were read, and nothing is damaged. */
+  /** Inspects the storage directories, and returns whether everything could be read and nothing is damaged. */
   boolean over(List<Path> directories) throws IOException {
     long start = System.nanoTime();
     for (Path directory : new LinkedHashSet<>(directories)) {
@@ -87,14 +89,8 @@ final class LogInspectionRun {
     }
     StorageInspection storage = StorageInspection.open(directory);
     UsageState use = storage.use();
-    if (use != UsageState.CLOSED) {
-      progress.report(
-          directory
-              + (use == UsageState.IN_USE
-                  ? ": in use; what is written meanwhile may be missing"
-                  : ": was not closed by its last user; its next start may truncate what is"
-                      + " unfinished"));
-    }
+    if (use == UsageState.IN_USE) { progress.report(directory + ": in use; what is written meanwhile may be missing"); }
+else if (use != UsageState.CLOSED) { progress.report(directory + ": was not closed by its last user; its next start may truncate what is" + " unfinished"); }
     String useText = use.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     out.directory(directory.toString(), storage.identity(), useText, PartitionNames.in(storage));
     for (String folder : storage.namelessFolders()) {
@@ -134,6 +130,7 @@ final class LogInspectionRun {
     out.report(report, task);
   }
 
+  /** Returns a listener that prints the selected snapshots and entries for {@code dump}, and shows the progress for {@code verify}. */
   private StorageInspection.Listener listener() {
     return new StorageInspection.Listener() {
       @Override

@@ -54,8 +54,8 @@ final class PartitionNames {
     }
     try {
       for (Record record : batch.records()) {
-        byte[] bytes = new byte[record.value().remaining()];
-        record.value().duplicate().get(bytes);
+        byte[] bytes = new byte[record.requireValue().remaining()];
+        record.requireValue().duplicate().get(bytes);
         if (MetadataRecordCodec.decode(bytes) instanceof TopicCreated topic) {
           topics.put(topic.topicId(), topic.name());
         }

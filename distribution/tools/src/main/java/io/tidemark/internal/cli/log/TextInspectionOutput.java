@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.log;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
 import io.tidemark.internal.inspect.InspectedEntry;
 import io.tidemark.internal.inspect.InspectedSnapshot;
@@ -34,7 +36,7 @@ final class TextInspectionOutput implements InspectionOutput {
 
   private final EscapingPrinter out;
   private boolean hasPrintedHeader;
-  private PartitionNames names;
+  private PartitionNames names = new PartitionNames();
 
   TextInspectionOutput(PrintStream out) {
     this.out = new EscapingPrinter(out);
@@ -71,13 +73,12 @@ final class TextInspectionOutput implements InspectionOutput {
 
   @Override
   public void entry(InspectedEntry entry, List<RecordBatch> batches, InspectionOutput.Range range) {
-    String what =
-        entry.event().isEmpty()
-            ? "event of serializer "
+    String what = entry.event();
+if (what.isEmpty()) { what = "event of serializer "
                 + entry.serializerId()
                 + " manifest "
                 + quoted(entry.manifest())
-            : entry.event();
+            ; }
     String fields =
         entry.fields().entrySet().stream()
             .map(field -> " " + field.getKey() + " " + printable(String.valueOf(field.getValue())))
@@ -116,6 +117,7 @@ final class TextInspectionOutput implements InspectionOutput {
         batch.checksumMatches() ? "ok" : "WRONG");
   }
 
+  /** Returns the name of the batch's compression codec, or "unknown" if its header names none. */
   static String codec(RecordBatch batch) {
     try {
       return batch.compression().name().toLowerCase(Locale.ROOT);
@@ -145,7 +147,7 @@ final class TextInspectionOutput implements InspectionOutput {
             headers.isEmpty() ? "" : " headers" + headers);
       }
     } catch (CorruptRecordException e) {
-      out.println("    unreadable: " + printable(e.getMessage()));
+      out.println("    unreadable: " + printable(String.valueOf(e.getMessage())));
     }
   }
 
@@ -256,17 +258,19 @@ final class TextInspectionOutput implements InspectionOutput {
 
   @Override
   public void total(InspectionOutput.Total total) {
-    double seconds = total.nanos() / 1e9;
+    double megabytes = total.bytes() / 1e6;
+double seconds = total.nanos() / (double) SECONDS.toNanos(1);
     out.printf(
         "%d persistence ids, %d entries, %.1f MB in %.2f s (%.0f MB/s): %s%n",
         total.logs(),
         total.entries(),
-        total.bytes() / 1e6,
+        megabytes,
         seconds,
-        total.bytes() / 1e6 / seconds,
+        megabytes / seconds,
         verdict(total));
   }
 
+  /** Returns "ok", or says how much is damaged or was not read. */
   private static String verdict(InspectionOutput.Total total) {
     String damaged = total.damages() + " DAMAGED";
     if (total.unsupported() == 0) {
@@ -283,7 +287,7 @@ final class TextInspectionOutput implements InspectionOutput {
    * Formats the bytes as quoted text if they are valid UTF-8, and otherwise in hexadecimal. Long
    * values are truncated.
    */
-  private static String value(ByteBuffer bytes) {
+  private static String value(@Nullable ByteBuffer bytes) {
     if (bytes == null) {
       return "null";
     }
@@ -303,6 +307,7 @@ final class TextInspectionOutput implements InspectionOutput {
     return '"' + printable(text).replace("\"", "\\\"") + '"';
   }
 
+  /** Escapes backslashes and control characters. */
   private static String printable(String text) {
     return UntrustedText.escape(text.replace("\\", "\\\\"));
   }

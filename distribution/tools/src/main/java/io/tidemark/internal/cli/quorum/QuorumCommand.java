@@ -57,7 +57,7 @@ public final class QuorumCommand implements Runnable {
         int before = state.vote().epoch();
         if (EpochLimits.isDamaged(state)) {
           int after = EpochLimits.repaired(state);
-          log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, -1, -1, null)));
+          log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null)));
           EscapingPrinter.out()
               .println(
                   "%s: replaced the damaged quorum epoch %s by %s; the node can be started"

@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.quorum;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.archive.ArchiveListing;
@@ -56,6 +58,8 @@ import picocli.CommandLine;
     })
 final class QuorumForkCommand implements Callable<Integer> {
   /**
+   * What the command has read from one copy of a storage directory.
+   *
    * @param tiered the logs whose oldest records exist only in the object store
    */
   private record CopiedDirectory(
@@ -76,13 +80,13 @@ final class QuorumForkCommand implements Callable<Integer> {
       names = "--into",
       paramLabel = "ID",
       description = "Adds them to the cluster that an earlier run of this command created.")
-  private UUID into;
+  private @Nullable UUID into;
 
   @CommandLine.Option(
       names = "--backup",
       paramLabel = "URL",
       description = "The store. Old records of tiered topics are copied to the new folder.")
-  private String backup;
+  private @Nullable String backup;
 
   @CommandLine.Option(
       names = "--force",
@@ -138,12 +142,14 @@ final class QuorumForkCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Reads a copied directory's metadata and tiered logs, and checks that it can be forked with the given options. */
   private CopiedDirectory read(StoppedNodeDirectory node) throws IOException, InterruptedException {
     try (StoredQuorumLog log = node.openQuorumLog()) {
       MetadataImage image = log.image();
       int id = log.storage().directory().identity().brokerId().orElseThrow();
       node.check(image.brokers().containsKey(id), "its node has no metadata of a cluster yet");
-      node.check(!image.clusterId().equals(into), "already belongs to that cluster");
+      UUID originalClusterId = requireNonNull(image.clusterId(), "a cluster with a broker has an ID");
+node.check(!originalClusterId.equals(into), "already belongs to that cluster");
       StorageInspection files = StorageInspection.open(node.directory());
       Map<PartitionId, LogState> tiered = new HashMap<>();
       for (PartitionId partition : ReplicaSharding.storedOn(id, files.persistenceIds())) {
@@ -155,7 +161,7 @@ final class QuorumForkCommand implements Callable<Integer> {
       node.check(
           tiered.isEmpty() || backup != null,
           "some of its records are only in the store; give its URL with --backup");
-      return new CopiedDirectory(node, image.clusterId(), log.state(), tiered);
+      return new CopiedDirectory(node, originalClusterId, log.state(), tiered);
     }
   }
 
@@ -167,8 +173,8 @@ final class QuorumForkCommand implements Callable<Integer> {
     if (copy.tiered().isEmpty()) {
       return;
     }
-    try (ObjectStore store =
-        ObjectStores.open(BackupTaskClient.absolute(backup), ConfigFactory.load())) {
+    String url = requireNonNull(backup, "a directory with tiered logs is rejected without --backup");
+try (ObjectStore store = ObjectStores.open(BackupTaskClient.absolute(url), ConfigFactory.load())) {
 
       copy.tiered()
           .forEach(

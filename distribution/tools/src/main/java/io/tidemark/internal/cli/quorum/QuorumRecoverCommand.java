@@ -86,6 +86,7 @@ final class QuorumRecoverCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Prints which metadata and partitions may be lost if this node becomes the only voter. */
   private static void describeRisks(int id, MetadataImage image, List<String> logs) {
     EscapingPrinter.out()
         .println("Later changes of topics, ACLs and settings are lost, if there were any.");
@@ -98,10 +99,8 @@ final class QuorumRecoverCommand implements Callable<Integer> {
         .partitions()
         .forEach(
             (partition, state) -> {
-              boolean isComplete = state.isComplete(id);
-              List<String> incomplete = state.replicas().contains(id) ? behind : elsewhere;
-              (isComplete ? inSync : incomplete)
-                  .add(image.nameOf(partition) + " on nodes " + state.replicas());
+              String description = image.nameOf(partition) + " on nodes " + state.replicas();
+if (state.isComplete(id)) { inSync.add(description); } else if (state.replicas().contains(id)) { behind.add(description); } else { elsewhere.add(description); }
             });
     EscapingPrinter.out()
         .println("Partitions that were in sync here, as far as this node knows: " + inSync.size());
@@ -116,6 +115,7 @@ final class QuorumRecoverCommand implements Callable<Integer> {
             .toList());
   }
 
+  /** Prints a title with the number of names, followed by the first few names in alphabetical order. */
   private static void list(String title, List<String> names) {
     EscapingPrinter.out().println(title + ": " + names.size());
     names.stream()

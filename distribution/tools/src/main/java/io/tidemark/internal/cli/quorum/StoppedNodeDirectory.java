@@ -36,6 +36,7 @@ final class StoppedNodeDirectory {
     return directory;
   }
 
+  /** Opens the node's metadata log, which the caller must close. Fails with a usage error if the directory is in use or has no such log. */
   StoredQuorumLog openQuorumLog() throws IOException {
     check(StorageInspection.isStorage(directory), "not a storage directory of a node");
     StorageInspection storage = StorageInspection.open(directory);
@@ -47,6 +48,7 @@ final class StoppedNodeDirectory {
     return new StoredQuorumLog(directory, broker);
   }
 
+  /** Fails the command with a usage error that names this directory, unless the condition holds. */
   void check(boolean holds, String message) {
     if (!holds) {
       throw new CommandLine.ParameterException(spec.commandLine(), directory + ": " + message);

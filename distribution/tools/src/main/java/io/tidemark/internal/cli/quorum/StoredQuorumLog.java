@@ -1,5 +1,8 @@
 package io.tidemark.internal.cli.quorum;
 
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNullElse;
+import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -43,8 +46,9 @@ public final class StoredQuorumLog implements AutoCloseable {
   private final String id;
   private final ActorSystem<PartitionLog.Notice> system;
   private final CompletableFuture<LogState> failed = new CompletableFuture<>();
+  /** Completes with the log's state after the recovery or write that is in progress. */
   private volatile CompletableFuture<LogState> state = new CompletableFuture<>();
-  private volatile ActorRef<PartitionLog.Command> log;
+  private volatile @Nullable ActorRef<PartitionLog.Command> log;
 
   StoredQuorumLog(Path directory, int broker) {
     this.directory = directory;
@@ -61,11 +65,12 @@ public final class StoredQuorumLog implements AutoCloseable {
     this.system = ActorSystem.create(behavior(), "quorum", own.withFallback(ConfigFactory.load()));
   }
 
-  /** The persistence id of a broker's metadata log. */
+  /** Returns the persistence ID of a broker's metadata log. */
   public static String idOf(int broker) {
     return PartitionReplica.persistenceId(PartitionId.METADATA, broker);
   }
 
+  /** Returns the guardian actor, which starts the log's actor and passes its results to the waiting caller. */
   private Behavior<PartitionLog.Notice> behavior() {
     return Behaviors.setup(
         context -> {
@@ -97,19 +102,21 @@ public final class StoredQuorumLog implements AutoCloseable {
     return Behaviors.same();
   }
 
-  /** Waits until the log is recovered, and the last event is durable. */
+  /** Waits until the log is recovered and the last event is durable, and returns the log's state. */
   LogState state() throws IOException, InterruptedException {
     try {
       return state.applyToEither(failed, it -> it).get();
     } catch (ExecutionException e) {
-      throw new IOException(directory + ": " + e.getCause().getMessage(), e.getCause());
+      Throwable cause = requireNonNullElse(e.getCause(), e);
+throw new IOException(directory + ": " + cause.getMessage(), cause);
     }
   }
 
+  /** Persists an event, and waits until it is durable. */
   void write(LogEvent event) throws IOException, InterruptedException {
     state();
     state = new CompletableFuture<>();
-    log.tell(new PartitionLog.Persist(event));
+    requireNonNull(log, "the actor has reported its recovery").tell(new PartitionLog.Persist(event));
     state();
   }
 
@@ -120,7 +127,7 @@ public final class StoredQuorumLog implements AutoCloseable {
   void recover(MetadataImage image) throws IOException, InterruptedException {
     DirectoryIdentity own = storage().directory().identity();
     int broker = own.brokerId().orElseThrow();
-    Voter survivor = new Voter(broker, own.directoryId(), image.brokers().get(broker).address());
+    Voter survivor = new Voter(broker, own.directoryId(), image.requireBroker(broker).address());
     write(new LogEvent.SnapshotInstalled(ForcedQuorumRecovery.snapshot(state(), image, survivor)));
   }
 
