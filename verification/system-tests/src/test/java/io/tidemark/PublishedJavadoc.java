@@ -34,11 +34,7 @@ final class PublishedJavadoc {
       var task =
           (JavacTask)
               compiler.getTask(
-                  null,
-                  files,
-                  null,
-                  List.of("-proc:none"),
-                  null,
+                  /* out= */ null, files, /* diagnosticListener= */ null, List.of("-proc:none"), /* classes= */ null,
                   files.getJavaFileObjectsFromPaths(sources));
       var javadoc = new PublishedJavadoc(Trees.instance(task));
       for (var unit : task.parse()) {

@@ -37,7 +37,7 @@ class JournalRestartTest {
       new SerializedPayload(4, "", ByteBuffer.allocate(100));
 
   private static CompletionStage<Void> write(EventStore store, int entity) {
-    var event = new StoredEvent(1, 0, "writer", "", List.of(), EVENT, Optional.empty());
+    var event = new StoredEvent(/* sequenceNr= */ 1, /* timestamp= */ 0, "writer", /* adapterManifest= */ "", List.of(), EVENT, Optional.empty());
     return store.append("E|" + entity, 0, List.of(store.entryOf("E|" + entity, List.of(event))));
   }
 

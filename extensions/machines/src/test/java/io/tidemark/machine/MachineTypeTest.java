@@ -27,7 +27,7 @@ import org.pcollections.TreePVector;
 
 /** Handlers and serialization of a type, without a node. */
 class MachineTypeTest {
-  private static final MachineLogic.Context CONTEXT = new MachineLogic.Context("a", 7, 0, 1);
+  private static final MachineLogic.Context CONTEXT = new MachineLogic.Context("a", /* revision= */ 7, /* timestampMs= */ 0, /* version= */ 1);
 
   sealed interface Event {}
 

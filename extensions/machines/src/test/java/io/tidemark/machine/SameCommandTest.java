@@ -33,19 +33,23 @@ class SameCommandTest {
     return type.logic(new CodecContext(SameCommandTest.class.getClassLoader()));
   }
 
-  private Payload ship(String items, String stops) {
+  private Payload ship(List<String> items, List<String> stops) {
     return logic.encodeCall(
         new Ship(
-            new LinkedHashSet<>(List.of(items.split(""))),
-            List.of(stops.split("")),
+            new LinkedHashSet<>(items),
+            stops,
             new byte[] {1}));
   }
 
   @Test
   void command_comparison_respects_list_order_and_ignores_set_order() {
-    assertNotEquals(ship("ab", "xy"), ship("ba", "xy"));
-    assertTrue(logic.isSameCommand(ship("ab", "xy"), ship("ba", "xy")));
-    assertFalse(logic.isSameCommand(ship("ab", "xy"), ship("ab", "yx")));
+    Payload original = ship(List.of("a", "b"), List.of("x", "y"));
+Payload reorderedSet = ship(List.of("b", "a"), List.of("x", "y"));
+Payload reorderedList = ship(List.of("a", "b"), List.of("y", "x"));
+
+assertNotEquals(original, reorderedSet);
+assertTrue(logic.isSameCommand(original, reorderedSet));
+assertFalse(logic.isSameCommand(original, reorderedList));
   }
 
   @Test

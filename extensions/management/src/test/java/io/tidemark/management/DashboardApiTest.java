@@ -397,7 +397,7 @@ class DashboardApiTest {
 
     Node.of(node.system())
         .failovers()
-        .add(new FailoverHistory.Entry(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
+        .add(new FailoverHistory.Entry(Instant.now(), /* brokerId= */ 3, "n3:1", /* silent= */ false, /* controllerId= */ 1, Duration.ofMillis(750)));
 
     ada.await("status", it -> it.at("/failovers/0/downtimeMs").asInt() == 750);
     assertThat(registry.scrape()).contains("tidemark_entities_failovers_seconds_sum 0.75");

@@ -125,7 +125,7 @@ class ReferenceJournalsTest {
     changeAndCompare.accept(SEED, List.of(reference, own));
     killMigration(reference, copy);
     assertSays(
-        failureOf(copy.states().upsertObject("early", 1, 1, "")), "migration", "not finished");
+        failureOf(copy.states().upsertObject("early", /* revision= */ 1, /* value= */ 1, /* tag= */ "")), "migration", "not finished");
     changeAndCompare.accept(SEED + 1, List.of(reference, own));
     Map<String, Object> original = Answers.of(reference, isJdbc, true, SEED);
     result(reference.migrationTo(copy).finish());
@@ -330,7 +330,7 @@ class ReferenceJournalsTest {
     result(
         JournalMigration.of(old.system(), old.plugins(), own.plugins(), some, it -> {}).finish());
 
-    assertSays(failureOf(own.states().upsertObject("b", 1, 2, "")), "not finished");
+    assertSays(failureOf(own.states().upsertObject("b", /* revision= */ 1, /* value= */ 2, /* tag= */ "")), "not finished");
   }
 
   // <!-- r2dbc -->
@@ -376,7 +376,7 @@ class ReferenceJournalsTest {
     AnyJournal old = new AnyJournal(() -> kit.node(1), plugins, "tenant.state");
     AnyJournal own = newJournal(true);
     old.notebook("a").write(1).save(2).write(3);
-    result(old.states().upsertObject("Cart|a", 1, 4, ""));
+    result(old.states().upsertObject("Cart|a", /* revision= */ 1, /* value= */ 4, /* tag= */ ""));
 
     result(old.migrationTo(own).finish());
 

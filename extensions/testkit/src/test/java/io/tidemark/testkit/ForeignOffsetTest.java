@@ -99,7 +99,7 @@ class ForeignOffsetTest {
     var partition = new PartitionId(await(cluster.client().describeTopic(TOPIC)).topicId(), 0);
     var commit =
         new CommitOffsets(
-            group, "", 0, 0, 0, List.of(new CommittedOffset(partition, 5, FOREIGN_EPOCH)));
+            group, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, /* sequence= */ 0, List.of(new CommittedOffset(partition, 5, FOREIGN_EPOCH)));
     cluster.awaitAssert(
         () -> {
           TestProbe<GroupAnswered> answers = TestProbe.create(cluster.clientSystem());

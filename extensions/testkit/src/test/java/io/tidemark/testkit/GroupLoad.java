@@ -43,7 +43,7 @@ final class GroupLoad {
         IntStream.range(0, partitions)
             .mapToObj(i -> new CommittedOffset(new PartitionId(topic, i), sequence, 0))
             .toList();
-    CommitOffsets commit = new CommitOffsets(group, "", 0, 0, sequence, offsets);
+    CommitOffsets commit = new CommitOffsets(group, /* memberId= */ "", /* generation= */ 0, /* version= */ 0, sequence, offsets);
     nodes.tell(coordinator, new AskGroup(sequence, commit, answers.getRef()));
   }
 

@@ -41,6 +41,8 @@ class MachineAccessTest {
 
   record Written(String text) {}
 
+private static final Write SMALL_WRITE = new Write(/* padding= */ "", /* eventBytes= */ 1, /* replyBytes= */ 1);
+
   private static final MachineType<Written, Integer> TEXTS =
       MachineType.<Written, Integer>of("texts", 0)
           .withPartitions(1)
@@ -80,17 +82,17 @@ class MachineAccessTest {
 
   @Test
   void an_external_client_needs_read_permission_for_queries_and_write_permission_for_commands() {
-    await(inside("guarded").ask(new Write("", 1, 1)));
+    await(inside("guarded").ask(SMALL_WRITE));
     MachineRef<Integer> outside =
         Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(TEXTS).refFor("guarded");
     assertEquals(ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorOf(outside.ask(new Writes())));
 
     allow(READ);
     Awaitility.await().until(() -> errorOf(outside.ask(new Writes())) == ErrorCode.NONE);
-    assertEquals(ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorOf(outside.ask(new Write("", 1, 1))));
+    assertEquals(ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorOf(outside.ask(SMALL_WRITE)));
 
     allow(WRITE);
-    Awaitility.await().until(() -> errorOf(outside.ask(new Write("", 1, 1))) == ErrorCode.NONE);
+    Awaitility.await().until(() -> errorOf(outside.ask(SMALL_WRITE)) == ErrorCode.NONE);
     assertEquals(2, await(outside.ask(new Writes())));
   }
 
@@ -107,7 +109,7 @@ class MachineAccessTest {
             machine.ask(new Read(tooLarge)))) {
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, errorOf(call));
     }
-    assertEquals("1", await(machine.ask(new Write("", 1, 0))));
+    assertEquals("1", await(machine.ask(new Write(/* padding= */ "", /* eventBytes= */ 1, /* replyBytes= */ 0))));
   }
 
   @Test

@@ -122,7 +122,7 @@ class RandomValuesTest {
             directory.resolve("App.java"), APP.formatted(members + types.declarations()));
     assertEquals(
         0,
-        ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", file.toString()));
+        ToolProvider.getSystemJavaCompiler().run(/* in= */ null, /* out= */ null, /* err= */ null, "-proc:none", file.toString()));
     return sources;
   }
 

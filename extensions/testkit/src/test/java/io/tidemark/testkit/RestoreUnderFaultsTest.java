@@ -221,7 +221,7 @@ class RestoreUnderFaultsTest {
       polling().until(() -> earliest(target, "unrestored") > 0);
       assertEquals(List.of("old"), read(target, "orders"));
 
-      FetchResponse ahead = ask(target, FetchRequest.reader(orders, -1, 10, 0, 1_000).after(7));
+      FetchResponse ahead = ask(target, FetchRequest.reader(orders, /* leaderEpoch= */ -1, /* offset= */ 10, /* maxWaitMs= */ 0, /* maxBytes= */ 1_000).after(7));
       assertEquals(
           await(await(target.client().reader("orders", 0)).latest()),
           ahead.diverging().endOffset());

@@ -65,7 +65,7 @@ class RollingReleasesTest {
     }
     await(load);
 
-    assertBecomes("gold", new Three.Wallet(2, 1, 1_000));
+    assertBecomes("gold", new Three.Wallet(/* cents= */ 2, /* timers= */ 1, /* bonus= */ 1_000));
     for (int account = 0; account < ACCOUNTS; account++) {
       var paid =
           java.util.stream.LongStream.iterate(account, n -> n < payments.get(), n -> n + ACCOUNTS)

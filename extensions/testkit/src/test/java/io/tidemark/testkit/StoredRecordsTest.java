@@ -74,7 +74,7 @@ class StoredRecordsTest {
       EventStore journal = new EventStore(Node.of(kit.node(1)).journal());
       SerializedPayload payload =
           new SerializedPayload(4, "", StandardCharsets.UTF_8.encode("ENTITY"));
-      var event = new StoredEvent(1, 0, "writer", "", List.of(), payload, Optional.empty());
+      var event = new StoredEvent(/* sequenceNr= */ 1, /* timestamp= */ 0, "writer", /* adapterManifest= */ "", List.of(), payload, Optional.empty());
       List<String> texts = List.of("RECORD", "VALUE", "MACHINE", "ENTITY", "NEIGHBOUR");
       kit.createTopic("letters", 1);
       kit.createTopic("names", 1, Map.of("cleanup-policy", "compact"));

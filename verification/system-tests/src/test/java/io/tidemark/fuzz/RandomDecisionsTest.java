@@ -94,21 +94,7 @@ class RandomDecisionsTest {
       ask(
           new ControllerRequest.RegisterBroker(
               id,
-              own,
-              own,
-              null,
-              "host:" + id,
-              0,
-              "",
-              2 << 20,
-              true,
-              List.of(),
-              "",
-              0,
-              false,
-              image.nextOffset(),
-              "",
-              1,
+              /* incarnation= */ own, /* directoryId= */ own, /* clusterId= */ null, "host:" + id, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 2 << 20, /* clean= */ true, /* lost= */ List.of(), /* kafkaAddress= */ "", /* clientPort= */ 0, /* withoutStorage= */ false, image.nextOffset(), /* version= */ "", /* minLevel= */ 1,
               BuildVersion.CURRENT.maxLevel(),
               RestoreOrder.NONE));
     }
@@ -251,7 +237,7 @@ class RandomDecisionsTest {
     var leader = FetchResponse.CurrentLeader.UNKNOWN;
     if (request instanceof ProduceRequest it) {
       firstBatches.putIfAbsent(it.partition(), it.batches());
-      return new ProduceResponse(ErrorCode.NONE, 0, 0, leader, "");
+      return new ProduceResponse(ErrorCode.NONE, /* baseOffset= */ 0, /* logStartOffset= */ 0, leader, /* message= */ "");
     } else if (request instanceof FetchRequest) {
       return FetchResponse.of(1, 0, 1, 0).withRecords(firstBatches.get(request.partition()));
     }

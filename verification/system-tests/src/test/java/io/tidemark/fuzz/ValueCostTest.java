@@ -231,7 +231,7 @@ class ValueCostTest {
       int width = (int) Math.pow(10_000, 1.0 / depth);
       String other = keyed.get(random.nextInt(keyed.size()));
       rejectionOf(Any.class, nested(type, other, depth, width, 0));
-      rejectionOf(Any.class, container(other, 2, i -> nested(type, type, 31, 1, 0)));
+      rejectionOf(Any.class, container(other, 2, i -> nested(type, type, /* depth= */ 31, /* width= */ 1, /* variant= */ 0)));
       String chain = collidingLong(0);
       for (int level = 0; level < 31; level++) {
         chain = container(type, 2, List.of(tagged("Integer", "7"), chain)::get);

@@ -1,5 +1,8 @@
 package io.tidemark.groupkill;
 
+import static io.tidemark.groupkill.MemberEvent.NO_NUMBER;
+import static io.tidemark.groupkill.MemberEvent.NO_OFFSET;
+import static io.tidemark.groupkill.MemberEvent.NO_PARTITION;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,7 +27,7 @@ class GroupCheckTest {
   }
 
   private void report(Session session, Kind kind) {
-    ledger.add(session, new MemberEvent(kind, ++now, PARTITION, -1, -1));
+    ledger.add(session, new MemberEvent(kind, ++now, PARTITION, NO_OFFSET, NO_NUMBER));
   }
 
   private void consume(Session session, int from, int to) {
@@ -34,11 +37,11 @@ class GroupCheckTest {
   }
 
   private void commit(Session session, int upTo) {
-    ledger.add(session, new MemberEvent(Kind.COMMITTED, ++now, PARTITION, upTo, -1));
+    ledger.add(session, new MemberEvent(Kind.COMMITTED, ++now, PARTITION, upTo, NO_NUMBER));
   }
 
   private void leave(Session session) {
-    ledger.add(session, new MemberEvent(Kind.LEFT, ++now, -1, -1, -1));
+    ledger.add(session, new MemberEvent(Kind.LEFT, ++now, NO_PARTITION, NO_OFFSET, NO_NUMBER));
   }
 
   /** The first member reads up to 5. */

@@ -13,7 +13,11 @@ import java.util.Optional;
  */
 record MemberEvent(Kind kind, long nanos, int partition, long offset, int number) {
 
-  enum Kind {
+  static final int NO_PARTITION = -1;
+static final long NO_OFFSET = -1;
+static final int NO_NUMBER = -1;
+
+enum Kind {
     ASSIGNED,
     REVOKED,
     LOST,

@@ -1,5 +1,8 @@
 package io.tidemark.groupkill;
 
+import static io.tidemark.groupkill.MemberEvent.NO_NUMBER;
+import static io.tidemark.groupkill.MemberEvent.NO_OFFSET;
+import static io.tidemark.groupkill.MemberEvent.NO_PARTITION;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -103,10 +106,10 @@ final class MemberMain {
       case "leave" -> leave();
       case "stop" -> {
         gate = new CompletableFuture<>();
-        report(Kind.STOPPED, -1, -1, -1);
+        report(Kind.STOPPED, NO_PARTITION);
       }
       case "resume" -> gate.complete(null);
-      case "heap" -> report(Kind.HEAP, -1, heapInUse(), -1);
+      case "heap" -> report(Kind.HEAP, NO_PARTITION, heapInUse(), NO_NUMBER);
       default -> throw new IllegalArgumentException(command);
     }
   }
@@ -135,7 +138,7 @@ final class MemberMain {
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
-                report(Kind.LEFT, -1, -1, -1);
+                report(Kind.LEFT, NO_PARTITION);
               } else {
                 failed(failure);
               }
@@ -144,7 +147,7 @@ final class MemberMain {
 
   private void failed(Throwable failure) {
     failure.printStackTrace();
-    report(Kind.FAILED, -1, -1, -1);
+    report(Kind.FAILED, NO_PARTITION);
   }
 
   private RunnableGraph<? extends DrainingControl<?>> stream() {
@@ -191,7 +194,7 @@ final class MemberMain {
                 furthest.put(offset.partition().partition(), offset.offset());
               }
               furthest.forEach(
-                  (partition, offset) -> report(Kind.COMMITTED, partition, offset, -1));
+                  (partition, offset) -> report(Kind.COMMITTED, partition, offset, NO_NUMBER));
               return batch;
             });
   }
@@ -205,11 +208,11 @@ final class MemberMain {
   private void onEvent(ConsumerEvent event) {
     int partition = event.partition().partition();
     if (event instanceof ConsumerEvent.Assigned) {
-      report(Kind.ASSIGNED, partition, -1, -1);
+      report(Kind.ASSIGNED, partition);
     } else if (event instanceof ConsumerEvent.Revoked) {
-      report(Kind.REVOKED, partition, -1, -1);
+      report(Kind.REVOKED, partition);
     } else if (event instanceof ConsumerEvent.Lost) {
-      report(Kind.LOST, partition, -1, -1);
+      report(Kind.LOST, partition);
     } else {
       failed(new IllegalStateException("no records were to be gone: " + event));
     }
@@ -227,4 +230,6 @@ final class MemberMain {
       throw new UncheckedIOException(e);
     }
   }
+
+private void report(Kind kind, int partition) { report(kind, partition, NO_OFFSET, NO_NUMBER); }
 }

@@ -28,9 +28,9 @@ public final class CompactionPerformance {
     }
   }
 
-  private static final Load OVERWRITES = new Load(8_800_000, 1_000_000, 100);
-  private static final Load ALL_DIFFERENT = new Load(8_800_000, 8_800_000, 100);
-  private static final Load MANY_KEYS = new Load(30_000_000, 20_000_000, 14);
+  private static final Load OVERWRITES = new Load(/* records= */ 8_800_000, /* keys= */ 1_000_000, /* valueBytes= */ 100);
+  private static final Load ALL_DIFFERENT = new Load(/* records= */ 8_800_000, /* keys= */ 8_800_000, /* valueBytes= */ 100);
+  private static final Load MANY_KEYS = new Load(/* records= */ 30_000_000, /* keys= */ 20_000_000, /* valueBytes= */ 14);
 
   private static int topics;
 
@@ -85,7 +85,7 @@ public final class CompactionPerformance {
     String topic = fill(kafka, load, "--config file.delete.delay.ms=0");
     // Kafka cleans only segments that it has closed, and a further record closes the last one.
     configure(kafka, topic, "segment.ms=1");
-    write(kafka, topic, new Load(1, 1, 1));
+    write(kafka, topic, new Load(/* records= */ 1, /* keys= */ 1, /* valueBytes= */ 1));
     Path checkpoint = kafka.dataOf(1).resolve("cleaner-offset-checkpoint");
     String done = topic + " 0 " + load.records();
     measure(

@@ -237,11 +237,11 @@ class SickDiskTest {
   void short_process_pauses_never_change_the_isr_and_longer_pauses_rarely_do() throws Exception {
     TopicDescription before = write();
     for (int i = 0; i < 30; i++) {
-      pause(i % 3 + 1, 400, 250);
+      pause(i % 3 + 1, /* millis= */ 400, /* thenRunsMillis= */ 250);
     }
     changedAtMost(0, "30 pauses of 400 ms", before);
     for (int i = 0; i < 15; i++) {
-      pause(1, 900, 600);
+      pause(1, /* millis= */ 900, /* thenRunsMillis= */ 600);
     }
     changedAtMost(PARTITIONS, "15 more of 900 ms", before);
   }

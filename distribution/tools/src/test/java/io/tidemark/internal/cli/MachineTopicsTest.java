@@ -133,7 +133,7 @@ class MachineTopicsTest {
     SkippedEventStore skips =
         new SkippedEventStore(Node.of(TIDEMARK.node(1)).journal(), "outbox/o");
     ScannedRecord write =
-        new ScannedRecord(StreamId.Kind.EVENTS.of("A|a & b"), 7, 0, null, null, null);
+        new ScannedRecord(StreamId.Kind.EVENTS.of("A|a & b"), /* offset= */ 7, /* epoch= */ 0, /* link= */ null, /* status= */ null, /* value= */ null);
     join(skips.noteFailure(write, 2));
 
     assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));

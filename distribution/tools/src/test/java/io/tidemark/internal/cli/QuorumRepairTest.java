@@ -25,7 +25,7 @@ class QuorumRepairTest {
   @BeforeEach
   void writeWithADamagedEpoch() throws Exception {
     StorageDirectory.open(directory, OptionalInt.of(1)).close();
-    QuorumVote damaged = new QuorumVote(Integer.MAX_VALUE - 1, 2, -1, null);
+    QuorumVote damaged = new QuorumVote(/* epoch= */ Integer.MAX_VALUE - 1, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null);
     StoppedNodeLog log = new StoppedNodeLog(directory);
     log.change(StoredQuorumLog.idOf(1), empty -> new LeaderEpochStarted(7, 0));
     log.change(StoredQuorumLog.idOf(1), state -> new VoteRecorded(damaged));

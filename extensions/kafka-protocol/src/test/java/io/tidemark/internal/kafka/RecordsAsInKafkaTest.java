@@ -246,7 +246,9 @@ class RecordsAsInKafkaTest {
     OffsetForLeaderEpochResponseData response = ask(leader(topic), request, 3);
 
     var end = response.topics().iterator().next().partitions().get(0);
-    assertEquals("0 -1 -1", end.errorCode() + " " + end.leaderEpoch() + " " + end.endOffset());
+    assertEquals(Errors.NONE.code(), end.errorCode());
+assertEquals(-1, end.leaderEpoch());
+assertEquals(-1, end.endOffset());
   }
 
   /** KIP-951. */

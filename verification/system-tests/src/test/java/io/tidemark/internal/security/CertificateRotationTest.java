@@ -171,7 +171,7 @@ class CertificateRotationTest {
         // In TLS 1.3, the caller finishes before the port has checked the caller's certificate. So
         // we ask for an unknown version of the protocol, which the port answers with its own.
         var unknown = new ProtocolVersions(255, 255);
-        var hello = new FrameFormat.Hello(kind.toString(), "", "", "", unknown, null);
+        var hello = new FrameFormat.Hello(kind.toString(), /* from= */ "", /* to= */ "", /* nonce= */ "", unknown, /* identity= */ null);
         Channels.newChannel(socket.getOutputStream()).write(FrameFormat.hello(hello).head());
         new DataInputStream(socket.getInputStream()).readByte();
       }

@@ -18,10 +18,10 @@ class PartitionCommandTest {
     List<PartitionReport.Replica> replicas =
         IntStream.rangeClosed(1, count)
             .mapToObj(
-                node ->
-                    new PartitionReport.Replica(
-                        node, true, false, false, 0, 0, 0, List.of(), -1, -1))
+                PartitionCommandTest::emptyReplicaWithUnknownLag)
             .toList();
-    return PartitionCommand.linesOf(new PartitionReport("orders", 0, 1, 0, replicas, List.of()));
+    return PartitionCommand.linesOf(new PartitionReport("orders", /* partition= */ 0, /* leader= */ 1, /* leaderEpoch= */ 0, replicas, List.of()));
   }
+
+private static PartitionReport.Replica emptyReplicaWithUnknownLag(int node) { return new PartitionReport.Replica(node, /* inSync= */ true, /* failed= */ false, /* joining= */ false, /* startOffset= */ 0, /* highWatermark= */ 0, /* endOffset= */ 0, /* epochs= */ List.of(), /* lag= */ -1, /* lagMs= */ -1); }
 }

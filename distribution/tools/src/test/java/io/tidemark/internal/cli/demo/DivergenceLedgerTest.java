@@ -17,7 +17,7 @@ class DivergenceLedgerTest {
     ledger.consumed(LOG);
 
     assertThat(ledger.compareWith(LOG, true))
-        .isEqualTo(new DivergenceResult(2, 1, 2, 0, true, false));
+        .isEqualTo(new DivergenceResult(/* acked= */ 2, /* lost= */ 1, /* consumed= */ 2, /* truncatedButConsumed= */ 0, /* replicasIdentical= */ true, /* ok= */ false));
   }
 
   @Test
@@ -25,7 +25,7 @@ class DivergenceLedgerTest {
     ledger.consumed(List.of("a", "b"));
 
     assertThat(ledger.compareWith(LOG, true))
-        .isEqualTo(new DivergenceResult(0, 0, 2, 1, true, false));
+        .isEqualTo(new DivergenceResult(/* acked= */ 0, /* lost= */ 0, /* consumed= */ 2, /* truncatedButConsumed= */ 1, /* replicasIdentical= */ true, /* ok= */ false));
   }
 
   @Test

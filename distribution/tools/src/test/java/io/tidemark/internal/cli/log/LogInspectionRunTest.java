@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.log;
 
+import java.util.zip.CRC32C;
+import java.nio.ByteBuffer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LogInspectionRunTest {
   private static final InspectionOutput.Range WITH_RECORDS =
-      new InspectionOutput.Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, true);
+      sequenceNumbers(1, Long.MAX_VALUE, /* withRecords= */ true);
 
   @TempDir static Path written;
   @TempDir Path parent;
@@ -51,7 +53,11 @@ class LogInspectionRunTest {
     }
   }
 
-  private String run(
+  private static InspectionOutput.Range sequenceNumbers(long from, long to, boolean withRecords) { return new InspectionOutput.Range(from, to, /* byOffset= */ false, /* fromOffset= */ 0, /* toOffset= */ Long.MAX_VALUE, withRecords); }
+
+private static InspectionOutput.Range recordAt(long offset) { return new InspectionOutput.Range(/* from= */ 1, /* to= */ Long.MAX_VALUE, /* byOffset= */ true, offset, offset, /* records= */ true); }
+
+private String run(
       InspectionOutput.Task task, InspectionOutput.Range range, boolean json, String... ids)
       throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -153,9 +159,9 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   @Test
   void a_dump_respects_a_range_of_sequence_numbers_or_offsets() throws IOException {
     InspectionOutput.Range second =
-        new InspectionOutput.Range(2, 3, false, 0, Long.MAX_VALUE, false);
+        sequenceNumbers(2, 3, /* withRecords= */ false);
     InspectionOutput.Range offsetOne =
-        new InspectionOutput.Range(1, Long.MAX_VALUE, true, 1, 1, true);
+        recordAt(1);
 
     assertEquals(
         List.of(2L, 3L),
@@ -280,7 +286,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void verify_reports_a_directory_with_a_newer_format_version_as_damaged_instead_of_throwing()
+  void a_directory_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged()
       throws IOException {
     Path meta = directory.resolve("meta.properties");
     Files.writeString(
@@ -290,6 +296,45 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
     assertFalse(sound);
     assertTrue(printed.contains("format version 99"), printed);
-    assertTrue(printed.endsWith(": 1 DAMAGED\n"), printed);
+assertFalse(printed.contains("DAMAGED"), printed);
+assertTrue(printed.endsWith(": 1 directory not read\n"), printed);
   }
+
+@Test
+void a_segment_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged() throws IOException {
+raiseFormatVersion(segment(), /* checksumPosition= */ 60, /* checksummedEnd= */ 64);
+
+assertOneLogNeedsLaterRelease();
+}
+
+@Test
+void a_snapshot_with_a_newer_format_version_is_reported_as_not_read_instead_of_damaged() throws IOException {
+try (Stream<Path> files = Files.list(directory.resolve("snapshots/cart%7c%1b%5b2%4a"))) {
+Path snapshot = files.findFirst().orElseThrow();
+raiseFormatVersion(snapshot, /* checksumPosition= */ 36, (int) Files.size(snapshot));
+}
+
+assertOneLogNeedsLaterRelease();
+}
+
+/** Gives a file format version 99 and a matching checksum, as a later release would write it. */
+private static void raiseFormatVersion(Path file, int checksumPosition, int checksummedEnd) throws IOException {
+ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).putInt(4, 99);
+int afterChecksum = checksumPosition + Integer.BYTES;
+CRC32C crc = new CRC32C();
+crc.update(bytes.array(), 0, checksumPosition);
+crc.update(bytes.array(), afterChecksum, checksummedEnd - afterChecksum);
+Files.write(file, bytes.putInt(checksumPosition, (int) crc.getValue()).array());
+}
+
+private void assertOneLogNeedsLaterRelease() throws IOException {
+String printed = text(InspectionOutput.Task.VERIFY, InspectionOutput.Range.ALL);
+
+assertFalse(sound);
+assertFalse(printed.contains("DAMAGED"), printed);
+assertFalse(printed.contains("restore any other log"), printed);
+assertTrue(printed.contains("has version 99"), printed);
+assertTrue(printed.contains("It is not damaged; run that release"), printed);
+assertTrue(printed.endsWith(": 1 log not read\n"), printed);
+}
 }

@@ -1,5 +1,6 @@
 package io.tidemark.entities.internal.failover;
 
+import org.junit.jupiter.params.provider.MethodSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.ActorRef;
@@ -53,22 +54,31 @@ class RebalanceMailboxTest {
         deploy.fold(() -> worker, it -> worker.withMailbox(it.mailbox())));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"other death", "death other", "owner death other", "owner other death"})
+  /** What the worker hears from the region that owns the shard, and from the other region. */
+enum Event { OWNER_ACKNOWLEDGES, OTHER_ACKNOWLEDGES, OWNER_TERMINATES }
+
+static List<List<Event>> eventOrders() { return List.of(
+List.of(Event.OTHER_ACKNOWLEDGES, Event.OWNER_TERMINATES),
+List.of(Event.OWNER_TERMINATES, Event.OTHER_ACKNOWLEDGES),
+List.of(Event.OWNER_ACKNOWLEDGES, Event.OWNER_TERMINATES, Event.OTHER_ACKNOWLEDGES),
+List.of(Event.OWNER_ACKNOWLEDGES, Event.OTHER_ACKNOWLEDGES, Event.OWNER_TERMINATES)); }
+
+@ParameterizedTest
+@MethodSource("eventOrders")
   void
       a_rebalance_completes_when_the_owning_region_terminates_regardless_of_the_order_of_acknowledgements(
-          String order) {
+          List<Event> events) {
     ActorRef worker = startMove();
 
-    for (String event : order.split(" ")) {
-      if (event.equals("death")) {
+    for (Event event : events) {
+      if (event == Event.OWNER_TERMINATES) {
         worker.tell(
             new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(owner),
             coordinator.getRef());
       } else {
         worker.tell(
             new ShardCoordinator$Internal$BeginHandOffAck("7"),
-            event.equals("owner") ? owner : other);
+            event == Event.OWNER_ACKNOWLEDGES ? owner : other);
       }
     }
 

@@ -1,5 +1,8 @@
 package io.tidemark.entities.internal.lease;
 
+import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,63 +20,49 @@ class EndedSessionsTest {
   private final EndedSessions sessions = new EndedSessions(SESSION);
 
   private long offset;
-  private boolean revokes = true;
+  
 
-  private void change(UUID incarnation, boolean interrupted, boolean expired, long now) {
-    RegisteredBroker broker =
-        BrokerFixtures.broker(
-            1,
-            9,
-            incarnation,
-            new UUID(1, 0),
-            "h:1",
-            0,
-            "",
-            1 << 20,
-            interrupted,
-            false,
-            interrupted,
-            expired);
-    broker = interrupted && revokes ? broker.asRevoked() : broker;
+  private static RegisteredBroker broker(UUID incarnation) { return registeredBroker(1, /* epoch= */ 9, incarnation, new UUID(1, 0)); }
+
+private void changeAt(long now, RegisteredBroker broker) {
     sessions.metadataChanged(offset++, List.of(broker), now);
   }
 
   @Test
   void an_expired_broker_session_is_over_as_soon_as_the_lease_is_revoked() {
-    change(FIRST, false, false, 0);
+    changeAt(0, broker(FIRST));
     assertFalse(sessions.isOver(FIRST, 0));
-    change(FIRST, true, true, 10);
+    changeAt(10, expired(broker(FIRST)).asRevoked());
     assertTrue(sessions.isOver(FIRST, 10));
   }
 
   @Test
   void a_revoked_but_unexpired_broker_session_is_over_only_after_the_session_timeout() {
-    change(FIRST, true, false, 10);
-    change(FIRST, true, false, 1_000);
+    changeAt(10, reportedDead(broker(FIRST)).asRevoked());
+    changeAt(1_000, reportedDead(broker(FIRST)).asRevoked());
     assertFalse(sessions.isOver(FIRST, 10 + SESSION - 1));
     assertTrue(sessions.isOver(FIRST, 10 + SESSION));
   }
 
   @Test
   void fencing_a_broker_without_revoking_its_lease_does_not_end_its_session() {
-    revokes = false;
-    change(FIRST, true, true, 10);
+    changeAt(10, expired(broker(FIRST)));
     assertFalse(sessions.isOver(FIRST, 10 * SESSION));
   }
 
   @Test
   void stale_metadata_does_not_end_the_session_of_a_newer_broker_incarnation() {
-    change(FIRST, false, false, 0);
-    change(SECOND, false, false, 0);
+    changeAt(0, broker(FIRST));
+    changeAt(0, broker(SECOND));
     offset = 0;
-    change(FIRST, false, false, 0);
+    changeAt(0, broker(FIRST));
     assertFalse(sessions.isOver(SECOND, SESSION));
   }
 
   @Test
   void the_session_of_a_replaced_broker_incarnation_is_over_only_after_the_session_timeout() {
-    change(FIRST, false, false, 0);
-    change(SECOND, false, false, 10);
+    changeAt(0, broker(FIRST));
+    changeAt(10, broker(SECOND));
     assertFalse(sessions.isOver(FIRST, 10 + SESSION - 1));
     assertTrue(sessions.isOver(FIRST, 10 + SESSION));
     assertFalse(sessions.isOver(SECOND, 10 + SESSION));

@@ -1,5 +1,13 @@
 package io.tidemark.entities.internal.lease;
 
+import static io.tidemark.entities.internal.lease.LeaseFixtures.older;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.joiningMember;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.unreachableMember;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.memberWithUid;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.member;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -27,9 +35,9 @@ import org.junit.jupiter.api.Test;
 class FailoverCoreTest {
   private static final long MS = 1_000_000;
   private static final long SESSION = 2_000 * MS;
-  private static final OtherMember OTHER = new OtherMember("h:2", 2, true, true, false);
+  private static final OtherMember OTHER = member(2);
 
-  private static final OtherMember CUT = new OtherMember("h:3", 3, false, true, false);
+  private static final OtherMember CUT = unreachableMember(3);
 
   private static final long PATIENCE = 20_000 * MS;
 
@@ -69,31 +77,10 @@ class FailoverCoreTest {
     return new UUID(9, uid);
   }
 
-  /** Returns a registered broker. If the broker is fenced, its lease is also revoked. */
-  private static RegisteredBroker broker(int id, long uid, boolean fenced, boolean expired) {
-    return broker(id, uid, 1, fenced, expired);
-  }
+  /** Returns an unfenced broker whose UID equals its ID. */
+private static RegisteredBroker broker(int id) { return brokerWithUid(id, id); }
 
-  private static RegisteredBroker broker(
-      int id, long uid, long epoch, boolean fenced, boolean expired) {
-    return new RegisteredBroker(
-        id,
-        epoch,
-        incarnation(uid),
-        new UUID(id, 0),
-        "h:" + id,
-        0,
-        "",
-        1 << 20,
-        fenced,
-        false,
-        fenced,
-        expired,
-        "",
-        0,
-        fenced,
-        false);
-  }
+private static RegisteredBroker brokerWithUid(int id, long uid) { return registeredBroker(id, /* epoch= */ 1, incarnation(uid), new UUID(id, 0)); }
 
   private void change(long now, RegisteredBroker... changed) {
     for (RegisteredBroker broker : changed) {
@@ -129,7 +116,7 @@ class FailoverCoreTest {
     pass(0, OTHER);
     assertThat(core.leaseEndsAt()).as("not registered yet").isLessThan(0);
 
-    change(10 * MS, broker(1, 1, false, false));
+    change(10 * MS, broker(1));
     pass(20 * MS, OTHER);
 
     assertEquals(20 * MS + SESSION * 9 / 10, core.leaseEndsAt());
@@ -137,20 +124,20 @@ class FailoverCoreTest {
 
   @Test
   void fenced_members_and_unregistered_incarnations_are_not_ready_for_shards() {
-    change(0, broker(2, 2, false, false), broker(3, 3, true, false), broker(4, 4, false, false));
-    OtherMember fenced = new OtherMember("h:3", 3, true, true, false);
-    OtherMember restarted = new OtherMember("h:4", 44, true, true, false);
+    change(0, broker(2), reportedDead(broker(3)).asRevoked(), broker(4));
+    OtherMember fenced = member(3);
+    OtherMember restarted = memberWithUid(4, /* uid= */ 44);
 
     assertEquals(Set.of("h:2"), core.ready(cluster(OTHER, fenced, restarted)));
   }
 
   @Test
   void a_member_whose_session_has_expired_is_downed_when_its_lease_is_revoked() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
+    change(0, broker(1), broker(2));
     pass(0, OTHER);
     assertFalse(isDowned(OTHER));
 
-    change(10 * MS, broker(2, 2, true, true));
+    change(10 * MS, expired(broker(2)).asRevoked());
     pass(20 * MS, OTHER);
     pass(70 * MS, OTHER);
 
@@ -160,8 +147,8 @@ class FailoverCoreTest {
 
   @Test
   void a_member_that_is_reported_dead_is_downed_only_after_its_lease_has_expired() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
-    change(10 * MS, broker(2, 2, true, false));
+    change(0, broker(1), broker(2));
+    change(10 * MS, reportedDead(broker(2)).asRevoked());
     pass(1_900 * MS, OTHER);
     assertFalse(isDowned(OTHER));
 
@@ -171,9 +158,9 @@ class FailoverCoreTest {
 
   @Test
   void after_a_restart_only_the_old_incarnation_is_downed_and_only_after_its_lease_has_expired() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false));
-    OtherMember again = new OtherMember("h:2", 3, true, true, false);
-    change(10 * MS, broker(2, 3, false, false));
+    change(0, broker(1), broker(2));
+    OtherMember again = memberWithUid(2, /* uid= */ 3);
+    change(10 * MS, brokerWithUid(2, /* uid= */ 3));
     passUntil(10 * MS, SESSION, OTHER, again);
     assertFalse(isDowned(OTHER));
 
@@ -184,12 +171,12 @@ class FailoverCoreTest {
 
   @Test
   void a_node_whose_lease_is_revoked_shuts_down_and_never_gets_a_lease_again() {
-    change(0, broker(1, 1, false, false));
+    change(0, broker(1));
     pass(0);
-    change(10 * MS, broker(1, 1, true, false));
+    change(10 * MS, reportedDead(broker(1)).asRevoked());
     assertTrue(hasEnded());
 
-    change(20 * MS, broker(1, 1, false, false));
+    change(20 * MS, broker(1));
     pass(30 * MS);
 
     assertThat(core.leaseEndsAt()).isLessThan(0);
@@ -198,8 +185,8 @@ class FailoverCoreTest {
 
   @Test
   void a_node_shuts_down_when_another_process_registers_with_its_broker_id() {
-    change(0, broker(1, 1, false, false));
-    change(10 * MS, broker(1, 5, false, false));
+    change(0, broker(1));
+    change(10 * MS, brokerWithUid(1, /* uid= */ 5));
 
     assertTrue(hasEnded());
   }
@@ -207,10 +194,10 @@ class FailoverCoreTest {
   @Test
   void
       a_node_that_is_fenced_and_unfenced_without_a_revocation_keeps_running_and_renews_its_lease() {
-    RegisteredBroker self = broker(1, 1, false, false);
+    RegisteredBroker self = broker(1);
     change(0, self);
     pass(0);
-    change(3_000 * MS, self.asFenced(true));
+    change(3_000 * MS, expired(self));
     change(3_100 * MS, self);
     pass(3_100 * MS);
 
@@ -220,7 +207,7 @@ class FailoverCoreTest {
 
   @Test
   void a_fenced_member_is_not_downed_before_its_lease_is_revoked() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(true));
+    change(0, broker(1), expired(broker(2)));
     passUntil(0, 100 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
@@ -229,8 +216,8 @@ class FailoverCoreTest {
 
   @Test
   void a_member_that_is_reported_dead_keeps_its_lease_until_its_session_expires() {
-    RegisteredBroker suspected = broker(2, 2, false, false).asFenced(false);
-    change(0, broker(1, 1, false, false), suspected);
+    RegisteredBroker suspected = reportedDead(broker(2));
+    change(0, broker(1), suspected);
     passUntil(0, 3 * SESSION, OTHER);
     assertEquals(List.of(), revocations());
 
@@ -245,15 +232,15 @@ class FailoverCoreTest {
 
   /** Lets node 2 register after this node, and be a member until the given time. */
   private RegisteredBroker joinLater(long until) {
-    RegisteredBroker later = broker(2, 2, 7, false, false);
-    change(0, broker(1, 1, false, false), later);
+    RegisteredBroker later = registeredBroker(2, /* epoch= */ 7, incarnation(2), new UUID(2, 0));
+    change(0, broker(1), later);
     passUntil(0, until, OTHER);
     return later;
   }
 
   @Test
   void a_starting_member_that_misses_heartbeats_gets_a_grace_period_of_two_session_timeouts() {
-    change(SESSION, joinLater(SESSION).asFenced(true));
+    change(SESSION, expired(joinLater(SESSION)));
     passUntil(SESSION, 3 * SESSION - 100 * MS, OTHER);
     assertEquals(List.of(), revocations());
 
@@ -263,7 +250,7 @@ class FailoverCoreTest {
 
   @Test
   void a_starting_member_that_has_crashed_loses_its_lease_without_a_grace_period() {
-    change(SESSION, joinLater(SESSION).asFenced(false).asExpiredWhileFenced());
+    change(SESSION, reportedDead(joinLater(SESSION)).asExpiredWhileFenced());
     passUntil(SESSION, SESSION + 600 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
@@ -271,7 +258,7 @@ class FailoverCoreTest {
 
   @Test
   void a_fully_started_member_that_misses_heartbeats_loses_its_lease_without_a_grace_period() {
-    change(8 * SESSION, joinLater(8 * SESSION).asFenced(true));
+    change(8 * SESSION, expired(joinLater(8 * SESSION)));
     passUntil(8 * SESSION, 8 * SESSION + 600 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
@@ -293,7 +280,7 @@ class FailoverCoreTest {
   void a_node_whose_link_to_an_older_member_is_broken_gives_up_its_own_lease() {
     startThree();
     observed.add(new Observation(1, 3));
-    passUntil(100 * MS, 2 * PATIENCE, OTHER, new OtherMember("h:3", 3, false, true, true));
+    passUntil(100 * MS, 2 * PATIENCE, OTHER, older(unreachableMember(3)));
 
     assertEquals(List.of("3 takes over from 1"), revocations());
   }
@@ -320,7 +307,7 @@ class FailoverCoreTest {
   @Test
   void time_without_a_quorum_does_not_count_towards_the_timeout_for_a_broken_link() {
     startThree();
-    OtherMember voter = new OtherMember("h:2", 2, false, true, false);
+    OtherMember voter = unreachableMember(2);
     observed.add(new Observation(1, 2));
     passAlone(1, 40, voter);
     passUntil(41_000 * MS, 55_000 * MS, voter);
@@ -331,8 +318,8 @@ class FailoverCoreTest {
 
   @Test
   void an_unreachable_member_that_never_registered_as_a_broker_is_downed_after_a_timeout() {
-    change(0, broker(1, 1, false, false));
-    OtherMember stranger = new OtherMember("h:7", 7, false, true, false);
+    change(0, broker(1));
+    OtherMember stranger = unreachableMember(7);
     for (long now = 0; now < PATIENCE; now += 100 * MS) {
       pass(now, stranger);
     }
@@ -344,7 +331,7 @@ class FailoverCoreTest {
 
   @Test
   void a_node_reports_when_entities_pause_without_a_quorum_and_when_they_resume() {
-    change(0, broker(1, 1, false, false));
+    change(0, broker(1));
     pass(0);
     for (long now = 100 * MS; now < 3_000 * MS; now += 100 * MS) {
       done.addAll(core.timePassed(cluster(), now));
@@ -366,7 +353,7 @@ class FailoverCoreTest {
   }
 
   private void startThree() {
-    change(0, broker(1, 1, false, false), broker(2, 2, false, false), broker(3, 3, false, false));
+    change(0, broker(1), broker(2), broker(3));
     pass(0);
     pass(MS);
   }
@@ -406,13 +393,13 @@ class FailoverCoreTest {
   void
       a_minority_node_with_the_quorum_runs_no_entities_and_shuts_down_when_a_restarted_member_appears() {
     startThree();
-    change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
+    change(10 * MS, expired(broker(2)).asRevoked(), expired(broker(3)).asRevoked());
     pass(20 * MS, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(0);
     pass(60_000 * MS, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(0);
     assertFalse(isDowned(CUT) || hasEnded());
-    passUntil(61_000 * MS, 72_000 * MS, new OtherMember("h:2", 22, true, true, false), CUT);
+    passUntil(61_000 * MS, 72_000 * MS, memberWithUid(2, /* uid= */ 22), CUT);
     assertTrue(hasEnded());
   }
 
@@ -420,7 +407,7 @@ class FailoverCoreTest {
   void
       a_node_that_was_in_the_minority_regains_its_lease_after_a_delay_if_the_majority_did_not_down_it() {
     startThree();
-    passAlone(1, 60, new OtherMember("h:2", 2, false, true, false), CUT);
+    passAlone(1, 60, unreachableMember(2), CUT);
     passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
     assertThat(core.leaseEndsAt()).isLessThan(0);
 
@@ -431,7 +418,7 @@ class FailoverCoreTest {
   @Test
   void a_joining_member_does_not_count_towards_the_keep_majority_fallback() {
     startThree();
-    passAlone(1, 60, CUT, new OtherMember("h:4", 4, true, false, false));
+    passAlone(1, 60, CUT, joiningMember(4));
     assertThat(core.leaseEndsAt()).isLessThan(SESSION);
   }
 
@@ -455,7 +442,7 @@ class FailoverCoreTest {
       after_a_quorum_outage_an_unreachable_member_gets_time_to_detect_its_isolation_before_it_is_downed() {
     startThree();
     passAlone(1, 20, OTHER);
-    change(20_000 * MS, broker(3, 3, true, true));
+    change(20_000 * MS, expired(broker(3)).asRevoked());
     for (long second = 21; second <= 33; second++) {
       pass(second * 1_000 * MS, OTHER, CUT);
       if (isDowned(CUT)) {
@@ -468,15 +455,15 @@ class FailoverCoreTest {
   @Test
   void a_newly_started_node_leaves_the_downing_of_an_unreachable_member_to_an_older_node() {
     startThree();
-    change(10 * MS, broker(3, 3, true, true));
-    passUntil(20 * MS, 5_000 * MS, new OtherMember("h:2", 2, true, true, true), CUT);
+    change(10 * MS, expired(broker(3)).asRevoked());
+    passUntil(20 * MS, 5_000 * MS, older(member(2)), CUT);
     assertFalse(isDowned(CUT));
   }
 
   @Test
   void a_node_keeps_its_lease_if_the_unreachable_majority_still_has_sessions_with_the_quorum() {
     startThree();
-    pass(20 * MS, new OtherMember("h:2", 2, false, true, false), CUT);
+    pass(20 * MS, unreachableMember(2), CUT);
     assertThat(core.leaseEndsAt()).isGreaterThan(0);
   }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.entities.internal.lease;
 
+import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.entities.internal.lease.FailoverDurationTracker.Measured;
@@ -11,8 +14,8 @@ import org.junit.jupiter.api.Test;
 class FailoverDurationTrackerTest {
   private static final RegisteredBroker ALIVE = broker(22);
   private static final RegisteredBroker DEAD =
-      ALIVE.asFenced(false).asExpiredWhileFenced().asRevoked();
-  private static final RegisteredBroker SILENT = ALIVE.asFenced(true).asRevoked();
+      reportedDead(ALIVE).asExpiredWhileFenced().asRevoked();
+  private static final RegisteredBroker SILENT = expired(ALIVE).asRevoked();
 
   private final FailoverDurationTracker times = new FailoverDurationTracker(2_000);
 
@@ -22,13 +25,12 @@ class FailoverDurationTrackerTest {
 
   private static RegisteredBroker broker(long uid) {
     UUID id = new UUID(9, uid);
-    return new RegisteredBroker(
-        2, 1, id, id, "h:2", 0, "", 1 << 20, false, false, false, false, "", 0, false, false);
+    return registeredBroker(2, /* epoch= */ 1, id, id);
   }
 
   @Test
   void entity_downtime_lasts_from_the_report_of_a_crash_to_member_removal() {
-    times.metadataChanged(List.of(ALIVE.asFenced(false)), 3, 100);
+    times.metadataChanged(List.of(reportedDead(ALIVE)), 3, 100);
     times.metadataChanged(List.of(DEAD), 3, 1_900);
     assertEquals(List.of(), times.takeComplete());
 
@@ -67,7 +69,7 @@ class FailoverDurationTrackerTest {
 
   @Test
   void a_false_report_of_a_crash_does_not_count_towards_a_later_failure() {
-    times.metadataChanged(List.of(ALIVE.asFenced(false)), 1, 100);
+    times.metadataChanged(List.of(reportedDead(ALIVE)), 1, 100);
     times.metadataChanged(List.of(ALIVE), 1, 300);
     times.metadataChanged(List.of(SILENT), 1, 60_000);
     times.removed(22, 60_100);

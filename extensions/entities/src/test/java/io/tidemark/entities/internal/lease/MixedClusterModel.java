@@ -1,5 +1,7 @@
 package io.tidemark.entities.internal.lease;
 
+import static io.tidemark.entities.internal.lease.LeaseFixtures.expired;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.entities.internal.lease.ClusterMembershipView.PlainStatus;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -163,26 +165,11 @@ final class MixedClusterModel {
   }
 
   private RegisteredBroker broker(long node) {
-    boolean fenced =
-        revoked.contains(node) || (!hasQuorum(node) && now >= CUT_AT + SESSION && now < HEALED_AT);
     UUID id = new UUID(9, node);
-    return new RegisteredBroker(
-        (int) node,
-        1,
-        id,
-        id,
-        "h:" + node,
-        0,
-        "",
-        1 << 20,
-        fenced,
-        false,
-        fenced,
-        fenced,
-        "",
-        0,
-        revoked.contains(node),
-        false);
+RegisteredBroker broker = registeredBroker((int) node, /* epoch= */ 1, id, id);
+if (revoked.contains(node)) { return expired(broker).asRevoked(); }
+boolean hasExpired = !hasQuorum(node) && now >= CUT_AT + SESSION && now < HEALED_AT;
+return hasExpired ? expired(broker) : broker;
   }
 
   private List<Long> members() {

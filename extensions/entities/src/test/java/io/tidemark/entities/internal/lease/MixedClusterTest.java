@@ -45,7 +45,7 @@ class MixedClusterTest {
   void
       the_quorum_takes_over_downing_only_after_the_removal_margin_of_the_last_member_without_fast_failover() {
     DowningRuleSelector selector = new DowningRuleSelector(20 * SECOND);
-    var plain = List.of(new OtherMember("h:2", 2, true, true, false));
+    var plain = List.of(LeaseFixtures.member(2));
     var alone = new ClusterMembershipView(true, List.of(), Set.of(), Map.of());
     selector.timePassed(
         new ClusterMembershipView(true, plain, Set.of(), Map.of(2L, PlainStatus.UP)), 0);

@@ -106,11 +106,7 @@ final class ModelPartition implements ScanPort {
   /** Returns the offset. */
   long write(String entity, String tag) {
     var event =
-        new StoredEvent(
-            0,
-            0,
-            "",
-            "",
+        new StoredEvent(/* sequenceNr= */ 0, /* timestamp= */ 0, /* writer= */ "", /* adapterManifest= */ "",
             List.of(tag),
             new SerializedPayload(1, "", ByteBuffer.allocate(200)),
             Optional.empty());

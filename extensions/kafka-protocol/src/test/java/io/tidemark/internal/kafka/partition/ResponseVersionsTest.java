@@ -88,13 +88,13 @@ class ResponseVersionsTest {
           .apply(
               0,
               new BrokerRegistered(
-                  1, TOPIC, TOPIC, "a:1", 0, "rack", 1 << 20, "a:9092", 0, "", 0, 0))
+                  /* brokerId= */ 1, /* incarnation= */ TOPIC, /* directoryId= */ TOPIC, "a:1", /* livenessPort= */ 0, "rack", /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "a:9092", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0))
           .apply(1, new TopicCreated("orders", TOPIC, Map.of()))
           .apply(
               2,
               new PartitionChanged(
                   new PartitionId(TOPIC, 0),
-                  new PartitionState(both, both, List.of(), 2, 7, 7, false)));
+                  new PartitionState(both, both, /* elr= */ List.of(), /* leader= */ 2, /* leaderEpoch= */ 7, /* partitionEpoch= */ 7, /* recovering= */ false)));
     }
 
     @Override
@@ -253,7 +253,7 @@ class ResponseVersionsTest {
   void a_metadata_response_is_serializable_in_every_version(short version) {
     MetadataRequestData data = new MetadataRequestData().setTopics(version == 0 ? List.of() : null);
 
-    new MetadataRequests(1, broker, new NewTopicDefaults(true, 1, 1, Map.of()))
+    new MetadataRequests(1, broker, new NewTopicDefaults(/* automatic= */ true, /* partitions= */ 1, /* replicationFactor= */ 1, Map.of()))
         .answer(new MetadataRequest(data, version), CALLER, answer::set);
 
     assertCanBeWritten(ApiKeys.METADATA, version);

@@ -130,7 +130,7 @@ public final class HostedPartition<S> {
 
   /** A record of the runtime stands for a removed one. */
   private RecordBatch batchAt(long offset) {
-    Record it = log.getOrDefault(offset, new Record(0, 0, ByteBuffer.allocate(3), null, List.of()));
+    Record it = log.getOrDefault(offset, new Record(/* offset= */ 0, /* timestamp= */ 0, /* key= */ ByteBuffer.allocate(3), /* value= */ null, List.of()));
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 256);
     batch.append(0, it.key(), it.value(), it.headers());
     return RecordBatch.at(batch.build(offset, 0), 0);

@@ -46,6 +46,7 @@ class ListsAndHoldsTest {
 
   private final HostedPartition<Integer> partition = new HostedPartition<>();
 
+  /** Starts a leader, and creates a state machine for each value: "m2" gets the state 2. */
   private void start(MachineType<Put, Integer> type, int... values) {
     partition.lead(type);
     IntStream.of(values).forEach(it -> partition.run("m" + it, new Put(it)));
@@ -54,7 +55,7 @@ class ListsAndHoldsTest {
 
   private MachineReply page() {
     List<ByteBuffer> answers = new ArrayList<>();
-    partition.host.query(new ListPage.Request("l", "", "", 100).call().encode(), answers::add);
+    partition.host.query(new ListPage.Request("l", /* prefix= */ "", /* after= */ "", /* limit= */ 100).call().encode(), answers::add);
     return MachineReply.decode(answers.get(0));
   }
 

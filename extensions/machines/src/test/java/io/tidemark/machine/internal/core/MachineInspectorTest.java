@@ -184,7 +184,8 @@ class MachineInspectorTest {
     leader.command("a", new Send("counter", "b", 13));
 
     Work parked = workOf("b").get(0);
-    assertEquals("a {\"n\":-1}", parked.otherId() + " " + parked.value());
+    assertEquals("a", parked.otherId());
+assertEquals("{\"n\":-1}", parked.value());
     assertThat(parked.progress().trace()).contains("MachineInspectorTest.checked");
     assertThat(parked.progress().trace()).contains("Caused by: java.lang.ArithmeticException");
     assertEquals("it waits behind a parked message", workOf("b").get(1).progress().reason());

@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal.core.messaging;
 
+import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -34,7 +35,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The rules E1 to E7. Each machine's state is the text that it has received. */
+/** Checks the rules E1 to E7. A state machine's state is a text. The receiver of a message appends the message's text, and replies with the new length. The sender appends that result, or a marker if the message has failed. */
 class MessagesTest {
   record Send(String type, String to, String text, int times) implements Command<String, Boolean> {}
 
@@ -49,6 +50,9 @@ class MessagesTest {
   record Clear() implements Command<String, Boolean> {}
 
   record Became(String text) {}
+
+/** What a state machine appends to its state when it handles {@link Shout}. */
+private static final String SHOUTED = "!";
 
   private final Set<String> poison = new HashSet<>();
   private final Map<String, MachineType<Became, String>> types =
@@ -76,8 +80,8 @@ class MessagesTest {
   private MachineType<Became, String> newer(String name) {
     return older(name)
         .onFailure(
-            Write.class, (s, sent, failure, e) -> e.persist(new Became(s + "-" + sent.text())))
-        .onCommand(Shout.class, (s, it, e) -> e.persist(new Became(s + "!")).thenReply(now -> true))
+            Write.class, (s, sent, failure, e) -> e.persist(new Became(s + failureOf(sent.text()))))
+        .onCommand(Shout.class, (s, it, e) -> e.persist(new Became(s + SHOUTED)).thenReply(now -> true))
         .onCommand(
             Announce.class,
             (s, it, e) ->
@@ -111,7 +115,13 @@ class MessagesTest {
     }
   }
 
-  private void assertSettled() {
+  /** Returns the state of a sender that has received these results, in this order. */
+private static String results(int... lengths) { return IntStream.of(lengths).mapToObj(Integer::toString).collect(Collectors.joining()); }
+
+/** Returns what a sender appends to its state when its message with this text has failed. */
+private static String failureOf(String text) { return "-" + text; }
+
+private void assertSettled() {
     assertEquals(MessagesStatus.NONE, a.status().messages());
     assertEquals(MessagesStatus.NONE, b.status().messages());
   }
@@ -121,7 +131,7 @@ class MessagesTest {
     a.command("x", new Send("b", "y", "m", 9));
     leaders.pass(0);
 
-    assertEquals("123456789", a.state("x"));
+    assertEquals(results(1, 2, 3, 4, 5, 6, 7, 8, 9), a.state("x"));
     assertEquals(2, leaders.deliveries.size());
     assertSettled();
   }
@@ -131,7 +141,7 @@ class MessagesTest {
     a.command("x", new Send("a", "x", "m", 2));
     leaders.pass(0);
 
-    assertEquals("mm12", a.state("x"));
+    assertEquals("mm" + results(1, 2), a.state("x"));
   }
 
   @Test
@@ -146,8 +156,11 @@ class MessagesTest {
         fault.run();
         leaders.pass(200);
 
-        String outcome = b.state(id) + "/" + a.state(id);
-        assertTrue(outcome.equals("mm/12") || (steps == 0 && outcome.equals("/")), id + outcome);
+        Object received = b.state(id);
+// A fault before the first step may lose the command, which is not committed yet.
+boolean isCommandLost = steps == 0 && received.equals("");
+assertEquals(isCommandLost ? "" : "mm", received, id);
+assertEquals(isCommandLost ? "" : results(1, 2), a.state(id), id);
         assertSettled();
       }
     }
@@ -174,7 +187,8 @@ class MessagesTest {
 
         poison.clear();
         leaders.pass(3_000);
-        assertEquals("pqrst/12345", b.state(id) + "/" + a.state(id));
+        assertEquals("pqrst", b.state(id));
+assertEquals(results(1, 2, 3, 4, 5), a.state(id));
         assertSettled();
       }
     }
@@ -193,7 +207,8 @@ class MessagesTest {
     List.copyOf(leaders.deliveries)
         .forEach(it -> assertThat(((Delivered) leaders.deliver(it)).accepted()).isGreaterThan(0));
 
-    assertEquals("pqr/123", b.state("y") + "/" + a.state("x"));
+    assertEquals("pqr", b.state("y"));
+assertEquals(results(1, 2, 3), a.state("x"));
   }
 
   @Test
@@ -221,7 +236,8 @@ class MessagesTest {
     send("neighbour", "y", "n");
     send("x", "neighbour", "n");
     leaders.pass(2_000);
-    assertEquals("n/n", b.state("y") + "/" + b.state("neighbour"));
+    assertEquals("n", b.state("y"));
+assertEquals("n", b.state("neighbour"));
     assertEquals(2, b.status().parked());
     assertEquals(201, b.status().messages().parked());
 
@@ -229,8 +245,8 @@ class MessagesTest {
     b.update(types.get("b"));
     leaders.pass(2_000);
 
-    assertEquals("n!" + "p".repeat(200), b.state("y"));
-    assertEquals("!", b.state("timed"));
+    assertEquals("n" + SHOUTED + "p".repeat(200), b.state("y"));
+    assertEquals(SHOUTED, b.state("timed"));
     assertSettled();
     assertFalse(b.compact().contains(ParkedMessages.KIND));
   }
@@ -265,7 +281,8 @@ class MessagesTest {
     assertEquals("false", b.call(discard).value().type());
     leaders.pass(100);
 
-    assertEquals("q/-p1", b.state("y") + "/" + a.state("x"));
+    assertEquals("q", b.state("y"));
+assertEquals(failureOf("p") + results(1), a.state("x"));
     assertSettled();
   }
 
@@ -286,7 +303,7 @@ class MessagesTest {
     a.update(types.get("a"));
     leaders.pass(200);
 
-    assertEquals("-p", a.state("x"));
+    assertEquals(failureOf("p"), a.state("x"));
     assertSettled();
   }
 
@@ -301,7 +318,7 @@ class MessagesTest {
     assertThat(discardTo("b").value().bytes().hasRemaining()).isFalse();
     leaders.pass(500);
 
-    assertEquals("-".repeat(500), a.state("x"));
+    assertEquals(failureOf("").repeat(500), a.state("x"));
   }
 
   @Test
@@ -361,7 +378,7 @@ class MessagesTest {
       discardTo("b");
       leaders.pass(200);
 
-      assertThat(a.state(id)).isIn(hasMore ? List.of("", "1", "-p") : List.of("1"));
+      assertThat(a.state(id)).isIn(hasMore ? List.of("", results(1), failureOf("p")) : List.of(results(1)));
       receiver = leaders.start(types.get("b"), 1);
       leaders.pass(200);
     }
@@ -402,7 +419,8 @@ class MessagesTest {
     Partition again = leaders.start(types.get("a"), 1);
     poison.clear();
     leaders.pass(3_000);
-    assertEquals("p/", b.state("y") + "/" + again.state("x"));
+    assertEquals("p", b.state("y"));
+assertEquals("", again.state("x"));
     assertEquals(MessagesStatus.NONE, b.status().messages());
   }
 

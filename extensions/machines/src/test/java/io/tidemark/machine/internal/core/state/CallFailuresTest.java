@@ -35,7 +35,18 @@ class CallFailuresTest {
 
   record Post(String url) implements ExternalCall<Object> {}
 
-  private static final RetryPolicy THREE_ATTEMPTS = RetryPolicy.defaults().withMaxAttempts(3);
+  private static final String NO_KEY = "";
+
+// These URLs select how the endpoint behaves. Any other URL is returned as the result.
+private static final String EMPTY_RESULT = "";
+private static final String UNAVAILABLE = "down";
+private static final String INVALID_REQUEST = "invalid";
+private static final String NEVER_RESPONDS = "mute";
+private static final String UNCANCELLABLE = "uncancellable";
+private static final String UNSERIALIZABLE_RESULT = "unserializable";
+private static final String OVERSIZED_RESULT = "huge";
+
+private static final RetryPolicy THREE_ATTEMPTS = RetryPolicy.defaults().withMaxAttempts(3);
 
   private static final MachineType<String, String> WITHOUT_HANDLER =
       MachineType.<String, String>of("webhook", "")
@@ -76,17 +87,24 @@ class CallFailuresTest {
   private CompletionStage<Object> post(Post post, CallAttempt attempt) {
     attempts.add(attempt);
     return switch (post.url()) {
-      case "down" -> failedFuture(new IOException("503"));
-      case "invalid" -> throw new IllegalStateException(new NumberFormatException("422"));
-      case "mute" -> new CompletableFuture<>();
-      case "uncancellable" -> slow.minimalCompletionStage();
-      case "unserializable" -> completedFuture(Thread.currentThread());
-      case "huge" -> completedFuture("x".repeat(2 << 20));
+      case UNAVAILABLE -> failedFuture(new IOException("503"));
+      case INVALID_REQUEST -> throw new IllegalStateException(new NumberFormatException("422"));
+      case NEVER_RESPONDS -> new CompletableFuture<>();
+      case UNCANCELLABLE -> slow.minimalCompletionStage();
+      case UNSERIALIZABLE_RESULT -> completedFuture(Thread.currentThread());
+      case OVERSIZED_RESULT -> completedFuture("x".repeat(2 << 20));
       default -> completedFuture(post.url());
     };
   }
 
-  private String send(String key, String url, int times) {
+  private void startCall(String url) { startCalls(1, url); }
+
+private String startCalls(int count, String url) { return send(NO_KEY, url, count); }
+
+private String startCallWithKey(String key, String url) { return send(key, url, /* times= */ 1); }
+
+/** Runs a command that starts external calls. Returns why it failed, or "" if it succeeded. */
+private String send(String key, String url, int times) {
     String reason = webhooks.command("a", new Send(key, url, times)).reason();
     leaders.pass(50);
     return reason;
@@ -113,12 +131,12 @@ class CallFailuresTest {
   void each_external_call_gets_a_unique_id_even_if_the_state_machine_is_deleted_between_calls() {
     start(TYPE, THREE_ATTEMPTS);
 
-    send("", "", 20);
-    send("key", "", 1);
+    startCalls(20, EMPTY_RESULT);
+    startCallWithKey("key", EMPTY_RESULT);
     webhooks.compact();
     webhooks.restart();
     leaders.pass(100);
-    send("key", "", 1);
+    startCallWithKey("key", EMPTY_RESULT);
 
     assertEnded("", 22);
     assertThat(attempts).extracting(CallAttempt::callId).doesNotHaveDuplicates();
@@ -128,17 +146,17 @@ class CallFailuresTest {
   void
       reusing_the_key_of_a_pending_external_call_is_rejected_before_and_after_the_call_is_committed() {
     start(TYPE, THREE_ATTEMPTS);
-    webhooks.command("a", new Send("key", "mute", 1));
+    webhooks.command("a", new Send("key", NEVER_RESPONDS, /* times= */ 1));
 
-    assertThat(send("key", "ok", 1)).contains("'key' is still pending", "replaceCall");
-    assertThat(send("key", "ok", 1)).contains("still pending");
-    assertThat(send("#key", "ok", 1)).contains("reserved");
+    assertThat(startCallWithKey("key", "ok")).contains("'key' is still pending", "replaceCall");
+    assertThat(startCallWithKey("key", "ok")).contains("still pending");
+    assertThat(startCallWithKey("#key", "ok")).contains("reserved");
   }
 
   @Test
   void the_call_id_the_attempt_count_and_the_backoff_survive_a_restart() {
     start(TYPE, THREE_ATTEMPTS.withBackoff(Duration.ofSeconds(20), Duration.ofSeconds(20)));
-    send("", "down", 1);
+    startCall(UNAVAILABLE);
 
     webhooks.compact();
     webhooks.restart();
@@ -154,7 +172,7 @@ class CallFailuresTest {
   @Test
   void a_non_retryable_exception_cause_fails_the_external_call_after_one_attempt() {
     start(TYPE, THREE_ATTEMPTS.withNonRetryable(IllegalArgumentException.class));
-    send("", "invalid", 1);
+    startCall(INVALID_REQUEST);
 
     assertEnded("NOT_RETRYABLE 1", 1);
   }
@@ -163,8 +181,8 @@ class CallFailuresTest {
   void
       a_call_whose_result_cannot_be_stored_is_parked_without_a_retry_until_a_failure_handler_is_deployed() {
     start(WITHOUT_HANDLER, RetryPolicy.defaults());
-    send("", "unserializable", 1);
-    send("", "huge", 1);
+    startCall(UNSERIALIZABLE_RESULT);
+    startCall(OVERSIZED_RESULT);
     webhooks.restart();
     leaders.pass(61_000);
     assertThat(webhooks.status().parked()).isEqualTo(2);
@@ -179,7 +197,7 @@ class CallFailuresTest {
   void
       an_operator_can_retry_an_exhausted_call_once_and_then_discard_the_call_and_its_unhandled_failure() {
     start(WITHOUT_HANDLER, THREE_ATTEMPTS);
-    send("", "down", 1);
+    startCall(UNAVAILABLE);
     String key = parked().key();
     leaders.pass(61_000);
 
@@ -196,10 +214,10 @@ class CallFailuresTest {
   void a_discarded_call_reaches_the_failure_handler_and_the_log_records_the_outcome_of_each_call() {
     start(TYPE, THREE_ATTEMPTS);
 
-    send("", "", 1);
-    send("", "down", 1);
+    startCall(EMPTY_RESULT);
+    startCall(UNAVAILABLE);
     operate(MachineOperation.DISCARD_TIMER, parked().key());
-    send("key", "mute", 1);
+    startCallWithKey("key", NEVER_RESPONDS);
     webhooks.command("a", new Cancel("key"));
 
     assertEnded("DISCARDED 1", 3);
@@ -215,7 +233,7 @@ class CallFailuresTest {
   @Test
   void a_slow_external_call_that_completes_within_its_timeout_is_not_retried() {
     start(TYPE, THREE_ATTEMPTS.withTimeout(Duration.ofMinutes(2)));
-    send("", "uncancellable", 1);
+    startCall(UNCANCELLABLE);
     leaders.pass(70_000);
 
     slow.complete("done");
@@ -226,7 +244,7 @@ class CallFailuresTest {
   @Test
   void a_late_result_of_an_uncancellable_attempt_is_ignored_after_the_call_has_failed() {
     start(TYPE, THREE_ATTEMPTS.withConcurrency(1));
-    send("", "uncancellable", 1);
+    startCall(UNCANCELLABLE);
     leaders.pass(100_000);
 
     slow.complete("late");
@@ -237,10 +255,10 @@ class CallFailuresTest {
   @Test
   void a_backlog_of_retries_does_not_delay_a_first_attempt() {
     start(TYPE, RetryPolicy.defaults().withTimeout(Duration.ofSeconds(10)));
-    send("", "mute", 600);
+    startCalls(600, NEVER_RESPONDS);
     leaders.pass(115_000);
 
-    send("", "healthy", 1);
+    startCall("healthy");
 
     assertThat(webhooks.state("a")).isEqualTo("healthy");
   }
@@ -249,10 +267,10 @@ class CallFailuresTest {
   void
       a_draining_node_starts_no_new_attempt_and_waits_until_the_result_of_the_running_attempt_is_committed() {
     start(TYPE, THREE_ATTEMPTS);
-    send("", "uncancellable", 1);
+    startCall(UNCANCELLABLE);
     assertThat(webhooks.attempts.drain()).isOne();
 
-    send("", " next", 1);
+    startCall(" next");
     slow.complete("done");
     assertThat(webhooks.attempts.drain()).isOne();
     leaders.pass(0);
@@ -267,7 +285,7 @@ class CallFailuresTest {
   void a_command_with_too_many_external_calls_fails_with_advice_to_use_a_windowed_fan_out() {
     start(TYPE, THREE_ATTEMPTS);
 
-    assertThat(send("", "ok", 10_000)).contains("10000 external calls", "fan-out with a window");
+    assertThat(startCalls(10_000, "ok")).contains("10000 external calls", "fan-out with a window");
   }
 
   @Test

@@ -24,7 +24,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TimerSchedulerTest {
-  private final TimerLeader leader = new TimerLeader();
+  private static final long SHORT_DELAY_MS = 5;
+private static final int MACHINE_WITHOUT_TIMER = -1;
+
+private final TimerLeader leader = new TimerLeader();
+
+private static TimerRecord timerAfter(int machine, long delayMs) { return timer(machine, delayMs, /* atMs= */ -1, /* bytes= */ 0); }
+
+private static TimerRecord timerAt(int machine, long atMs, int bytes) { return timer(machine, /* delayMs= */ -1, atMs, bytes); }
 
   private static TimerRecord timer(int machine, long delayMs, long atMs, int bytes) {
     Payload command = new Payload("Ring", ByteBuffer.allocate(bytes));
@@ -32,7 +39,7 @@ class TimerSchedulerTest {
   }
 
   private void start(int count, int bytes) {
-    IntStream.range(0, count).forEach(i -> leader.change(timer(i, -1, 10, bytes)));
+    IntStream.range(0, count).forEach(i -> leader.change(timerAt(i, /* atMs= */ 10, bytes)));
     leader.commit();
   }
 
@@ -57,7 +64,7 @@ class TimerSchedulerTest {
         };
     for (int i = 0; i < 8_000; i++) {
       long atMs = leader.clockMs + 1 + random.nextInt(300);
-      TimerRecord timer = timer(random.nextInt(1_000), -1, atMs, random.nextInt(200));
+      TimerRecord timer = timerAt(random.nextInt(1_000), atMs, random.nextInt(200));
       switch (random.nextInt(20)) {
         case 0 -> leader.commit();
         case 1 -> leader.handleWaiting();
@@ -95,8 +102,8 @@ class TimerSchedulerTest {
   @Test
   void
       timers_with_short_delays_fire_from_a_bounded_cache_and_stay_in_order_with_timers_read_from_the_log() {
-    IntStream.range(0, 100).forEach(i -> leader.change(timer(i, 5, -1, 0)));
-    leader.change(timer(0, 5, -1, 0).cancellation());
+    IntStream.range(0, 100).forEach(i -> leader.change(timerAfter(i, SHORT_DELAY_MS)));
+    leader.change(timerAfter(0, SHORT_DELAY_MS).cancellation());
     leader.commit();
 
     leader.tick(10);
@@ -115,13 +122,13 @@ class TimerSchedulerTest {
     leader.commit();
     assertThat(leader.memory.used(MemoryCategory.TIMERS))
         .isLessThan(leader.memory.limit(MemoryCategory.TIMERS));
-    assertThrows(MachineFailure.class, () -> leader.change(timer(-1, 5, -1, 0)));
+    assertThrows(MachineFailure.class, () -> leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS)));
 
-    leader.change(timer(0, 5, -1, 0));
-    leader.change(timer(1, 5, -1, 0).cancellation());
+    leader.change(timerAfter(0, SHORT_DELAY_MS));
+    leader.change(timerAfter(1, SHORT_DELAY_MS).cancellation());
     leader.pass(10);
     assertEquals(0, leader.timers.size());
-    leader.change(timer(-1, 5, -1, 0));
+    leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS));
   }
 
   @Test
@@ -193,7 +200,7 @@ class TimerSchedulerTest {
 
   @Test
   void the_longest_delay_does_not_overflow() {
-    leader.change(timer(0, Long.MAX_VALUE, -1, 0));
+    leader.change(timerAfter(0, Long.MAX_VALUE));
     leader.pass(10);
     assertEquals(List.of(), leader.fired);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -64,8 +66,10 @@ class ClusterStatusReportTest {
 
   private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
   private static final PartitionId SHOWS = new PartitionId(new UUID(1, 2), 0);
-  private static final Disk SOUND = new Disk("/data", 500, 1_000, false, 1, null);
-  private static final ReplicaStatus WHOLE = new ReplicaStatus(ORDERS, 0, 100, 100, null, false);
+  private static final Disk SOUND = new Disk("/data", /* freeBytes= */ 500, /* sizeBytes= */ 1_000, /* full= */ false, /* flushMs= */ 1, /* failure= */ null);
+private static final Disk FULL_DISK = new Disk("/data", /* freeBytes= */ 0, /* sizeBytes= */ 1_000, /* full= */ true, /* flushMs= */ 1, /* failure= */ null);
+private static final Disk FAILED_DISK = new Disk("/data", /* freeBytes= */ 0, /* sizeBytes= */ 0, /* full= */ false, /* flushMs= */ 0, /* failure= */ "is gone");
+  private static final ReplicaStatus WHOLE = replicaEndingAt(ORDERS, 100);
 
   private final Map<Integer, NodeObservation> peers = new TreeMap<>();
   private final List<Voter> voters = new ArrayList<>();
@@ -82,31 +86,29 @@ class ClusterStatusReportTest {
   ClusterStatusReportTest() {
     for (int id = 1; id <= 3; id++) {
       UUID uuid = new UUID(0, id);
-      apply(
-          new MetadataRecord.BrokerRegistered(
-              id, uuid, uuid, "n" + id + ":1", 0, "", 1 << 20, "", 0, "", 0, 0));
+      register(id, uuid, /* rack= */ "");
       apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
       voters.add(new Voter(id, uuid, "n" + id + ":1"));
       reports(id, SOUND, WHOLE);
     }
     apply(new MetadataRecord.TopicCreated("orders", ORDERS.topicId(), Map.of()));
-    ledBy(1, 1, 2, 3);
+    ledBy(1, /* isr= */ List.of(1, 2, 3));
   }
 
   private void apply(MetadataRecord record) {
     image = image.apply(image.nextOffset(), record);
   }
 
-  private void ledBy(int leader, Integer... isr) {
+  private void ledBy(int leader, List<Integer> isr) {
     apply(
         new MetadataRecord.PartitionChanged(
             ORDERS,
             new PartitionState(
-                List.of(1, 2, 3), List.of(isr), List.of(), leader, leader, 0, false)));
+                List.of(1, 2, 3), isr, /* elr= */ List.of(), leader, /* leaderEpoch= */ leader, /* partitionEpoch= */ 0, /* recovering= */ false)));
   }
 
   private void reports(int id, Disk disk, ReplicaStatus replica, Integer... silent) {
-    BrokerStatus broker = new BrokerStatus(1, voters, List.of(replica), List.of(), 0, 0);
+    BrokerStatus broker = brokerStatus(List.of(replica), /* notices= */ List.of());
     peers.put(
         id,
         NodeObservation.of(
@@ -136,10 +138,10 @@ class ClusterStatusReportTest {
   void an_old_backup_and_an_unfinished_restore_are_problems() {
     apply(
         new MetadataRecord.BackupsChanged(
-            new BackupStatus(1, NOW_MS - 1_200_000, 900_000, 0, "no bucket")));
+            lastBackup(/* minutesAgo= */ 20, "no bucket")));
     assertOnly(Kind.BACKUP_OVERDUE, "for 20 min: no bucket");
 
-    apply(new MetadataRecord.BackupsChanged(new BackupStatus(1, NOW_MS - 60_000, 900_000, 0, "")));
+    apply(new MetadataRecord.BackupsChanged(lastBackup(/* minutesAgo= */ 1, /* problem= */ "")));
     apply(new MetadataRecord.TopicRestored(ORDERS.topicId(), false));
     assertOnly(Kind.RESTORE_UNFINISHED, "wait in 1 topic");
   }
@@ -165,9 +167,7 @@ class ClusterStatusReportTest {
 
   private void registerInRack(int id, String rack) {
     UUID uuid = new UUID(0, id);
-    apply(
-        new MetadataRecord.BrokerRegistered(
-            id, uuid, uuid, "n" + id + ":1", 0, rack, 1 << 20, "", 0, "", 0, 0));
+    register(id, uuid, rack);
     apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
     reports(id, SOUND, WHOLE);
   }
@@ -217,32 +217,32 @@ class ClusterStatusReportTest {
 
   @Test
   void a_replica_outside_the_isr_is_reported_as_lagging_disk_full_disk_failed_or_damaged() {
-    ledBy(1, 1, 2);
-    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 40, 40, null, false));
+    ledBy(1, /* isr= */ List.of(1, 2));
+    reports(3, SOUND, replicaEndingAt(ORDERS, 40));
     assertOnly(Kind.FOLLOWER_BEHIND, "60 records behind");
-    reports(3, new Disk("/data", 0, 1_000, true, 1, null), WHOLE);
+    reports(3, FULL_DISK, WHOLE);
     assertOnly(Kind.DISK_FULL, "node 3");
-    reports(3, new Disk("/data", 0, 0, false, 0, "is gone"), WHOLE);
+    reports(3, FAILED_DISK, WHOLE);
     assertOnly(Kind.DISK_FAILED, "/data is gone");
-    reports(3, SOUND, new ReplicaStatus(ORDERS, -1, -1, -1, "I/O error", false));
+    reports(3, SOUND, failedReplica("I/O error", /* damaged= */ false));
     assertOnly(Kind.DISK_FAILED, "I/O error");
-    reports(3, SOUND, new ReplicaStatus(ORDERS, -1, -1, -1, "checksum", true));
+    reports(3, SOUND, failedReplica("checksum", /* damaged= */ true));
     assertOnly(Kind.LOG_DAMAGED, "partition 0 of topic 'orders' on node 3");
   }
 
   @Test
   void a_failed_or_overdue_compaction_is_reported_with_its_reason() {
-    var failed = new CompactionStatus("no space", 0, null, 0, 0, 0, 0, 0);
+    var failed = compaction("no space", /* overdueMs= */ 0, /* overdueReason= */ null);
     reports(
         3,
         SOUND,
-        new ReplicaStatus(ORDERS, 0, 100, 100, 0, null, false, failed, false, ArchiveStatus.NONE));
+        caughtUpReplica( failed, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
-    var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0, 0, 0);
+    var overdue = compaction(/* failure= */ null, MINUTES.toMillis(5), "a transaction is open");
     reports(
         3,
         SOUND,
-        new ReplicaStatus(ORDERS, 0, 100, 100, 0, null, false, overdue, false, ArchiveStatus.NONE));
+        caughtUpReplica( overdue, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
   }
 
@@ -252,8 +252,7 @@ class ClusterStatusReportTest {
     reports(
         3,
         SOUND,
-        new ReplicaStatus(
-            ORDERS, 0, 100, 100, 0, null, false, CompactionStatus.NONE, false, missing));
+        caughtUpReplica( CompactionStatus.NONE, missing));
 
     assertOnly(Kind.OBJECT_STORE_FAILED, "topic 'orders': the object /backup/a is missing");
   }
@@ -271,21 +270,21 @@ class ClusterStatusReportTest {
     String instance = new ProjectionRecordId.Instance("totals", "0-511").describe();
     failures.add(new BackgroundFailures.Failure(instance, "event 7 of Cart|anna"));
     reports(3, SOUND, WHOLE);
-    ProjectionSummary similarName = new ProjectionSummary("total", 0, 0, 0, 0, null);
+    ProjectionSummary similarName = new ProjectionSummary("total", /* lag= */ 0, /* lagMs= */ 0, /* paused= */ 0, /* failing= */ 0, /* failure= */ null);
     List<ProjectionSummary> projections =
         List.of(
             similarName.withFailuresIn(view()),
-            new ProjectionSummary("totals", 5, 1_000, 0, 0, null).withFailuresIn(view()));
+            totalsProjection(/* failing= */ 0, /* failure= */ null).withFailuresIn(view()));
 
     ClusterStatusReport status =
         ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), projections);
 
     assertEquals(
         List.of(
-            similarName, new ProjectionSummary("totals", 5, 1_000, 0, 1, "event 7 of Cart|anna")),
+            similarName, totalsProjection(/* failing= */ 1, "event 7 of Cart|anna")),
         status.projections());
     assertEquals(
-        List.of(similarName, new ProjectionSummary("totals", 5, 1_000, 0, 1, null)),
+        List.of(similarName, totalsProjection(/* failing= */ 1, /* failure= */ null)),
         status.withoutData().projections());
   }
 
@@ -293,7 +292,7 @@ class ClusterStatusReportTest {
     List<Integer> all = List.of(nodes);
     apply(
         new MetadataRecord.PartitionChanged(
-            ORDERS, new PartitionState(all, all, List.of(), 1, 1, 1, false)));
+            ORDERS, new PartitionState(all, all, /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false)));
   }
 
   @Test
@@ -347,20 +346,20 @@ class ClusterStatusReportTest {
   private ParkedWorkCause parked;
   private MessagesStatus messages = MessagesStatus.NONE;
 
-  private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
+  private void reportHealthyStandby(int id, boolean leads) { runs(id, leads, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 0); }
+
+private void reportUnavailableMachine(int id) { runs(id, /* leads= */ false, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 1); }
+
+private void reportDivergedMachine(int id) { runs(id, /* leads= */ false, /* silentMs= */ 0, /* divergences= */ 1, /* unavailable= */ 0); }
+
+private void reportBlockedStandby(int id, long silentMs) { runs(id, /* leads= */ false, silentMs, /* divergences= */ 0, /* unavailable= */ 0); }
+
+private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
     var state =
         new MachinesStatus(
-            "show",
-            7,
-            5,
-            2,
-            parked == null ? 0 : 2,
-            null,
+            "show", /* machines= */ 7, /* inMemory= */ 5, /* timers= */ 2, /* parked= */ parked == null ? 0 : 2, /* oldestParked= */ null,
             parked == null ? List.of() : List.of(parked),
-            0,
-            0,
-            0,
-            divergences,
+            /* commands= */ 0, /* failedCommands= */ 0, /* snapshots= */ 0, divergences,
             unavailable,
             Map.of("hamlet", "no handler"),
             messages,
@@ -370,8 +369,8 @@ class ClusterStatusReportTest {
   }
 
   private void reportsShows(int id, List<MachineReplicaReport> machines) {
-    var replicas = List.of(WHOLE, new ReplicaStatus(SHOWS, 0, 9, 9, null, false));
-    var broker = new BrokerStatus(1, voters, replicas, List.of(), 0, 0);
+    var replicas = List.of(WHOLE, replicaEndingAt(SHOWS, 9));
+    var broker = brokerStatus(replicas, /* notices= */ List.of());
     peers.put(
         id,
         NodeObservation.of(
@@ -393,32 +392,32 @@ class ClusterStatusReportTest {
   void state_machines_are_counted_once_across_replicas_and_each_kind_of_fault_is_reported() {
     apply(new MetadataRecord.TopicCreated("__machines.show", SHOWS.topicId(), Map.of()));
     apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
-    List.of(1, 2, 3).forEach(id -> runs(id, id < 3, 0, 0, 0));
+    List.of(1, 2, 3).forEach(id -> reportHealthyStandby(id, /* leads= */ id < 3));
     assertTrue(status().healthy());
     assertEquals(
-        List.of(new MachineSummary("show", 7, 5, 2, 0, 0, 1, 1, 3, 3)), status().machines());
+        List.of(new MachineSummary("show", /* machines= */ 7, /* inMemory= */ 5, /* timers= */ 2, /* pending= */ 0, /* parked= */ 0, /* led= */ 1, /* partitions= */ 1, /* loaded= */ 3, /* replicas= */ 3)), status().machines());
 
-    runs(3, false, 0, 0, 1);
+    reportUnavailableMachine(3);
     assertOnly(
         Kind.MACHINE_FAILED, "1 state machine of type 'show'. State machine 'hamlet': no handler");
     assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
     assertEquals(2, status().machines().get(0).loaded());
-    runs(3, false, 0, 1, 0);
+    reportDivergedMachine(3);
     assertOnly(Kind.MACHINE_DIVERGED, "On node 3, state machines of type 'show' differed");
-    runs(3, false, 20_000, 0, 0);
+    reportBlockedStandby(3, SECONDS.toMillis(20));
     assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
-    runs(2, false, 20_000, 0, 0);
+    reportBlockedStandby(2, SECONDS.toMillis(20));
     assertOnly(Kind.MACHINES_BLOCKED, "On nodes 2 and 3");
     parked = new ParkedWorkCause("c1", "timer", "Expire", false, 2, "no handler for hamlet");
-    List.of(1, 2, 3).forEach(id -> runs(id, true, 0, 0, 0));
+    List.of(1, 2, 3).forEach(id -> reportHealthyStandby(id, /* leads= */ true));
     assertOnly(
         Kind.WORK_PARKED, "2 timers (Expire) of type 'show' are parked. For example: no handler");
     assertEquals(new Problem.Work("show", "c1", 2), status().problems().get(0).work());
     assertThat(status().withoutData().toString()).doesNotMatch("(?s).*(hamlet|no handler).*");
     parked = null;
-    List.of(1, 2).forEach(id -> runs(id, id == 1, 0, 0, 0));
-    messages = new MessagesStatus(4, 0, 9_000, Map.of("stock", "not started"));
-    runs(3, true, 0, 0, 0);
+    List.of(1, 2).forEach(id -> reportHealthyStandby(id, /* leads= */ id == 1));
+    messages = new MessagesStatus(/* pending= */ 4, /* parked= */ 0, /* oldestPendingMs= */ 9_000, Map.of("stock", "not started"));
+    reportHealthyStandby(3, /* leads= */ true);
     assertOnly(Kind.MESSAGES_WAITING, "messages of type 'show' wait for type 'stock': not started");
     reportsShows(3, List.of());
     assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
@@ -427,9 +426,7 @@ class ClusterStatusReportTest {
   @Test
   void a_drained_node_is_a_warning_while_it_runs_and_not_after_it_has_stopped() {
     UUID uuid = new UUID(0, 4);
-    apply(
-        new MetadataRecord.BrokerRegistered(
-            4, uuid, uuid, "n4:1", 0, "", 1 << 20, "", 0, "", 0, 0));
+    register(4, uuid, /* rack= */ "");
     apply(new MetadataRecord.BrokerUnfenced(4, image.brokers().get(4).epoch()));
     apply(new MetadataRecord.NodeChanged(4, NodeState.ACTIVE.with(NodeState.Mode.DRAINING)));
     reports(4, SOUND, WHOLE);
@@ -487,14 +484,14 @@ class ClusterStatusReportTest {
     assertOnly(Kind.GROUP_STALLED, "for 90 s in partition 0 of topic 'orders', at offset 40");
     assertEquals(0, groupAt(41, 100_000).stalledMs());
     groupAt(100, 110_000);
-    reports(1, SOUND, new ReplicaStatus(ORDERS, 0, 101, 101, null, false));
+    reports(1, SOUND, replicaEndingAt(ORDERS, 101));
     assertEquals(0, groupAt(100, 900_000).stalledMs());
   }
 
   @Test
   void identical_leader_and_isr_changes_are_merged_into_one_history_event_each() {
     MetadataImage before = image;
-    ledBy(2, 2, 3);
+    ledBy(2, /* isr= */ List.of(2, 3));
     ClusterHistory history = new ClusterHistory();
     for (int ms = 0; ms < 1_000; ms++) {
       for (ClusterHistory.Change change :
@@ -525,16 +522,14 @@ class ClusterStatusReportTest {
     assertEquals(0, groupAt(90, 180_000).lag());
     unread = GroupLagTracker.Content.RECORDS;
     assertEquals(0, groupAt(90, 270_000).lag());
-    reports(1, SOUND, new ReplicaStatus(ORDERS, 0, 101, 101, null, false));
+    reports(1, SOUND, replicaEndingAt(ORDERS, 101));
     assertEquals(1, groupAt(90, 280_000).lag());
     assertEquals(70_000, groupAt(90, 350_000).stalledMs());
   }
 
   @Test
   void a_node_that_has_just_registered_is_reported_as_fenced_and_not_as_unreachable() {
-    apply(
-        new MetadataRecord.BrokerRegistered(
-            3, new UUID(7, 7), new UUID(0, 3), "n3:1", 0, "", 1 << 20, "", 0, "", 0, 0));
+    register(3, /* incarnation= */ new UUID(7, 7), /* rack= */ "");
     peers.put(3, NodeObservation.without(Contact.AWAITED));
     assertOnly(Kind.NODE_FENCED, "not in service yet");
   }
@@ -550,7 +545,7 @@ class ClusterStatusReportTest {
         NodeObservation.of(
             new NodeReport(
                 0,
-                new BrokerStatus(1, voters, List.of(), notices, 0, 0),
+                brokerStatus(/* replicas= */ List.of(), notices),
                 SOUND,
                 List.of(),
                 List.of(),
@@ -577,7 +572,7 @@ class ClusterStatusReportTest {
   @Test
   void an_event_still_names_its_topic_after_the_topic_is_deleted() {
     MetadataImage before = image;
-    ledBy(2, 1, 2, 3);
+    ledBy(2, /* isr= */ List.of(1, 2, 3));
     ClusterHistory history = new ClusterHistory();
     ClusterHistory.changesIn(MetadataChange.between(before, image))
         .forEach(it -> history.add(it, 0));
@@ -594,7 +589,7 @@ class ClusterStatusReportTest {
     var truncation = new ReplicationDetails.Truncation(60_000, "Node 3 truncated offset 7");
     var details = new ReplicationDetails(List.of(), List.of(), List.of(truncation));
     var replica =
-        new ReplicaMessage.Described(ORDERS, 3, false, 1, 1, 0, 100, 100, 1, 0, null, 0, details);
+        new ReplicaMessage.Described(ORDERS, /* brokerId= */ 3, /* leader= */ false, /* leaderEpoch= */ 1, /* lastEpoch= */ 1, /* startOffset= */ 0, /* endOffset= */ 100, /* highWatermark= */ 100, /* truncatedRecords= */ 1, /* refusedBatches= */ 0, /* failure= */ null, /* bytes= */ 0, details);
     var change = new ClusterHistoryEvent(NOW_MS, Severity.WARNING, "Node 3 left the ISR");
 
     PartitionReport report =
@@ -606,4 +601,20 @@ class ClusterStatusReportTest {
         .endsWith(truncation.description())
         .hasSize(21);
   }
+
+private void register(int id, UUID incarnation, String rack) { apply(new MetadataRecord.BrokerRegistered(id, incarnation, /* directoryId= */ new UUID(0, id), "n" + id + ":1", /* livenessPort= */ 0, rack, /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0)); }
+
+private BrokerStatus brokerStatus(List<ReplicaStatus> replicas, List<BrokerStatus.Notice> notices) { return new BrokerStatus(/* controller= */ 1, voters, replicas, notices, /* truncatedRecords= */ 0, /* maxFollowerLagMs= */ 0); }
+
+private static ReplicaStatus replicaEndingAt(PartitionId partition, long endOffset) { return new ReplicaStatus(partition, /* startOffset= */ 0, endOffset, /* highWatermark= */ endOffset, /* failure= */ null, /* damaged= */ false); }
+
+private static ReplicaStatus failedReplica(String failure, boolean damaged) { return new ReplicaStatus(ORDERS, /* startOffset= */ -1, /* endOffset= */ -1, /* highWatermark= */ -1, failure, damaged); }
+
+private static ReplicaStatus caughtUpReplica(CompactionStatus compaction, ArchiveStatus archive) { return new ReplicaStatus(ORDERS, /* startOffset= */ 0, /* endOffset= */ 100, /* highWatermark= */ 100, /* bytes= */ 0, /* failure= */ null, /* damaged= */ false, compaction, /* aheadOfLeader= */ false, archive); }
+
+private static CompactionStatus compaction(String failure, long overdueMs, String overdueReason) { return new CompactionStatus(failure, overdueMs, overdueReason, /* passes= */ 0, /* freedBytes= */ 0, /* cleanedBytes= */ 0, /* logBytes= */ 0, /* deadBytes= */ 0); }
+
+private static BackupStatus lastBackup(int minutesAgo, String problem) { return new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ NOW_MS - MINUTES.toMillis(minutesAgo), /* overdueMs= */ MINUTES.toMillis(15), /* holdMs= */ 0, problem); }
+
+private static ProjectionSummary totalsProjection(int failing, String failure) { return new ProjectionSummary("totals", /* lag= */ 5, /* lagMs= */ 1_000, /* paused= */ 0, failing, failure); }
 }
