@@ -1,5 +1,7 @@
 package io.tidemark.projection;
 
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.assertSays;
 import static io.tidemark.entities.JournalQueries.IDENTIFIER;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.projection.RunningProjections.PATIENCE;
@@ -541,7 +543,7 @@ class TidemarkProjectionTest {
 
   @Test
   void
-      a_projection_that_began_with_a_finite_query_is_still_tracked_as_lagging_behind_later_events() {
+      a_purge_waits_for_a_stopped_projection_that_began_with_a_finite_query() {
     ProjectionId id = ProjectionId.of("Backfilled", "0");
     SourceProvider<Offset, EventEnvelope<String>> current =
         new QueryProvider<>(
@@ -558,11 +560,13 @@ class TidemarkProjectionTest {
     entity("Backfilled|1").write("closed");
 
     assertEquals(List.of("Backfilled"), projections.behind("Backfilled|1"));
+assertPurgeWaitsFor(id, "Backfilled|1", () -> projections.start(projection(id, slices("Backfilled", 0, 1023), recording())));
+assertSeenOnceStopped(List.of("closed"));
   }
 
   @ParameterizedTest
   @CsvSource({"StartingBySlices", "StartingByTag"})
-  void a_new_projection_counts_as_lagging_for_purges_before_its_handler_has_started(String name) {
+  void a_purge_waits_for_a_new_projection_whose_handler_has_not_started_yet(String name) {
     entity(name + "|1").write(new Tagged("closed", Set.of(name)));
     ProjectionId id = ProjectionId.of(name, "0");
     CompletableFuture<Done> mayStart = new CompletableFuture<>();
@@ -576,12 +580,25 @@ class TidemarkProjectionTest {
 
     assertEquals(List.of(name), projections.behind(name + "|1"));
     assertEquals(List.of(), projections.behind("Unrelated|1"));
-    mayStart.complete(Done.done());
-    projections.awaitCaughtUp(name + "|1");
+    assertPurgeWaitsFor(id, name + "|1", () -> mayStart.complete(Done.done()));
     assertEquals(List.of("processed"), seen);
   }
 
-  private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
+  /** Checks that a purge erases nothing while the projection lags, and erases the entity once the projection has been allowed to catch up. */
+private void assertPurgeWaitsFor(ProjectionId id, String persistenceId, Runnable letCatchUp) {
+ReplicatedJournal journal = ReplicatedJournal.get(system);
+assertSays(failureOf(journal.purge(persistenceId, Duration.ZERO)), "was not purged", "the projection '" + id.name() + "'");
+assertThat(recoveredEvents(persistenceId)).isNotEmpty();
+
+CompletionStage<Done> purged = journal.purge(persistenceId, PATIENCE);
+letCatchUp.run();
+result(purged);
+assertThat(recoveredEvents(persistenceId)).isEmpty();
+}
+
+private List<?> recoveredEvents(String persistenceId) { return Notebook.of(system, persistenceId, "", "").recovered(); }
+
+private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
     return new Handler<>() {
       @Override
       public CompletionStage<Done> start() {

@@ -383,13 +383,16 @@ class MachinesTest {
 
   @Test
   @Tag("long")
-  void a_type_that_only_one_node_has_started_still_serves_commands() {
+  void the_only_node_that_has_started_a_type_leads_its_partitions_and_serves_its_commands() {
     MachineType<Added, Long> type = counter("lonely").withPartitions(3);
     MachineSet<?, Long> set = on(2, type);
 
     for (int id = 0; id < 12; id++) {
       assertEquals(1, await(set.refFor("m" + id).ask(new Add(1))));
     }
+for (int partition : List.of(0, 1, 2)) {
+polling().untilAsserted(() -> assertEquals(2, TIDEMARK.leader(type.topic(), partition)));
+}
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.common.IsolationLevel;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -95,7 +98,8 @@ class ProducingExamplesTest {
 
   @Test
   void the_supervision_example_resumes_after_an_oversized_record_is_rejected() {
-    List<Order> orders = List.of(ORDERS.get(0), new Order("customer-9", "x".repeat(2_000_000)));
+    Order oversized = new Order("customer-9", "x".repeat(2_000_000));
+List<Order> orders = List.of(ORDERS.get(0), oversized, new Order("customer-10", "coffee"));
     // docs: supervision
     CompletionStage<Done> written =
         Source.from(orders)
@@ -111,6 +115,7 @@ class ProducingExamplesTest {
             .runWith(Sink.ignore(), system);
     // docs: end
     InProcessNodes.await(written);
+assertThat(TIDEMARK.read("orders", Deserializer.string(), IsolationLevel.READ_UNCOMMITTED)).anyMatch(it -> it.contains("customer-10")).noneMatch(it -> it.contains("customer-9"));
   }
 
   @Test

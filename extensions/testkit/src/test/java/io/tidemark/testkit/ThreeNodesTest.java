@@ -1,5 +1,8 @@
 package io.tidemark.testkit;
 
+import org.awaitility.Awaitility;
+import java.time.Duration;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -52,12 +55,15 @@ class ThreeNodesTest {
   @Test
   @Tag("long")
   void
-      writes_continue_after_the_leader_stops_gracefully_and_the_node_rejoins_the_isr_after_a_restart() {
+      a_leader_that_stops_gracefully_hands_over_its_partition_and_rejoins_the_isr_after_a_restart() {
     TIDEMARK.createTopic("stopped", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "stopped")) {
-      int leader = TIDEMARK.leader("stopped", 0);
+      InProcessNodes.await(numbers.write(10));
+int leader = TIDEMARK.leader("stopped", 0);
 
       TIDEMARK.stop(leader);
+int successor = TIDEMARK.awaitOtherLeader("stopped", 0, leader);
+awaitControlledShutdownOf(leader, Node.of(TIDEMARK.node(successor)));
       InProcessNodes.await(numbers.write(10));
 
       TIDEMARK.restart(leader);
@@ -65,4 +71,9 @@ class ThreeNodesTest {
       numbers.assertAllThere();
     }
   }
+
+/** Waits until another node's metadata shows that the broker has requested a controlled shutdown. The controller records this together with the handover, and never after a crash. */
+private static void awaitControlledShutdownOf(int brokerId, Node other) {
+Awaitility.await("the controlled shutdown of node " + brokerId).atMost(Duration.ofMinutes(1)).until(() -> other.broker().image().brokers().get(brokerId).shuttingDown());
+}
 }

@@ -1,5 +1,8 @@
 package io.tidemark.testkit;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
+import io.tidemark.common.QuorumInfo;
 import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -27,14 +30,17 @@ class VoterClusterTest {
   @TempDir private Path dir;
 
   @Test
-  void the_active_controller_can_be_removed_as_a_voter_and_added_again_without_losing_records() {
+  void the_active_controller_is_removed_as_a_voter_and_added_again_under_load_without_losing_records() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic("orders", 3);
       int controller = await(cluster.client().describeCluster()).controllerId();
 
-      await(cluster.client().admin().removeVoter(controller));
-      cluster.awaitCluster(it -> it.controllerId() >= 0 && it.controllerId() != controller);
-      await(records.write(300));
+      whileWriting(records, () -> {
+await(cluster.client().admin().removeVoter(controller));
+cluster.awaitCluster(it -> it.controllerId() >= 0 && it.controllerId() != controller);
+});
+awaitVoters(cluster, allExcept(controller));
+await(records.write(300));
       CompletionException failure =
           assertThrows(
               CompletionException.class,
@@ -42,7 +48,8 @@ class VoterClusterTest {
       VoterException refused = assertInstanceOf(VoterException.class, failure.getCause());
       assertEquals(ErrorCode.VOTER_NOT_FOUND, refused.error());
 
-      await(cluster.client().admin().addVoter(controller));
+      whileWriting(records, () -> await(cluster.client().admin().addVoter(controller)));
+awaitVoters(cluster, LocalCluster.IDS);
       cluster.createTopic("payments", 1);
       records.assertAllThere();
     }
@@ -62,12 +69,14 @@ class VoterClusterTest {
               CompletionException.class, () -> await(cluster.client().admin().removeVoter(living)));
       VoterException rejected = assertInstanceOf(VoterException.class, failure.getCause());
       assertEquals(ErrorCode.INVALID_REQUEST, rejected.error(), rejected.getMessage());
+awaitVoters(cluster, LocalCluster.IDS);
       await(cluster.client().admin().removeVoter(dead));
+awaitVoters(cluster, allExcept(dead));
 
       cluster.crashAll();
       removesItselfUnseen(controller);
       LocalCluster.IDS.forEach(cluster::start);
-      cluster.awaitCluster(it -> it.unfenced().size() == 3);
+      cluster.awaitCluster(it -> it.controllerId() >= 0 && it.unfenced().size() == 3);
       cluster.createTopic("orders", 1);
     }
   }
@@ -87,4 +96,21 @@ class VoterClusterTest {
           return new BatchesAppended(record, state.highWatermark());
         });
   }
+
+/** Runs the change while another thread keeps writing. A failed write fails the test. */
+private static void whileWriting(NumberedRecords records, Runnable change) {
+AtomicBoolean isOver = new AtomicBoolean();
+CompletableFuture<Void> load = CompletableFuture.runAsync(() -> { do { await(records.write(30)); } while (!isOver.get()); });
+try { change.run(); } finally { isOver.set(true); }
+await(load);
+}
+
+private static List<Integer> allExcept(int node) { return LocalCluster.IDS.stream().filter(id -> id != node).toList(); }
+
+private static void awaitVoters(LocalCluster cluster, List<Integer> expected) {
+cluster.awaitAssert(() -> {
+QuorumInfo quorum = await(cluster.client().admin().describeQuorum());
+assertEquals(expected, quorum.voters().stream().map(QuorumInfo.Replica::brokerId).sorted().toList());
+});
+}
 }

@@ -24,7 +24,11 @@ class HostileClientTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final int MAX_CONNECTIONS = 20;
   private static final List<Integer> SERVED = List.of(0, 1, 2, 3, 18, 22);
-  private static final short API_VERSIONS = 18;
+  private static final short FETCH = 1;
+private static final short METADATA = 3;
+private static final short API_VERSIONS = 18;
+private static final short DESCRIBE_DELEGATION_TOKEN = 41;
+private static final short UNKNOWN_API = 9_999;
 
   @RegisterExtension
   static final TidemarkTestKit KIT =
@@ -39,7 +43,9 @@ class HostileClientTest {
     return socket;
   }
 
-  /** Without a client id and a body. */
+  private static byte[] request(int api, int version) { return request(api, version, /* correlation= */ 1); }
+
+/** Encodes a request that has neither a client ID nor a body. */
   private static byte[] request(int api, int version, int correlation) {
     return ByteBuffer.allocate(14)
         .putInt(10)
@@ -54,7 +60,7 @@ class HostileClientTest {
     socket.getOutputStream().write(request(API_VERSIONS, 0, correlation));
   }
 
-  /** The answer's correlation id, then its error. */
+  /** Reads a response, and returns its correlation ID and its error code. */
   private static List<Integer> answer(Socket socket) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt()));
@@ -88,7 +94,7 @@ class HostileClientTest {
 
   @Test
   void a_request_with_very_many_empty_names_closes_the_connection() throws IOException {
-    ByteBuffer metadata = ByteBuffer.allocate(1_000_018).put(request(3, 1, 1)).putInt(500_000);
+    ByteBuffer metadata = ByteBuffer.allocate(1_000_018).put(request(METADATA, /* version= */ 1)).putInt(500_000);
     assertEnds(metadata.putInt(0, 1_000_014).array());
   }
 
@@ -112,17 +118,21 @@ class HostileClientTest {
 
   @Test
   void an_unknown_api_key_closes_the_connection() throws IOException {
-    assertEnds(request(9_999, 0, 1));
+    assertEnds(request(UNKNOWN_API, /* version= */ 0));
   }
 
   @Test
   void an_unsupported_api_closes_the_connection() throws IOException {
-    assertEnds(request(24, 0, 1));
+    // The request is well formed, so that only its API can be the reason for closing.
+byte[] header = request(DESCRIBE_DELEGATION_TOKEN, /* version= */ 1);
+int ownerCount = 0;
+ByteBuffer frame = ByteBuffer.allocate(header.length + Integer.BYTES).put(header).putInt(ownerCount);
+assertEnds(frame.putInt(0, frame.capacity() - Integer.BYTES).array());
   }
 
   @Test
   void a_request_without_a_body_closes_the_connection() throws IOException {
-    assertEnds(request(1, 4, 1));
+    assertEnds(request(FETCH, /* version= */ 4));
   }
 
   @Test
@@ -149,7 +159,7 @@ class HostileClientTest {
   void a_partial_request_blocks_no_other_client() throws IOException {
     try (Socket half = connect();
         Socket other = connect()) {
-      half.getOutputStream().write(request(API_VERSIONS, 0, 1), 0, 9);
+      half.getOutputStream().write(request(API_VERSIONS, /* version= */ 0), 0, 9);
 
       ask(other, 7);
       assertEquals(List.of(7, 0), answer(other));
@@ -160,7 +170,7 @@ class HostileClientTest {
   void an_unsupported_api_versions_request_is_answered_in_the_oldest_version() throws IOException {
     try (Socket socket = connect()) {
       // Its header ends with the number of its tagged fields.
-      byte[] newer = Arrays.copyOf(request(API_VERSIONS, 99, 3), 15);
+      byte[] newer = Arrays.copyOf(request(API_VERSIONS, /* version= */ 99, /* correlation= */ 3), 15);
       newer[3]++;
       socket.getOutputStream().write(newer);
 

@@ -1,5 +1,8 @@
 package io.tidemark.internal.security;
 
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.TransactionResult;
 import static io.tidemark.common.Acl.Operation.DESCRIBE;
 import static io.tidemark.common.Acl.Operation.READ;
 import static io.tidemark.common.Acl.Operation.WRITE;
@@ -195,19 +198,35 @@ class ClientPortTest {
   }
 
   @Test
-  void transactions_of_different_principals_that_use_one_transactional_id_in_turn_do_not_hang() {
+  void another_principal_can_take_over_a_transactional_id_and_thereby_fences_the_previous_producer() {
     createWithRecord("shared");
     allowOnly(
         Acl.allow(GUEST, WRITE, TOPIC, "shared"),
         Acl.allow(GUEST, WRITE, Acl.Resource.TRANSACTIONAL_ID, "job"));
 
-    for (TidemarkClient client : List.of(guest, admin, node.client(), guest)) {
-      var settings = ProducerSettings.create(client, Serializer.string(), Serializer.string());
-      await(
-          Producer.create(settings.withTransactionalId("job"))
-              .transact(it -> it.send(new ProducerRecord<>("shared", "k", "v"))));
-    }
-  }
+    Producer<String, String> first = transactionalProducer(guest);
+
+assertInstanceOf(TransactionResult.Committed.class, transact(first, "guest"));
+assertInstanceOf(TransactionResult.Committed.class, transact(transactionalProducer(admin), "admin"));
+assertInstanceOf(TransactionResult.Aborted.class, transact(first, "fenced"));
+assertInstanceOf(TransactionResult.Committed.class, transact(transactionalProducer(node.client()), "node"));
+assertInstanceOf(TransactionResult.Committed.class, transact(transactionalProducer(guest), "guest again"));
+
+assertEquals(List.of("value", "guest", "admin", "node", "guest again"), awaitCommittedValues("shared", 5));
+}
+
+private static Producer<String, String> transactionalProducer(TidemarkClient client) {
+return Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()).withTransactionalId("job"));
+}
+
+private static TransactionResult transact(Producer<String, String> producer, String value) {
+return await(producer.transact(it -> it.send(new ProducerRecord<>("shared", "k", value))));
+}
+
+private static List<String> awaitCommittedValues(String topic, int count) {
+var settings = ConsumerSettings.create(node.client(), Deserializer.string(), Deserializer.string()).withIsolationLevel(IsolationLevel.READ_COMMITTED);
+return await(Consumer.plainSource(settings, Subscriptions.assignmentFromEarliest(new TopicPartition(topic, 0))).take(count).map(ConsumerRecord::value).runWith(Sink.seq(), SYSTEMS.get(0)));
+}
 
   @Test
   void listing_acls_returns_all_entries_even_if_they_do_not_fit_into_one_response() {
