@@ -54,7 +54,7 @@ public final class AccountLogChecker {
     this.log = log;
   }
 
-  /** Passes the records on that were committed since the last call. */
+  /** Applies and checks the batches that were committed since the last call, and passes each of their records to the reader. */
   void update(Consumer<Record> reader) {
     while (read < log.end()) {
       RecordBatch batch = log.at(read).batch();
@@ -68,7 +68,7 @@ public final class AccountLogChecker {
     }
   }
 
-  /** Null for a record that is no event. */
+  /** Decodes the record's event, or returns null if the record does not store an event. */
   static AccountPosting eventOf(Record record) {
     Payload event = MachineRecords.eventOf(record.value(), record.headers());
     return event == null ? null : AccountPosting.of(event);

@@ -37,7 +37,7 @@ public record AccountMachine(String name, MachineSettings settings, SimulatedNod
     return TYPES.get(id.startsWith("c") ? 0 : 1);
   }
 
-  /** Version 2 changes one list, removes one, and adds one. */
+  /** Returns the condition of each list in this version of the code. Version 2 changes one list, removes one, and adds one. */
   static Map<String, Predicate<? super Long>> listsOf(int version) {
     Map<String, Predicate<? super Long>> lists = new TreeMap<>();
     lists.put("rich", it -> it >= version);

@@ -92,7 +92,7 @@ public final class ArchiveChecker implements Workload {
     /** Every combination of offset and leader epoch that was ever uploaded, packed into a long. */
     final Set<Long> uploaded = new HashSet<>();
 
-    /** The objects below it may be deleted, because a leader has deleted their records. */
+    /** The offset below which objects may be deleted, because a leader has deleted their records. */
     long deletedTo;
 
     /** Whether a request or a full disk has allowed a replica to run ahead of the uploads. */
@@ -116,7 +116,7 @@ public final class ArchiveChecker implements Workload {
     this.sim = sim;
   }
 
-  /** Null in a run without a store. */
+  /** Returns the archive settings, which are drawn on the first call, or null in a run without an object store. */
   ArchiveSettings settings() {
     if (settings == null && sim.mix.has(SimulationFeature.ARCHIVE)) {
       settings =
@@ -285,7 +285,7 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  /** Runs have few objects, so two are enough for a merge. The store may fail at any call. */
+  /** Merges a partition's objects in a store that may fail at any request. Runs have few objects, so as few as two are enough for a merge. */
   private void merge(PartitionId id, ArchiveListing listing, LogRange oldest, LogRange newest) {
     PartitionFolder folder =
         new PartitionFolder(sim.backups.catalog(/* faulty= */ true).store(), folderOf(id).path());
@@ -370,7 +370,7 @@ public final class ArchiveChecker implements Workload {
     return noted;
   }
 
-  /** Keeps two complete backups, and those that are still incomplete after the first. */
+  /** Expires the backups before the last two complete backups, and deletes and merges objects. It then checks that the remaining backups can still be restored. */
   private void expire(PartitionId id) {
     List<Noted> kept = of(id).kept;
     PartitionFolder folder = folderOf(id);
@@ -398,7 +398,7 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  /** Returns false if the backup is incomplete. A complete one must give the log as it was. */
+  /** Restores an imitated backup, and checks that the result equals the log from which it was taken. Returns false if some of its objects are missing. */
   private boolean restores(PartitionId id, ArchiveListing listing, Noted noted) {
     CoveringObjects cover = listing.cover(noted.range);
     if (!cover.isComplete()) {

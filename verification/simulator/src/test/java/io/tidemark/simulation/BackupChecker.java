@@ -105,7 +105,7 @@ public final class BackupChecker implements Workload {
     }
   }
 
-  /** The store, with its faults or without. */
+  /** Returns the catalog of backups in the object store. The requests of a faulty catalog fail at random. */
   BackupCatalog catalog(boolean faulty) {
     return new BackupCatalog(
         !faulty
@@ -157,6 +157,7 @@ public final class BackupChecker implements Workload {
         + sim.random.below((!sim.faults.isHealed() && sim.random.happens(0.03) ? 500 : 5) * MS);
   }
 
+  /** Records what is committed at this moment, at which the controller ends a backup's pause. */
   void instant() {
     if (lastInstant == sim.trace.steps()) {
       return;
@@ -180,7 +181,7 @@ public final class BackupChecker implements Workload {
     byTime.computeIfAbsent(sim.now / MS, time -> new ArrayList<>()).add(now);
   }
 
-  /** The backups of this cluster that the store has now. */
+  /** Lists this cluster's backups that are now in the object store. */
   public List<Backup> kept() {
     return catalog(/* faulty= */ false).list(sim.invariants.image().clusterId());
   }
@@ -267,7 +268,7 @@ public final class BackupChecker implements Workload {
                             == moment.image().partition(id).leaderEpoch());
   }
 
-  /** A healthy cluster completes a backup, and all kept ones have their objects. */
+  /** Checks that a healthy cluster completes a new backup, and that all retained backups still have their objects. */
   @Override
   public void atRest() {
     MetadataImage image = sim.invariants.image();
@@ -296,10 +297,7 @@ public final class BackupChecker implements Workload {
     }
   }
 
-  /**
-   * A restore cannot know whether a partition that has lost its only disk was empty. The operator
-   * gives that disk up.
-   */
+  /** Plays an operator who requests an unclean election when a restore waits for a partition that has lost its only disk. The restore cannot know whether that partition was empty. */
   private void electLeadersIfAsked(ControllerResponse last) {
     MetadataImage image = sim.invariants.image();
     String step = last instanceof ControllerResponse.BackupTaskState it ? it.progress().step() : "";

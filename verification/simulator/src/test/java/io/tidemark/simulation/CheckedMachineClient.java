@@ -87,6 +87,8 @@ public boolean hasEnded() {
   public long timeoutNanos = 30_000 * MS;
 
   /**
+   * Creates a client whose name begins the tag of each of its commands.
+   *
    * @param localBroker the broker that serves this client's reads; −1 for the leader
    */
   CheckedMachineClient(Simulation sim, char name, int localBroker) {
@@ -299,7 +301,7 @@ return new Call(OperationKind.COMMAND, id, verb.format(tag, arguments));
     }
   }
 
-  /** Null when all calls have ended, and each watch has the newest state. */
+  /** Describes what this client still waits for. Returns null once all requests have completed and each watch has seen the latest state. */
   String missing() {
     for (Map.Entry<String, String> each : watched.entrySet()) {
       String id = each.getKey();

@@ -149,7 +149,7 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
                 : ControllerSettings.NEVER));
   }
 
-  /** The quorum's fetches are large, so that a member can keep up with the records of leases. */
+  /** Draws a cluster without topics, for testing leases. The quorum's fetches are large, so that its members keep up with the metadata records that leases cause. */
   private static ClusterTopology withoutTopics(int nodes, SeededRandom random) {
     ClusterTopology usual = of(SimulationProfile.LEASES.mix(random), random);
     return new ClusterTopology(
@@ -171,7 +171,7 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
         usual.controller());
   }
 
-  /** A topic of three replicas, and one whose partitions have a single replica on each node. */
+  /** Describes a cluster with the default settings and two topics. The first has three replicas, and the second has one unreplicated partition per node. */
   static ClusterTopology withDefaults(int nodes, int partitions, int minInsync) {
     return new ClusterTopology(
         nodes, /* voters= */ 3, /* eachCommit= */ true, List.of(TopicSpec.keepingAll("topic0", partitions, /* replicas= */ 3, minInsync), TopicSpec.keepingAll("single", /* partitions= */ nodes, /* replicas= */ 1, /* minInsync= */ 1)), /* throttleBytes= */ 0, /* catchUps= */ 8,
@@ -241,7 +241,7 @@ static TopicSpec keepingAll(String name, int partitions, int replicas, int minIn
         TopicConfig.RETENTION_BYTES, random.oneOf(List.of("unlimited", "unlimited", "3000")));
   }
 
-  /** Without a maximum lag, most passes are those that a client requests. */
+  /** Draws the settings of a compacted topic. If it gets no maximum compaction lag, most of its passes happen at a client's request. */
   private static Map<String, String> compaction(SeededRandom random) {
     return Map.of(
         TopicConfig.CLEANUP_POLICY, "compact,delete",

@@ -79,7 +79,7 @@ public final class CompactionChecker implements Workload {
         : CleanerSizes.DEFAULT;
   }
 
-  /** Requested passes do not wait long for uploads, so most runs with a store have none. */
+  /** Starts requesting compaction passes. Most runs with an object store skip this, because a requested pass does not wait long for uploads. */
   @Override
   public void start(SeededRandom random) {
     if (!sim.mix.has(SimulationFeature.ARCHIVE) || random.happens(0.4)) {
@@ -87,7 +87,7 @@ public final class CompactionChecker implements Workload {
     }
   }
 
-  /** Such passes do not wait for replicas that are out of sync. */
+  /** Keeps requesting compaction passes from random replicas until fault injection ends. Such passes do not wait for replicas that are out of sync. */
   private void requestPasses() {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (!ids.isEmpty()) {

@@ -52,7 +52,7 @@ final class CompactionFaults {
         });
   }
 
-  /** The leader removes tombstones whose older values a follower has already copied. */
+  /** Makes the leader compact again while a follower copies its log, so that it removes tombstones whose older values the follower already has. */
   boolean leaderCleansDuringCopy(SeededRandom salt) {
     return leaveFollowersBehind(
         salt,
@@ -78,10 +78,7 @@ final class CompactionFaults {
     }
   }
 
-  /**
-   * The leader is isolated until an unclean election has replaced it, and must then truncate. Its
-   * pass has ended before, or hangs until after the truncation.
-   */
+  /** Isolates the leader until an unclean election has replaced it, so that it must truncate its log. Its compaction pass either finishes first, or hangs until after the truncation. */
   boolean cleanedLogDiverges(SeededRandom salt) {
     return leaveFollowersBehind(
         salt,

@@ -196,7 +196,9 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   }
 
   /**
-   * @param error null without an answer
+   * Handles the result of adding partitions to the transaction: writes the records, retries, or gives up.
+   *
+   * @param error null if the request has timed out
    */
   private void added(TransactionalProducer producer, ErrorCode error, long deadline) {
     if (error == ErrorCode.NONE) {
@@ -230,7 +232,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
                 }));
   }
 
-  /** Without input, it writes a transaction without offsets. */
+  /** Sends the one to three records of a transaction. If they copy no input, the transaction has no consumer offsets. */
   private void write(TransactionalProducer producer) {
     if (legacy && hasWritten) {
       sim.coverage.count("transaction-in-the-same-epoch");

@@ -105,7 +105,7 @@ final class DegradedDiskScenario {
     return sim.invariants.image();
   }
 
-  /** Null while there is none. */
+  /** Returns the node of the active controller, or null if there is none. */
   private SimulatedNode controller() {
     return sim.nodes().stream().filter(it -> it.quorum().isActive()).findFirst().orElse(null);
   }

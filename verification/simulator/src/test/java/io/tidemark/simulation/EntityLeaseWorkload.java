@@ -14,7 +14,7 @@ import io.tidemark.simulation.plan.SimulationFeature;
  */
 record EntityLeaseWorkload(Simulation sim) implements Workload {
 
-  /** Null for an application without entities, whose node holds no lease. */
+  /** Creates the broker's lease holder, or returns null in a run without leases. */
   SimulatedLeaseHolder sessionOf(SimulatedBroker broker) {
     return sim.mix.has(SimulationFeature.LEASES) ? new SimulatedLeaseHolder(broker) : null;
   }
@@ -23,7 +23,7 @@ record EntityLeaseWorkload(Simulation sim) implements Workload {
     return sim.mix.has(SimulationFeature.LEASES) ? 0.98 + sim.random.below(40) * 0.001 : 1;
   }
 
-  /** A lease must be safe whoever revokes it, and for whatever reason. */
+  /** Keeps revoking the leases of random nodes, because a lease must be safe whoever revokes it, and for whatever reason. */
   @Override
   public void start(SeededRandom random) {
     if (sim.faults.isHealed() || sim.links.isJudging()) {

@@ -187,7 +187,7 @@ final class FaultInjector {
     }
   }
 
-  /** Null when there is none at the moment. */
+  /** Chooses the node for this kind of fault, or returns null if the chosen node is down or does not exist. */
   private SimulatedNode target(Kind kind) {
     SimulatedNode node =
         switch (kind) {
@@ -200,7 +200,7 @@ final class FaultInjector {
     return node != null && (node.isUp() || kind == Kind.WIPE_DISK) ? node : null;
   }
 
-  /** A follower falls out of sync, and is back when its leader crashes. */
+  /** Isolates a node for long enough to fall out of sync, and crashes a leader just as that node returns. */
   private boolean lagBeforeCrash() {
     SimulatedNode leader = leader();
     if (leader == null || !leader.isUp()) {

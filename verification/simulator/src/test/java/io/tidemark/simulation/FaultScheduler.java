@@ -176,6 +176,7 @@ public final class FaultScheduler {
     }
   }
 
+  /** Makes one node believe that this incarnation of another node has died, which need not be true. */
   void seen(SimulatedNode by, SimulatedNode gone, java.util.UUID incarnation) {
     by.broker().peerDied(gone.id, incarnation);
     by.quorum().give(new QuorumInput.Suspected(gone.id));
@@ -201,7 +202,7 @@ public final class FaultScheduler {
     restartAfter(node, 50 * MS + random.below(800 * MS));
   }
 
-  /** An acks=all write was answered. */
+  /** Crashes the leader that has just acknowledged a write with {@code acks=all}, if a fault is waiting for that moment. */
   void acknowledged(SimulatedReplica by) {
     SeededRandom salt = crashAfterAck;
     if (salt != null && !healed) {
@@ -302,7 +303,7 @@ public final class FaultScheduler {
     return copy;
   }
 
-  /** A process with an empty directory claims that broker's id. */
+  /** Sends the registration of a process that claims this broker's ID with another data directory. */
   void impersonating(int broker) {
     int to = sim.node(1 + random.below(sim.shape.nodes())).id;
     RegisterBroker request =

@@ -35,7 +35,7 @@ public final class InvariantChecker {
     this.quorum = new QuorumChecker(sim, this);
   }
 
-  /** All committed metadata, even if no node knows it. */
+  /** Returns all committed metadata, even if no node has applied it yet. */
   public MetadataImage image() {
     return image;
   }
@@ -73,7 +73,7 @@ public final class InvariantChecker {
     sim.trace.mix(node.id);
   }
 
-  /** A forced recovery has made the survivor's log the history of the cluster. */
+  /** Makes the survivor's metadata log the reference for all checks after a forced recovery. */
   void recovered(SimulatedLog log, MetadataImage newer) {
     quorum = quorum.recovered(log, newer);
     MetadataImage older = image;
@@ -99,7 +99,7 @@ public final class InvariantChecker {
     }
   }
 
-  /** A batch of the metadata is committed. */
+  /** Checks the changes to brokers and partitions in a newly committed batch of the metadata log. */
   void committed(MetadataImage newer) {
     MetadataImage older = image;
     image = newer;
@@ -158,7 +158,7 @@ public final class InvariantChecker {
     }
   }
 
-  /** Whether a partition of the topic cannot be led by anyone. */
+  /** Returns whether any partition of the topic has no leader. */
   boolean isAnyOffline(String topic) {
     return image.partitionsOf(topic).stream()
         .anyMatch(id -> image.partition(id).leader() == PartitionState.NO_LEADER);

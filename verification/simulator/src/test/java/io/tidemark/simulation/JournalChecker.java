@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * every replica's index matches the log, and that entities can recover and write again.
  */
 public final class JournalChecker implements Workload {
-  /** The last one is in another partition, if the topic has two. */
+  /** The persistence IDs in use. If the topic has two partitions, the last ID is in another partition than the rest. */
   static final List<String> ENTITIES = List.of("a", "b", "A0");
 
   private final Simulation sim;
@@ -51,7 +51,7 @@ public final class JournalChecker implements Workload {
 
   public int pageBytes = 1 << 20;
 
-  /** No two clients in the life of a log have the same name, not even across a restore. */
+  /** The next client's name. Names are never reused in a log, not even after a restore. */
   char nextName = 'A';
 
   JournalChecker(Simulation sim) {
@@ -82,7 +82,7 @@ public SimulatedEntities newUser(char name, int localBroker) {
     return users.get(users.size() - 1);
   }
 
-  /** The simulated topic has fewer partitions than the journal. */
+  /** Maps a partition number of the journal to a partition of the simulated topic, which has fewer partitions. */
   public PartitionId partition(int journalPartition) {
     return new PartitionId(
         sim.clients.topicId(TopicName.JOURNAL),
@@ -151,7 +151,7 @@ public SimulatedEntities newUser(char name, int localBroker) {
         .toList();
   }
 
-  /** Each entity recovers and writes. */
+  /** Checks that every entity whose partition has a leader can recover and write. */
   @Override
   public void probe() {
     SimulatedEntities last = newUser(nextName++);
@@ -178,10 +178,7 @@ public SimulatedEntities newUser(char name, int localBroker) {
         });
   }
 
-  /**
-   * A write whose caller has given up may still be on its way. Then the refusal is right, and the
-   * entity recovers again.
-   */
+  /** Recovers an entity and writes an event. If an earlier, timed-out write arrives in between, the new write is rightly rejected, and the entity starts again. */
   private void recoverAndWrite(SimulatedEntities user, String id) {
     StreamId stream = StreamId.Kind.EVENTS.of(id);
     long highest = succeed(user.recover(id));
@@ -216,6 +213,7 @@ public SimulatedEntities newUser(char name, int localBroker) {
     }
   }
 
+  /** Runs the simulation until the request completes, and returns its result. A failure is a violation. */
   public <T> T succeed(CompletableFuture<T> call) {
     until(call::isDone);
     // A check that failed in a callback is thrown by the next step.
@@ -243,7 +241,7 @@ public SimulatedEntities newUser(char name, int localBroker) {
     return new JournalHistory(log);
   }
 
-  /** The clients have ended with their nodes. New ones continue with the logs that are left. */
+  /** Stops the clients, whose expectations may no longer hold, and starts new clients once it is known which logs have survived. */
   @Override
   public void recordsMayBeLost(Predicate<String> topics) {
     if (!topics.test(TopicName.JOURNAL) || users.isEmpty()) {

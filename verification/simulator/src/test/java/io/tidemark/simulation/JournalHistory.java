@@ -71,12 +71,12 @@ public final class JournalHistory {
     return end;
   }
 
-  /** Null if no committed event, snapshot or state has this text. */
+  /** Returns the offset of the committed event, snapshot or state with this payload, or null if there is none. */
   public Long offsetOf(String text) {
     return offsetsByText.get(text);
   }
 
-  /** Returns whether a purge below an offset follows a write. */
+  /** Returns whether the stream of the write at the first offset was purged between the two offsets. */
   boolean isPurged(long write, long below) {
     return versions.values().stream()
         .filter(all -> all.stream().anyMatch(it -> it.from() == write))
@@ -84,7 +84,7 @@ public final class JournalHistory {
         .anyMatch(it -> it.head() == StreamHead.NONE && write < it.from() && it.from() < below);
   }
 
-  /** The offsets of the atomic writes in a range. */
+  /** Returns the offsets of the atomic writes in the range, whose end is exclusive. */
   SortedSet<Long> writesIn(long from, long until) {
     return writes.subSet(Math.min(from, until), until);
   }
@@ -94,7 +94,7 @@ public final class JournalHistory {
     return all.get(all.size() - 1);
   }
 
-  /** The version when the log ended at an offset, and all later ones. */
+  /** Returns the version that the stream had when the log ended at this offset, and all later versions. */
   List<Version> since(StreamId id, long offset) {
     List<Version> all = versions.getOrDefault(id.key(), List.of(NONE));
     int first = all.size() - 1;

@@ -59,7 +59,7 @@ public final class JournalTailReader {
         .toCompletableFuture();
   }
 
-  /** Returns whether it has passed all writes. */
+  /** Returns whether the reader has set its compaction limit, and its position is past all committed writes. */
   public boolean hasReadAll() {
     return heldSince >= 0 && history().writesIn(position.offset(), Long.MAX_VALUE).isEmpty();
   }

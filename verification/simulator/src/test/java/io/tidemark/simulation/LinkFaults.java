@@ -59,7 +59,7 @@ public final class LinkFaults {
     this.sim = sim;
   }
 
-  /** The episodes depend only on the seed, so a seed keeps them when the cores change. */
+  /** Runs random episodes, one after the other. They depend only on the seed, so a seed keeps its episodes when the cores change. */
   void strikeAny(SeededRandom salt) {
     for (int i = 0; i < EPISODES; i++) {
       Episode any = salt.oneOf(List.of(Episode.values()));
@@ -97,7 +97,7 @@ public final class LinkFaults {
     mayEnd = 0;
   }
 
-  /** Whether its episodes are the only faults of this run. */
+  /** Returns whether the episodes are this run's only faults, so that it is known which nodes may shut down. */
   boolean isJudging() {
     return sim.mix.has(SimulationFeature.LINKS);
   }
@@ -197,9 +197,7 @@ public final class LinkFaults {
     pass(nanos);
   }
 
-  /**
-   * Two voters lose power, so no other node sees their processes exit. Only one returns at first.
-   */
+  /** Cuts the power of two voters, so that no other node sees their processes exit, and at first restarts only one of them. */
   private void loseTwoVoters() {
     List<SimulatedNode> lost = some(2, voters());
     lost.forEach(SimulatedNode::losePower);
@@ -213,7 +211,7 @@ public final class LinkFaults {
     sim.faults.seen(two.get(0), two.get(1), two.get(1).broker().core().incarnation());
   }
 
-  /** The request of a process that died while it registered arrives after its successor's. */
+  /** Crashes a node while it registers, and delivers that registration after the restarted process has registered. */
   private void registerLate() {
     SimulatedNode node = random.oneOf(followers());
     node.crash();
@@ -227,7 +225,7 @@ public final class LinkFaults {
     sim.network.release();
   }
 
-  /** A node returns from a pause before the others have taken over. */
+  /** Pauses a node, and delays the revocation of its lease until the node runs entities again. */
   private void revokeLate() {
     sim.network.hold(RevokeLease.class::isInstance);
     random.oneOf(followers()).pausedUntil = sim.now + STABLE;
@@ -236,7 +234,7 @@ public final class LinkFaults {
     sim.network.release();
   }
 
-  /** Whether the running nodes are one Akka cluster, in which all are reachable and have leases. */
+  /** Returns whether the running nodes form one Akka cluster, in which all are reachable and have leases. */
   private boolean isWhole() {
     List<SimulatedNode> running = sim.nodes().stream().filter(SimulatedNode::isUp).toList();
     for (SimulatedNode node : running) {

@@ -39,7 +39,7 @@ final class LogOracle {
     return end;
   }
 
-  /** A leader has deleted the records before that offset. */
+  /** Records that a leader has deleted the records below this offset. */
   void deletedTo(long offset) {
     deletedTo = Math.max(deletedTo, offset);
   }
@@ -48,16 +48,15 @@ final class LogOracle {
     return offset < deletedTo;
   }
 
-  /** No log of a replica that is counted on may start behind this offset. */
+  /** Returns the offset below which records were deleted. The log of an in-sync or eligible replica must not start above it. */
   long deletedTo() {
     return deletedTo;
   }
 
   /**
-   * An unclean leader begins: its log is the partition's from now on. What it shares with the old
-   * one stays committed, and what was deleted of that stays deleted.
+   * Adopts the log of a leader that may lack committed records, as after an unclean election. The batches that it shares with the previous log stay committed, and deletions among them stay in effect.
    *
-   * @return where the old log and the new one part
+   * @return the offset at which the two logs diverge
    */
   long restart(SimulatedLog log) {
     long start = log.state().startOffset();
@@ -83,7 +82,7 @@ final class LogOracle {
     return end;
   }
 
-  /** The log comes from a backup, and these batches were committed at its instant. */
+  /** Starts from the batches that were committed when the restored backup was taken. */
   void restored(List<SimulatedBatch> batches, long start, long restoredEnd) {
     committed.addAll(batches);
     end = restoredEnd;
@@ -140,7 +139,7 @@ final class LogOracle {
     }
   }
 
-  /** The end of what was written in older epochs than this one. */
+  /** Returns the end offset of the committed batches from leader epochs before this epoch. */
   long endBefore(int epoch) {
     int index = committed.size();
     while (index > 0 && committed.get(index - 1).epoch() >= epoch) {
@@ -149,7 +148,7 @@ final class LogOracle {
     return index == 0 ? 0 : committed.get(index - 1).end();
   }
 
-  /** The committed batch that holds the offset; null when there is none. */
+  /** Returns the committed batch that contains the offset, or null if there is none. */
   SimulatedBatch at(long offset) {
     int index = indexOf(offset);
     return index < committed.size() && committed.get(index).base() <= offset

@@ -49,7 +49,7 @@ final class LostWritesFault {
     this.sim = sim;
   }
 
-  /** Returns false if the node is not registered, or another bad disk is still counted on. */
+  /** Crashes the node, usually together with all others, and removes flushed writes from its logs. Returns false and does nothing if the node is not registered, or if the metadata still relies on a log that an earlier fault has shortened. */
   boolean inject(SimulatedNode node, SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
     RegisteredBroker broker = image.brokers().get(node.id);

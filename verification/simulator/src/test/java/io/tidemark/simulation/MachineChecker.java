@@ -73,7 +73,7 @@ public final class MachineChecker implements Workload {
 
   long work;
 
-  /** No two clients in the life of a log have the same name, not even across a restore. */
+  /** The next client's name. Names are never reused in a log, not even after a restore. */
   char nextName = 'A';
 
   MachineChecker(Simulation sim) {
@@ -143,7 +143,7 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     fetchBytes = 1;
   }
 
-  /** A simulated log is so short that one fetch would otherwise load all of it. */
+  /** Limits the size of a standby's fetch, and leaves other requests unchanged. A simulated log is so short that one fetch would otherwise load all of it. */
   ReplicaRequest<?> limited(ReplicaRequest<?> request) {
     return request instanceof FetchRequest it
         ? FetchRequest.reader(
@@ -225,7 +225,7 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     return standby != null && standby.host.applied() >= end;
   }
 
-  /** Each replica has the committed state of each machine. */
+  /** Checks that each replica has the committed state of each state machine, and that no command has run which was reported as not executed. */
   @Override
   public void atRest() {
     for (String id : ids().filter(this::hasLeader).toList()) {
@@ -269,7 +269,7 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     callers.forEach(CheckedMachineClient::checkFailedCommandsDidNotRun);
   }
 
-  /** Each machine runs a command. */
+  /** Checks that every state machine whose partition has a leader can run a command. */
   @Override
   public void probe() {
     CheckedMachineClient last = newCaller(nextName++);
@@ -301,7 +301,7 @@ public CheckedMachineClient newCaller(char name, int localBroker) {
     return new MachineHistory(log, keyAges);
   }
 
-  /** The clients have ended with their nodes. New ones continue with the logs that are left. */
+  /** Stops the clients, whose expectations may no longer hold, and starts new clients once it is known which logs have survived. */
   @Override
   public void recordsMayBeLost(Predicate<String> topics) {
     if (!topics.test(TOPIC) || callers.isEmpty()) {

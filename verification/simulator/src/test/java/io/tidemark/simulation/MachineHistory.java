@@ -46,7 +46,7 @@ public final class MachineHistory {
     this.log = log;
   }
 
-  /** Reads what is committed by now. */
+  /** Applies and checks the events that were committed since the last call. */
   MachineHistory update() {
     while (read < log.end()) {
       RecordBatch batch = log.at(read).batch();
@@ -114,12 +114,12 @@ switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
     return versions(id).get(versions(id).size() - 1).state();
   }
 
-  /** Null unless the command's event is committed. */
+  /** Returns the state right after the command with this tag, or null if the command's event is not committed. */
   String stateAfter(String tag) {
     return stateAfter.get(tag);
   }
 
-  /** Whether the machine had this state, between two commands, at an end offset in this range. */
+  /** Returns whether the state machine had this state while the log's end offset was in the range. A state between two events of one command does not count. */
   boolean had(String id, String state, long from, long to) {
     List<Version> all = versions(id);
     for (int i = 0; i < all.size(); i++) {
@@ -132,7 +132,11 @@ switch (verb) { case START_TIMER, START_WALL_CLOCK_TIMER, START_FAILING_TIMER ->
     return false;
   }
 
-  /** Whether a command with this one's key has run, with the same arguments or with others. */
+  /**
+   * Returns whether a command with this command's idempotency key has run.
+   *
+   * @param same true to look for a command with the same arguments, and false for different arguments
+   */
   boolean hasUsedKey(String id, String command, boolean same) {
     return usesOfKey(id, command).stream()
         .anyMatch(

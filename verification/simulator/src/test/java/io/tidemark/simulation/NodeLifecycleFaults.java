@@ -82,7 +82,7 @@ public final class NodeLifecycleFaults implements Workload {
     }
   }
 
-  /** The cluster can grow only after the first node has restarted with the full list of voters. */
+  /** Schedules a restart of the first node with the full list of voters, without which the cluster cannot grow. */
   private void reconfigureFirstNodeLater(SeededRandom random) {
     SimulatedNode first = sim.node(1);
     sim.scheduler.add(
@@ -100,7 +100,7 @@ public final class NodeLifecycleFaults implements Workload {
         });
   }
 
-  /** The first node lists only itself until it has formed the cluster. */
+  /** Returns the voters in this node's configuration. In a growing cluster, the first node lists only itself until it has formed the cluster. */
   List<String> listedVoters(SimulatedNode node) {
     boolean isFirstStart = node.id == 1 && sim.invariants.image().nextOffset() == 0;
     return sim.mix.has(SimulationFeature.GROWTH) && isFirstStart
@@ -114,7 +114,7 @@ public final class NodeLifecycleFaults implements Workload {
         : registration;
   }
 
-  /** Returns whether the fault could strike. */
+  /** Injects the fault on a random node, and returns false if that node is not suitable. */
   boolean inject(PlannedFault.Kind kind, SeededRandom salt) {
     SimulatedNode node = sim.node(1 + salt.below(NODES - 1));
     return switch (kind) {
@@ -222,7 +222,7 @@ public final class NodeLifecycleFaults implements Workload {
         });
   }
 
-  /** The survivor is cut off first, so that it misses records and decisions. */
+  /** Schedules a forced recovery. The survivor is isolated until then, so that it misses records and metadata changes. */
   private boolean recoverLater(SimulatedNode survivor, SeededRandom salt) {
     long nanos = salt.below(1_500 * MS);
     sim.network.isolate(survivor.id, nanos);
@@ -240,7 +240,7 @@ public final class NodeLifecycleFaults implements Workload {
     return true;
   }
 
-  /** All nodes stop, some lose their disks, and the others return as they were. */
+  /** Stops all nodes, rebuilds the quorum from the survivor's log, and restarts the nodes, some with wiped disks. Returns false and does nothing if the cluster is not in a suitable state. */
   boolean recover(SimulatedNode survivor, SeededRandom salt) {
     MetadataImage image = imageOf(survivor.metadata());
     boolean isUsable =
@@ -318,7 +318,7 @@ public final class NodeLifecycleFaults implements Workload {
         && !(one.hasHeardOfRecovery && other.hasHeardOfRecovery);
   }
 
-  /** What the controller has not healed yet; null for nothing. */
+  /** Describes a replica or voter that the controller still has to move or add, or returns null if there is none. */
   @Override
   public String missing() {
     MetadataImage image = sim.invariants.image();

@@ -61,7 +61,7 @@ final class PartitionChecker {
     return oracle;
   }
 
-  /** As it is committed; null before it is. */
+  /** Returns the partition's state in the committed metadata, or null until its creation is committed. */
   PartitionState state() {
     return state;
   }
@@ -76,22 +76,18 @@ final class PartitionChecker {
     uncleanBeforeRestore = unclean;
   }
 
-  /** Whether the responses of that leader epoch have to stay true. */
+  /** Returns whether the responses from this leader epoch must still be true, because no unclean election has replaced the log since. */
   boolean holdsSince(int leaderEpoch) {
     return !undecided && leaderEpoch >= history;
   }
 
-  /** Whether the replica's log is known to be a part of the present one. */
+  /** Returns whether the replica's log can be compared with the committed records. After an unclean election, it first has to contain the new leader's epoch. */
   boolean isJoined(SimulatedReplica replica) {
     return holdsSince(replica.core().leaderEpoch())
         && (history == 0 || replica.log.state().lastEpoch() >= history);
   }
 
-  /**
-   * No replica needs records that a client has deleted. A leader that does not know yet that it was
-   * replaced deletes, too. After an unclean election, this counts for what it shares with the log
-   * of the new leader.
-   */
+  /** Records that a leader deletes the records below an offset, so that no replica needs them any more. If an unclean election has replaced that leader without its knowledge, only the records that it shares with the new leader count. */
   void deletes(SimulatedReplica leader, long before) {
     oracle.deletedTo(isJoined(leader) ? before : Math.min(before, leader.log.verified));
   }
@@ -286,7 +282,7 @@ final class PartitionChecker {
         .minIsr(state.replicationFactor());
   }
 
-  /** The controller's decision is committed. */
+  /** Checks a change of the partition's state that the controller has committed. */
   void changed(PartitionState before, PartitionState after) {
     state = after;
     if (before != null) {
@@ -385,7 +381,7 @@ final class PartitionChecker {
     }
   }
 
-  /** Whether it is not known yet with which log the partition continues. */
+  /** Returns whether the partition still waits for the leader whose log becomes the reference after an unclean election or a forced recovery. */
   boolean isUndecided() {
     return undecided || state.uncleanEpoch() > state.leaderEpoch();
   }

@@ -43,7 +43,7 @@ final class PartitionFaults {
     stalledUntil = sim.now + nanos;
   }
 
-  /** Whether the fetches of this replica are lost at the moment. */
+  /** Returns whether a fault currently drops this follower's requests. */
   boolean isStalled(SimulatedReplica follower) {
     return sim.now < stalledUntil
         && !faults.isHealed()
@@ -51,10 +51,7 @@ final class PartitionFaults {
         && (stalledFollower == ALL || stalledFollower == follower.node.id);
   }
 
-  /**
-   * All followers fall behind, the leader goes on alone and deletes old records, and is then gone
-   * for longer than an unclean election waits for it.
-   */
+  /** Provokes an unclean election. It stalls all followers, lets the leader continue alone and delete old records, and then crashes the leader for longer than the election waits. */
   boolean lastReplicaFails(SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
     List<PartitionId> possible = mayElectUncleanly();

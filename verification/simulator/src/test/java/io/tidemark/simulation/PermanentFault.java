@@ -40,7 +40,7 @@ public final class PermanentFault {
     this.kind = random.oneOf(List.of(Kind.values()));
   }
 
-  /** Disks become slow among the other faults, and the cluster must recover completely on them. */
+  /** Schedules the fault if it affects disks. The disks become slow while other faults are still injected, and the cluster must recover completely with slow disks. */
   void start() {
     if (hitsDisks()) {
       sim.scheduler.add(
@@ -56,7 +56,7 @@ public final class PermanentFault {
     return kind == Kind.SLOW_READS || kind == Kind.SLOW_FLUSHES;
   }
 
-  /** A write takes one or two flushes. Requests are repeated after 0.4 to 2.5 s. */
+  /** Slows the reads or flushes of all disks so much that requests, which are retried after 0.4 to 2.5 s, are often retried before they complete. A write takes one or two flushes. */
   private void slowDisks() {
     long read = kind == Kind.SLOW_READS ? random.between(2_100, 3_000) * MS : 0;
     long flush = kind == Kind.SLOW_FLUSHES ? random.between(400, 1_200) * MS : 0;
@@ -98,7 +98,7 @@ public final class PermanentFault {
     }
   }
 
-  /** Whether the quorum and min ISR of the workloads' topics can do without it. */
+  /** Returns whether the quorum keeps its majority, and the workloads' topics keep their min ISR, without this node. */
   private boolean isSpare(SimulatedNode node) {
     MetadataImage image = sim.invariants.image();
     return sim.faults.voters().mayWipe(node)

@@ -45,10 +45,7 @@ final class ProducerClient implements SimProducer.Shell {
   private int probesWritten;
   private boolean ticking;
 
-  /**
-   * By partition and base offset: the leader epoch of the latest answer. A success may be reported
-   * long after its own answer, when the batches before it are settled.
-   */
+  /** The leader epoch of each response, by partition and base offset. The producer may report a success long after its response, once the earlier batches have completed. */
   private final Map<Integer, TreeMap<Long, Integer>> epochs = new HashMap<>();
 
   ProducerClient(SimulatedClients clients, int number, ClusterTopology.TopicSpec topic, Acks acks) {
@@ -82,7 +79,7 @@ final class ProducerClient implements SimProducer.Shell {
     clients.after(1 + clients.random().below(pause), "producer " + number + " sends", this::send);
   }
 
-  /** One more record to each partition, which must not fail. */
+  /** Writes one more record to each partition. These writes must succeed, because the faults have ended. */
   void probe() {
     probesFrom = nextToken;
     probesWritten = 0;

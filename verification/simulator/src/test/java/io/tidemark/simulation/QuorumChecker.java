@@ -90,7 +90,7 @@ final class QuorumChecker {
     disks.put(directory, metadata);
   }
 
-  /** The end of all that is committed. */
+  /** Returns the offset after the last committed metadata record. */
   long end() {
     return oracle.end();
   }
@@ -158,7 +158,7 @@ final class QuorumChecker {
     }
   }
 
-  /** A member learns voters that were agreed at the formation, or that a leader appended. */
+  /** Checks that a member stores only the initial set of voters, or a set that a leader has appended. */
   private void knownVoters(SimulatedQuorumMember member, List<Voter> recorded) {
     if (!sets.isEmpty() && !sets.contains(recorded)) {
       throw violation(member, "records voters that never were: " + recorded);

@@ -47,7 +47,9 @@ final class ReaderClient {
   private boolean compared;
 
   /**
-   * @param onlyBroker −1 for the leader
+   * Creates a consumer, which sometimes belongs to a rack.
+   *
+   * @param onlyBroker the broker to read from, or −1 for the leader
    */
   ReaderClient(SimulatedClients clients, String topic, int partition, int onlyBroker) {
     this.clients = clients;
@@ -59,7 +61,7 @@ final class ReaderClient {
     this.core = newCore();
   }
 
-  /** Knows only how far the partition was read, as the next member of a group does. */
+  /** Creates a core that remembers nothing of earlier fetches, like the next member of a consumer group. */
   private ReaderCore newCore() {
     return new ReaderCore(partition, onlyBroker, rack);
   }
@@ -195,7 +197,7 @@ final class ReaderClient {
         () -> perform(core.find(ListOffsetsRequest.Position.EARLIEST, -1, sim.now)));
   }
 
-  /** Only an unclean leader may have other records than were read. */
+  /** Checks that only an unclean election has made the log diverge from what was read, and continues at the point of divergence. */
   private void truncated(long divergesAt, int epoch) {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     sim.coverage.count("reader-truncated");

@@ -125,11 +125,9 @@ final class ResponseChecker {
   }
 
   /**
-   * A reader sees what is committed, and nothing twice or out of order. What it read before is a
-   * part of the same log, or it has learned that an unclean leader has another one (KIP-320).
+   * Checks that a consumer gets the committed batch at its position. The records that it has read before must belong to the same log, because it must be told of a divergence after an unclean election (KIP-320).
    *
-   * @param lastEpoch of the record before the expected offset; −1 when it has read none, or when
-   *     the replica that answered cannot compare it
+   * @param lastEpoch the leader epoch of the record before the expected offset; −1 if the consumer has read no record, or if the responding replica cannot validate the epoch
    */
   void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
     PartitionChecker checker = sim.invariants.partition(id);
@@ -168,7 +166,7 @@ final class ResponseChecker {
     }
   }
 
-  /** Each record that was acknowledged is at the offset that its producer received. */
+  /** Checks that an acknowledged record is committed at the offset that its producer received. */
   void check(ProducerClient.Receipt receipt) {
     PartitionChecker checker = sim.invariants.partition(receipt.partition());
     if (!checker.holdsSince(receipt.leaderEpoch())) {

@@ -43,7 +43,7 @@ import java.util.TreeMap;
 public record RestoredCluster(
     Simulation source, BackupManifest manifest, BackupChecker.Moment moment) {
 
-  /** Any kept backup that has the clients' topics; null for none. */
+  /** Chooses one of the older retained backups at random. Returns null if there is no backup, or if the chosen backup cannot be checked. */
   static RestoredCluster of(Simulation source) {
     List<Backup> kept = source.backups.kept();
     if (kept.isEmpty()) {
@@ -75,7 +75,7 @@ public record RestoredCluster(
         : RestoreOrder.NONE;
   }
 
-  /** Returns when all topics have leaders. */
+  /** Prepares the new simulation's checkers, and runs that simulation until the backup is restored and all topics have leaders. */
   void restoreInto(Simulation sim) {
     sim.archive.store = source.archive.store;
     manifest
@@ -141,7 +141,7 @@ public record RestoredCluster(
     }
   }
 
-  /** The store may have erased the deleted records of the first batch. */
+  /** Returns the batch as the object store has it. The store may have erased the deleted records of the log's first batch. */
   private static SimulatedBatch asStored(SimulatedBatch batch, CoveringObjects cover) {
     long first = cover.objects().isEmpty() ? 0 : cover.objects().get(0).first();
     return batch.base() < first && first < batch.end()
@@ -179,7 +179,7 @@ public record RestoredCluster(
     return last.values();
   }
 
-  /** The producer does not know that the cluster has lost its later batches. */
+  /** Checks that a producer from before the restore cannot commit. It does not know that its batches since the backup are lost. */
   private static void commitAsOldProducer(
       Simulation sim, PartitionId id, TransactionRecord.Changed state, int tries) {
     var producer =

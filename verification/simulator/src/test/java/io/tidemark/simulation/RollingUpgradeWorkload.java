@@ -68,7 +68,7 @@ public final class RollingUpgradeWorkload implements Workload {
         : installed.computeIfAbsent(node.id, id -> random.happens(0.4) ? NEW : OLD);
   }
 
-  /** A backup needs a cluster of its own level at least. */
+  /** Installs the new build on all nodes if the old build does not support the backup's feature level. */
   void prepareFor(MetadataImage backup) {
     if (backup.versions().level().number() > OLD.maxLevel()) {
       sim.nodes().forEach(it -> installed.put(it.id, NEW));
@@ -147,7 +147,7 @@ public final class RollingUpgradeWorkload implements Workload {
     return fits;
   }
 
-  /** The node does not fit, and the operator starts it again with the new build. */
+  /** Checks that a rejected node really does not support the feature level, and restarts it with the new build. */
   void end(SimulatedNode node, String counter) {
     end(node, counter, currentLevel());
   }
@@ -209,7 +209,7 @@ public final class RollingUpgradeWorkload implements Workload {
     }
   }
 
-  /** Null when the cluster has a level. */
+  /** Reports that the cluster has no feature level yet, or returns null once it has one. */
   @Override
   public String missing() {
     return currentLevel() == 0 ? "no feature level" : null;

@@ -48,17 +48,18 @@ public final class SecondCluster {
   private final SeededRandom random;
   private long startStep;
 
-  /** Each of the two knows the other; null while there is only one. */
+  /** The simulation of the other cluster, or null until the second cluster has started. */
   private Simulation other;
 
-  /** How long the second one still runs. Only the first one counts it. */
+  /** How many more steps the second cluster runs. Only the first cluster's instance counts them. */
   private int stepsLeft;
 
   private boolean isSecond;
 
-  /** Whether this is a copy in its original's store, and the first object that it has changed. */
+  /** Whether this cluster is a clone that uses its original's folder in the object store. */
   boolean sharesFolder;
 
+  /** The name of an object that this clone has changed in its original's folder, or null. */
   private String changed;
 
   private StoreOwnership.FencingToken mark;
@@ -235,7 +236,7 @@ public final class SecondCluster {
     }
   }
 
-  /** The node that a message to this address reaches. */
+  /** Returns the node, in either cluster, that receives a message to this address. */
   SimulatedNode nodeAt(String address, SimulatedNode sender) {
     int id = ClusterTopology.idOf(address);
     SimulatedNode own = sim.node(id);

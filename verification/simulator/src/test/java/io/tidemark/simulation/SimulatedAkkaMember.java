@@ -64,7 +64,7 @@ final class SimulatedAkkaMember {
     down.add(member);
   }
 
-  /** Returns whether it has met a member that has quarantined it. */
+  /** Runs one round of joining, gossip and failure detection. Returns true if a reachable member has downed and so quarantined this member. */
   boolean gossip() {
     long now = node.sim.now;
     gossipedWith.clear();
@@ -101,10 +101,7 @@ final class SimulatedAkkaMember {
         (by, news) -> observations.merge(by, news, (a, b) -> a.at() >= b.at() ? a : b));
   }
 
-  /**
-   * The controller forms the cluster. Others join when their predecessor has been removed. Like a
-   * first seed node, a controller that reaches no member forms a second cluster.
-   */
+  /** Joins a reachable Akka cluster once that cluster has removed this node's previous process. Like a first seed node, an active controller that reaches no member forms a new cluster, even if another exists. */
   private void join() {
     Joined self = new Joined(node.id, node.sim.now);
     List<SimulatedAkkaMember> joined =

@@ -156,7 +156,9 @@ final class SimulatedArchiver {
   }
 
   /**
-   * @param expected the result of a search in all batches that the log stands for
+   * Searches the tiered records for a timestamp, and checks the result.
+   *
+   * @param expected the result of the same search in all batches that were written to the log
    */
   ListOffsetsResponse find(ReplicaEffect.FindAndAnswer find, ListOffsetsResponse expected) {
     try {

@@ -59,7 +59,7 @@ public final class SimulatedBroker {
   /** For each partition, an action that sends a delayed duplicate of its last ISR proposal. */
   private final Map<PartitionId, Runnable> proposed = new HashMap<>();
 
-  /** Null where nothing needs a lease. */
+  /** The holder of this node's lease for running entities, or null in a run without leases. */
   private final SimulatedLeaseHolder sessions;
 
   public final SimulatedCoordinatorRuntime coordinators;
@@ -152,15 +152,12 @@ public final class SimulatedBroker {
     return node.broker() == this;
   }
 
-  /**
-   * Whether the controller has answered since the faults ended, and nothing is left to ask. Until
-   * then a heartbeat that was lost before may still cost this broker its session.
-   */
+  /** Returns whether the controller has responded to a heartbeat since the faults ended, and the broker has nothing left to request. Until then, an earlier lost heartbeat may still cost the broker its session. */
   boolean isInTouch() {
     return core.hasAskedAll() && lastReceivedAt > sim.faults.healedAt();
   }
 
-  /** Null when this broker runs no such replica. */
+  /** Returns this broker's replica of the partition, or null if it has none. */
   public SimulatedReplica replica(PartitionId partition) {
     return replicas.get(partition);
   }
@@ -193,7 +190,7 @@ public final class SimulatedBroker {
     }
   }
 
-  /** Null when this broker has none for the partition. */
+  /** Returns this broker's standby for the partition, or null if it has none. */
   public SimulatedStandby standby(PartitionId partition) {
     return standbys.get(partition);
   }
@@ -212,7 +209,7 @@ public final class SimulatedBroker {
     give(new BrokerInput.ControllerMoved(leader, reachable));
   }
 
-  /** The process of that incarnation of a broker was seen to end. */
+  /** Tells the core that this incarnation of another broker has exited. */
   void peerDied(int id, UUID incarnation) {
     give(new BrokerInput.PeerDied(id, incarnation));
   }
@@ -226,7 +223,7 @@ public final class SimulatedBroker {
     give(new ReplicaNotice.DamageFound(replica.partition, "a bit flipped"));
   }
 
-  /** A request of this process or of a client, for the controller. */
+  /** Passes a request of this process or of a client to the core, which forwards it to the controller. */
   void ask(ControllerRequest request, Consumer<ControllerResponse> requester) {
     long token = nextToken++;
     pendingRequests.put(token, requester);

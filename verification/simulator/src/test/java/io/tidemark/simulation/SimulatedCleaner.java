@@ -42,7 +42,7 @@ final class SimulatedCleaner {
                     sim.random.uuid())));
   }
 
-  /** Most steps take no time, so that passes do not use up the steps of a simulation. */
+  /** Schedules the cleaner's next step. Most of its steps run within the current event, so that compaction does not use up the simulation's events. */
   void clean(LogCleaner cleaner) {
     Simulation sim = replica.node.sim;
     boolean slow = sim.random.happens(0.15);

@@ -156,7 +156,7 @@ public static final int ANY_LEADER_EPOCH = -1;
         });
   }
 
-  /** The answer of that broker's replica, if it comes. */
+  /** Sends an offset lookup to the broker's replica, and checks the response, which may never arrive. */
   void listOffsets(int broker, ListOffsetsRequest request, Consumer<ListOffsetsResponse> result) {
     sim.network.send(CLIENT_ENDPOINT,
         broker,
@@ -176,7 +176,7 @@ public static final int ANY_LEADER_EPOCH = -1;
         });
   }
 
-  /** Asks any broker, which may know of old metadata only, or of none. */
+  /** Requests a topic's metadata from a random broker. The result may be outdated, and there is none if the broker does not know the topic. */
   public void describe(String topic, Consumer<TopicDescribed> result) {
     SimulatedBroker broker = anyBroker();
     if (broker == null) {

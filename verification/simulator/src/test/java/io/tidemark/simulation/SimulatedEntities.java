@@ -232,13 +232,15 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
     return ended("purge", events.purge(id), done -> {});
   }
 
-  /** Reads all events, and returns the highest number. */
+  /** Replays all events of the entity, checks them against the log, and returns the highest sequence number. */
   public CompletableFuture<Long> recover(String id) {
     return recover(id, 0);
   }
 
   /**
-   * @param snapshot the number of a snapshot from another store, which may be ahead of the events
+   * Recovers an entity that has loaded a snapshot from another snapshot store.
+   *
+   * @param snapshot the snapshot's sequence number, which may be ahead of the events
    */
   public CompletableFuture<Long> recover(String id, long snapshot) {
     incarnations.remove(id);
@@ -287,7 +289,7 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
             });
   }
 
-  /** The text of the latest snapshot; empty for none. */
+  /** Loads and checks the entity's latest snapshot. The result is its payload, or empty if there is no snapshot. */
   public CompletableFuture<String> snapshot(String id) {
     StreamId stream = Kind.SNAPSHOTS.of(id);
     long floor = checker.history(stream).end();
@@ -299,7 +301,7 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
         text -> require(stream, floor, text, SimulatedEntities::lastItem));
   }
 
-  /** Returns the revision. */
+  /** Loads and checks the entity's durable state, and returns its revision. */
   CompletableFuture<Long> state(String id) {
     StreamId stream = Kind.STATE.of(id);
     long floor = checker.history(stream).end();
@@ -356,7 +358,7 @@ private void requireSeen(StreamId id, String text, StreamHead seen) {
         });
   }
 
-  /** Null for a failure that is none of the journal's. */
+  /** Returns the error code of a {@link JournalException}, or null for any other failure. */
   public static ErrorCode errorOf(Throwable failure) {
     return FailureCauses.cause(failure) instanceof JournalException it ? it.error() : null;
   }

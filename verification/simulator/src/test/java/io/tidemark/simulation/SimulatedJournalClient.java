@@ -41,10 +41,10 @@ import java.util.function.Consumer;
  */
 public final class SimulatedJournalClient
     implements JournalPartitions, SessionCore.Port, StreamReadCore.Port {
-  /** So small that snapshots have several parts. */
+  /** The size limit of a record, which is so small that snapshots have several parts. */
   private static final int MAX_BYTES = 500;
 
-  /** So short that pages are often late. */
+  /** The timeout of one read attempt, which is so short that responses often arrive after a retry. */
   private static final long ATTEMPT_NANOS = 40 * MS;
 
   private final Simulation sim;
@@ -66,7 +66,9 @@ public final class SimulatedJournalClient
   public Consumer<StreamWalk> beforeRead = walk -> {};
 
   /**
-   * @param localBroker its requests for heads and pages go there; −1 for the leader
+   * Creates a client, whose name also serves as the secret of its sessions.
+   *
+   * @param localBroker the broker that serves this client's reads, or −1 for the leader
    */
   public SimulatedJournalClient(Simulation sim, char name, int localBroker) {
     this.sim = sim;

@@ -131,7 +131,7 @@ public final class SimulatedLeaseHolder {
         });
   }
 
-  /** Whether the quorum has committed this about this process, even if no node knows it yet. */
+  /** Returns whether this process's committed registration meets the condition, even if no node knows that yet. */
   private boolean isCommitted(Predicate<RegisteredBroker> fact) {
     RegisteredBroker self = sim.invariants.image().brokers().get(node.id);
     return self != null

@@ -48,9 +48,7 @@ public final class SimulatedLog {
   private int flushed;
   private boolean unchained;
 
-  /**
-   * Null unless the topic is compacted. {@code batches} then has the batches as they were written.
-   */
+  /** The partition's batches as their leaders wrote them, from which {@code batches} is filled. It is null in a run that neither compacts nor tiers logs. */
   private final UncompactedBatches originals;
 
   
@@ -60,7 +58,7 @@ public final class SimulatedLog {
 
   private BatchReader reader = new BatchReader(new IndexedEvents(), "log");
 
-  /** Up to here the log is known to hold what was committed. */
+  /** The offset below which the log is known to match the committed records. */
   long verified;
 
   /** The number of batches that {@link LogOracle#inspect} has already checked. */
@@ -96,7 +94,7 @@ public final class SimulatedLog {
     return states.get(written);
   }
 
-  /** What a recovery may find: even a write that has failed can be on the disk. */
+  /** Returns the state including the event in flight. A recovery may find this state, because even a failed write can be on the disk. */
   LogState stateWithInFlight() {
     return states.get(events.size());
   }
@@ -113,7 +111,7 @@ public final class SimulatedLog {
     damaged.removeIf(batch::isSame);
   }
 
-  /** The damaged batches that the log still needs, by offset. */
+  /** Returns the damaged batches that the log still needs, in offset order. */
   List<SimulatedBatch> unreadable() {
     return damaged.isEmpty()
         ? List.of()
@@ -135,7 +133,7 @@ public final class SimulatedLog {
     events.add(event);
   }
 
-  /** The event in flight is written. */
+  /** Completes the write of the event in flight, and returns the new state. */
   LogState complete() {
     written++;
     track(written - 1);
@@ -157,17 +155,17 @@ public final class SimulatedLog {
     return found != null && found.isSame(batch) && states.get(flushed).endOffset() >= batch.end();
   }
 
-  /** Whether an event is on its way to the disk. */
+  /** Returns whether an event is in flight. */
   boolean isWriting() {
     return events.size() > written;
   }
 
-  /** False once that event is written, or the log was recovered without waiting for it. */
+  /** Returns whether this event is still in flight. It no longer is once it is written, or the log was recovered without waiting for it. */
   boolean isWriting(LogEvent event) {
     return isWriting() && events.get(written) == event;
   }
 
-  /** The process ends. The event in flight may be in the log afterwards, or not. */
+  /** Ends the write in flight, as a crash does, by either keeping or dropping its event. */
   void abandon(boolean keepInFlight) {
     if (isWriting() && keepInFlight) {
       complete();
@@ -331,7 +329,7 @@ public final class SimulatedLog {
     return last().chain();
   }
 
-  /** The batch that holds the offset; null when none does. */
+  /** Returns the batch that contains the offset, or null if there is none. */
   SimulatedBatch at(long offset) {
     int index = indexOf(offset);
     return index < batches.size() && batches.get(index).base() <= offset
@@ -354,7 +352,7 @@ public final class SimulatedLog {
     return low;
   }
 
-  /** As a log is read: whole batches, at least one if there is any. */
+  /** Reads whole batches between the offsets. Like the real log, it returns the first batch even if that exceeds the size limit. */
   ByteBuffer read(long from, long limit, int maxBytes) {
     if (originals != null) {
       return read(state(), from, limit, maxBytes);
@@ -385,7 +383,7 @@ public final class SimulatedLog {
     }
   }
 
-  /** Reads the records around an offset, as the walk along a stream does. */
+  /** Reads a batch with the record at this offset, as a replica does for a request to read a stream. */
   RecordBatch batchAt(long offset) throws IOException {
     return originals != null
         ? reader.batchAt(state(), offset)
@@ -443,7 +441,7 @@ public final class SimulatedLog {
     }
   }
 
-  /** Events are gone as soon as the log's state allows their deletion. */
+  /** Passes the events from this sequence number on to the visitor. An event counts as deleted as soon as the log's state allows its deletion. */
   private void readEvents(long from, JournalEntrySource.Visitor visitor) {
     long next = Math.max(from, state().firstLiveSequenceNr());
     while (next <= written

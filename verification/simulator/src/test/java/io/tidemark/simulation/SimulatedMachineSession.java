@@ -16,10 +16,10 @@ import io.tidemark.internal.protocol.replica.SessionResponse;
 class SimulatedMachineSession implements SessionCore.Port {
   final Simulation sim;
 
-  /** The calls whose results it waits for. */
+  /** The number of requests that have not completed yet. */
   int open;
 
-  /** It does nothing before this time, as in a long pause of its process. */
+  /** The virtual time until which the client sends nothing, as in a long pause of its process. */
   public long pausedUntil;
 
   /** Whether its process has ended. */

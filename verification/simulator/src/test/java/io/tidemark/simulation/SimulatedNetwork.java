@@ -41,6 +41,8 @@ private static final double ECHO = 0.5;
   public final List<Runnable> held = new ArrayList<>();
 
   /**
+   * Creates a network with the run's rates of lost, duplicated and late messages.
+   *
    * @param ends the number of endpoints: one per node, and endpoint 0 for all clients
    */
   SimulatedNetwork(Simulation sim, SeededRandom random, int ends) {
@@ -81,7 +83,7 @@ private static final double ECHO = 0.5;
     stormDelay = delay;
   }
 
-  /** The messages that this sends arrive at most once, as on a connection of a Kafka client. */
+  /** Runs an action whose messages arrive at most once, as on a Kafka client's connection. */
   void withoutDuplicates(Runnable sending) {
     once = true;
     sending.run();
@@ -118,8 +120,10 @@ private static final double ECHO = 0.5;
   }
 
   /**
-   * @param what shown in the trace
-   * @param delivery done at the receiver when the message arrives, if it does
+   * Sends a message, which may be held back, lost, delayed or duplicated.
+   *
+   * @param what the message, as the trace and the condition of {@link #hold} see it
+   * @param delivery runs each time the message arrives
    */
   void send(int from, int to, Object what, Runnable delivery) {
     if (holds(what, () -> send(from, to, what, delivery))) {

@@ -53,7 +53,7 @@ public final class SimulatedNode {
   /** Whether only failed writes show that the disk is full, as with a quota. */
   boolean showsFreeSpace;
 
-  /** The last measurement. Until the next one, writes meet a full disk unprepared. */
+  /** The last measurement of free disk space. Until the next measurement, replicas do not know that the disk has become full. */
   ReplicaInput.Disk space = ReplicaInput.Disk.EMPTY;
 
   /** Whether the quorum's log still has allocated space when the disk is full. */
@@ -61,7 +61,7 @@ public final class SimulatedNode {
 
   long hangsUntil;
 
-  /** A write waits for the flush in progress, and then for its own. */
+  /** How long a flush takes. A write waits for the flush in progress, and then for its own. */
   public long flushNanos;
 
   /** How long a read takes that no cache serves. */
@@ -72,12 +72,12 @@ public final class SimulatedNode {
   private boolean unclean;
   private boolean lost;
 
-  /** Its process starts only after it has joined, and not after it has died for good. */
+  /** Whether the node has been added to the cluster. Its process does not start before that. */
   boolean hasJoined;
 
   boolean isDead;
 
-  /** What its process runs. */
+  /** The Tidemark build that the process runs. */
   public BuildVersion build;
 
   public long generation;
@@ -121,12 +121,12 @@ public final class SimulatedNode {
     return directory;
   }
 
-  /** Null while the process is down. */
+  /** Returns the node's quorum member, or null while the process is down. */
   public SimulatedQuorumMember quorum() {
     return quorum;
   }
 
-  /** Null while the process is down. */
+  /** Returns the node's broker, or null while the process is down. */
   public SimulatedBroker broker() {
     return broker;
   }
@@ -135,12 +135,12 @@ public final class SimulatedNode {
     return metadata;
   }
 
-  /** Null when this node never had the replica, or lost it with its disk. */
+  /** Returns the partition's log, or null if it is not on this node's disk. */
   public SimulatedLog log(PartitionId partition) {
     return logs.get(partition);
   }
 
-  /** The replicas that are on the disk. */
+  /** Returns the partitions whose logs are on the disk. */
   Set<PartitionId> stored() {
     return logs.keySet();
   }
@@ -159,7 +159,7 @@ public final class SimulatedNode {
     return damaged.contains(partition);
   }
 
-  /** The replica goes on with an empty log. */
+  /** Moves the partition's log into quarantine, so that the replica continues with an empty log. */
   void quarantineLog(PartitionId partition) {
     quarantined.computeIfAbsent(partition, it -> new ArrayList<>()).add(logOrNew(partition));
     erase(partition);
@@ -173,7 +173,7 @@ public final class SimulatedNode {
     return quarantined.keySet();
   }
 
-  /** From the replica's log or a quarantined one; null when there is none. */
+  /** Finds an undamaged batch with this offset and leader epoch in the current log or a quarantined log. Returns null if there is none. */
   SimulatedBatch intactCopy(PartitionId partition, long offset, int epoch) {
     List<SimulatedLog> all = new ArrayList<>(quarantined.getOrDefault(partition, List.of()));
     all.add(logs.get(partition));
@@ -190,12 +190,12 @@ public final class SimulatedNode {
     return logs.computeIfAbsent(partition, sim.compaction::newLog);
   }
 
-  /** Whether acknowledged records may be gone, and that has not been reported yet. */
+  /** Returns whether the node may have lost acknowledged records, and has yet to report that to the controller. */
   boolean isUnclean() {
     return unclean;
   }
 
-  /** Whether acknowledged records are gone, and the controller does not know yet. */
+  /** Returns whether the node really has lost acknowledged records without the controller knowing yet. */
   boolean hasLost() {
     return lost || isOldCopy;
   }
@@ -265,7 +265,7 @@ public final class SimulatedNode {
         () -> isUp() && incarnation == mine && isStillNeeded.getAsBoolean());
   }
 
-  /** Writes one event; {@code failed} when the disk does not take it. */
+  /** Writes one event after a random delay. It then calls {@code done}, or {@code failed} if the disk is full. */
   void persist(SimulatedLog log, LogEvent event, Consumer<LogState> done, Runnable failed) {
     LogEvent begun = event.at(sim.now / MS);
     log.begin(begun);
@@ -392,7 +392,7 @@ public final class SimulatedNode {
     return directory.equals(directoryId) && !isOldCopy;
   }
 
-  /** Copies the disk. The result puts the copy back, while the node is down. */
+  /** Copies the disk, and returns an action that replaces the disk with that copy. The node must be down when the action runs. */
   Runnable copyDisk() {
     SimulatedLog metadataThen = metadata.copy();
     Map<PartitionId, SimulatedLog> logsThen = new LinkedHashMap<>();
@@ -408,7 +408,7 @@ public final class SimulatedNode {
     };
   }
 
-  /** The cluster relies on nothing in this directory anymore, so an old copy is as good as any. */
+  /** Stops treating the directory as an outdated copy, because the cluster no longer relies on anything in it. */
   void forgotten() {
     if (isOldCopy) {
       isForgotten = true;
@@ -418,7 +418,7 @@ public final class SimulatedNode {
     }
   }
 
-  /** The process ends, and its directory gets a new ID. */
+  /** Restarts the process with a new directory ID, after checking that a forced recovery or an outdated copy justifies this. */
   void renew(long newGeneration) {
     if (newGeneration > generation && !sim.faults.operations.isRecovered) {
       throw new InvariantViolation(

@@ -51,10 +51,10 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   private MetadataImage image = MetadataImage.EMPTY;
   private boolean stopped;
 
-  /** Null unless it is active. */
+  /** Runs the backups while this member is the active controller, and is otherwise null. */
   private SimulatedBackupRunner backups;
 
-  /** For messages outside of the quorum; null until the log is recovered. */
+  /** Checks the senders of messages outside the quorum protocol. It is null until the log is recovered. */
   ClusterIdentityCheck identity;
 
   /** The epoch and high watermark that {@link QuorumChecker} saw last. */
@@ -121,7 +121,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     replica.give(input);
   }
 
-  /** A request to the controller, whether it is one or not. */
+  /** Handles a request to the controller, even if this member is not active. Changes of the voters are rejected shortly after a disk was lost. */
   void asked(ControllerRequest request, Consumer<Object> requester) {
     Consumer<Object> answer = requester.andThen(sim.covering::answer);
     boolean changes =

@@ -39,7 +39,7 @@ import java.util.function.Consumer;
  * the core's effects on the simulated log, network and object store.
  */
 public final class SimulatedReplica {
-  /** So many of the newest batches are read without the disk. */
+  /** How many of the newest batches are served from memory instead of the disk. */
   private static final int CACHED_BATCHES = 8;
 
   public final SimulatedNode node;
@@ -58,7 +58,6 @@ public final class SimulatedReplica {
   private final SimulatedDiskReads fetches;
   private final SimulatedDiskReads lookups;
 
-  /** What the invariants saw of it last. */
   final Seen seen = new Seen();
 
   /** The replica's state after its previous step, from which the checkers tell what has changed. */
@@ -184,7 +183,7 @@ public final class SimulatedReplica {
     alarm.set(core.nextDeadline(now));
   }
 
-  /** A request; its answer goes to {@code requester}. */
+  /** Passes a request to the core, or a session's request to the standby. The response goes to {@code requester}. */
   public void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
     if (request instanceof SessionRequest call) {
       SimulatedStandby standby = broker.standby(call.partition());
@@ -199,7 +198,7 @@ public final class SimulatedReplica {
     give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
   }
 
-  /** A request of a coordinator in this process. It is answered even if the replica stops. */
+  /** Handles a request from a coordinator in this process, which gets a response even if the replica stops. */
   void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
     long token = pendingRequests.remember(requester);
     refusals.put(
@@ -383,7 +382,7 @@ public final class SimulatedReplica {
     lookups.run(read, limit -> answer(token, response), () -> answer(token, dropped));
   }
 
-  /** A fetch that has joined an earlier one gets only the batches below that one's limit. */
+  /** Returns the batches that begin below the limit. A fetch that shares an earlier fetch's disk read gets only the batches below that read's limit. */
   private static ByteBuffer below(long limit, ByteBuffer records) {
     int bytes =
         RecordBatches.list(records).stream()

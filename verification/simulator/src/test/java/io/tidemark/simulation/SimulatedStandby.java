@@ -27,7 +27,7 @@ public final class SimulatedStandby {
   final SimulatedCoordinatorRuntime runtime;
   public final MemoryBudget memory = MemoryBudget.unlimited();
 
-  /** Null before the first tick. */
+  /** The status that the standby reported last, or null before its first tick. */
   public StandbyStatus status;
 
   public int ticks;

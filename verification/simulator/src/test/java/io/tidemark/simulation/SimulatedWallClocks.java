@@ -12,7 +12,7 @@ import io.tidemark.simulation.engine.SeededRandom;
  * clock must not fire timers or expire data early. Only one node per run is affected.
  */
 public final class SimulatedWallClocks {
-  /** Far beyond the end of any run. */
+  /** One day, which is far longer than any run. */
   public static final long DAY_MS = 86_400_000;
 
   private final Simulation sim;
@@ -24,7 +24,7 @@ public final class SimulatedWallClocks {
     this.sim = sim;
   }
 
-  /** Sets a clock two days ahead or back. It stays so through restarts, and perhaps for good. */
+  /** Sets a node's clock two days ahead or back. The error survives restarts, and is sometimes permanent. */
   void strike(SimulatedNode node, SeededRandom salt) {
     long nanos = salt.happens(0.5) ? salt.below(8_000 * MS) : Long.MAX_VALUE / 2;
     set(wrong == null ? node : wrong, (salt.happens(0.7) ? 2 : -2) * DAY_MS, nanos);

@@ -96,7 +96,7 @@ public final class Simulation {
   final ArchiveChecker archive = new ArchiveChecker(this);
   public final BackupChecker backups = new BackupChecker(this);
 
-  /** Null unless this cluster begins with a restore. */
+  /** The backup from which this cluster starts, or null for a new cluster. */
   final RestoredCluster restored;
 
   private final Setup setup;
@@ -195,7 +195,7 @@ private void add(SimulationFeature trait, Workload workload) {
     return nodes.get(id - 1);
   }
 
-  /** The replica that a message to it reaches: null when none does. */
+  /** Returns the running replica that receives a message for this broker and partition, or null if there is none. */
   SimulatedReplica replicaAt(int broker, PartitionId partition) {
     SimulatedBroker shell = node(broker).broker();
     if (shell == null) {
@@ -205,7 +205,7 @@ private void add(SimulationFeature trait, Workload workload) {
     return replica == null || replica.isStopped() ? null : replica;
   }
 
-  /** Sends a request over the network, and its answer back. Clients are at end 0. */
+  /** Sends a request over the network to a node's replica, and the response back. */
   public void askReplica(
       int from, int to, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
     network.send(
@@ -251,7 +251,7 @@ private void add(SimulationFeature trait, Workload workload) {
     return end == CLIENT_ENDPOINT ? 0 : node(end).pausedUntil;
   }
 
-  /** What a slow node adds to each of its messages. */
+  /** Draws the extra delay, in nanoseconds, of a message to or from this endpoint. It is 0 unless a fault slows that node. */
   long slowness(int end, SeededRandom delays) {
     return end == CLIENT_ENDPOINT || node(end).slowUntil <= now ? 0 : delays.below(60 * MS);
   }
@@ -281,6 +281,8 @@ private void add(SimulationFeature trait, Workload workload) {
   }
 
   /**
+   * Runs the workloads with faults, lets the cluster recover, and makes the final checks.
+   *
    * @throws InvariantViolation when an invariant does not hold
    */
   public void run() {
@@ -328,7 +330,7 @@ private void add(SimulationFeature trait, Workload workload) {
     return BrokerFixtures.ordering(restoreOrder(), faults.operations.withMode(node));
   }
 
-  /** Another cluster, which restores the backup when it begins. */
+  /** Creates the simulation of another cluster, which restores the backup when it starts. */
   public Simulation restoring(RestoredCluster backup) {
     Simulation other = new Simulation(setup, coverage, backup);
     other.upgrades.prepareFor(backup.manifest().metadata());
@@ -352,7 +354,7 @@ private void add(SimulationFeature trait, Workload workload) {
     }
   }
 
-  /** When the throttles have made up for the records that were sent through them, at the latest. */
+  /** The latest virtual time until which the records sent so far can keep a replication throttle closed. */
   long throttledUntil;
 
   /**

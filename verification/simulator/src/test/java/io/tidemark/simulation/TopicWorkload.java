@@ -63,7 +63,7 @@ final class TopicWorkload implements Workload {
     sim.await(CLUSTER_RECOVERS, this::missing);
   }
 
-  /** Each acknowledged record is there. */
+  /** Checks that each acknowledged record is committed at its reported offset. */
   @Override
   public void atRest() {
     producers.forEach(it -> it.receipts().forEach(sim.clients.receipts()::check));

@@ -110,12 +110,12 @@ public final class TransactionChecker implements Workload {
     }
   }
 
-  /** Whether a forced recovery may have taken records from the coordinators' logs. */
+  /** Returns whether a forced recovery or an unclean election may have lost records of the coordinators' logs. */
   boolean mayHaveLostState() {
     return TopicName.INTERNAL.stream().map(this::first).anyMatch(this::wasUnclean);
   }
 
-  /** The numbers of the transactions whose producers know of their commit. */
+  /** Returns the numbers of the transactions whose commit was acknowledged to their producers. */
   Set<Integer> committed() {
     return attempts.stream()
         .filter(it -> it.mustCommit)
@@ -123,7 +123,7 @@ public final class TransactionChecker implements Workload {
         .collect(Collectors.toSet());
   }
 
-  /** The transactions of the cluster whose backup this one restores. */
+  /** Copies the transactions of the cluster whose backup this cluster restores. */
   void inherit(TransactionChecker source, Set<Integer> committed) {
     for (Attempt old : source.attempts) {
       Attempt copy = begun(old.records);
@@ -207,7 +207,7 @@ public final class TransactionChecker implements Workload {
     }
   }
 
-  /** A cleaned batch no longer says to which transactions its records belonged. */
+  /** Checks that a compacted batch is visible and has only committed records. It looks up the original batches, because a compacted batch no longer names its records' transactions. */
   private void showsOnlyCommitted(SimulatedReplica by, RecordBatch cleaned, boolean shown) {
     for (Record record : cleaned.records()) {
       SimulatedBatch written = sim.invariants.partition(by.partition).oracle().at(record.offset());
@@ -345,7 +345,7 @@ public final class TransactionChecker implements Workload {
         : null;
   }
 
-  /** Null while the coordinator waits for its log. */
+  /** Passes a request directly to the topic's coordinator. Returns the response, or null if the coordinator must first wait for its log. */
   private Response askNow(String topic, Request<?> request) {
     Response[] answer = {null};
     sim.node(leaderOf(topic)).broker().coordinators.take(request, response -> answer[0] = response);

@@ -71,12 +71,12 @@ public final class TransferChecker implements Workload {
   private TransferClient client;
   private char nextName = FIRST_NAME;
 
-  /** A forced recovery may have lost or repeated the messages of earlier clients (E5). */
+  /** The name of the first client whose messages are checked. A forced recovery may have lost or repeated the messages of earlier clients (E5). */
   private char firstJudged = FIRST_NAME;
 
   private boolean wasRecovered;
 
-  /** Kept until the step ends, because the runtime catches all that a call's function throws. */
+  /** A violation that was found during an external call. It is thrown after the step, because the runtime catches all exceptions of a call. */
   private InvariantViolation ofAttempt;
 
   TransferChecker(Simulation sim) {
@@ -198,7 +198,7 @@ public final class TransferChecker implements Workload {
     return sim.invariants.image().partition(log.partition);
   }
 
-  /** {@link LivenessChecker} decides whether a partition may stay without a leader. */
+  /** Returns whether all partitions of the accounts have leaders. {@link LivenessChecker} decides whether a partition may stay without a leader. */
   private boolean allHaveLeaders() {
     return history().logs.stream()
         .map(this::stateOf)
@@ -276,7 +276,7 @@ public final class TransferChecker implements Workload {
     return AccountMachine.IDS.stream().filter(it -> partitionOf(it).equals(log.partition)).toList();
   }
 
-  /** Each replica has the committed lists and balances, and no money is lost. */
+  /** Checks that each replica has the committed lists and balances, and that no money was lost or created. */
   @Override
   public void atRest() {
     sim.await(PENDING_WORK_FINISHES, this::missing);
@@ -314,7 +314,7 @@ public final class TransferChecker implements Workload {
     }
   }
 
-  /** Returns whether the replica has answered. The controller may also move it meanwhile. */
+  /** Queries an account's balance on one replica. The returned condition checks the response, and becomes true once the replica has responded or has been moved away. */
   private BooleanSupplier checkBalance(AccountLogChecker log, int replica, String id) {
     SimulatedStandby standby = standbyOf(log, replica);
     List<ByteBuffer> answers = new ArrayList<>();

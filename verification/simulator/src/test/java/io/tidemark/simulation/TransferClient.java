@@ -153,7 +153,7 @@ public final class TransferClient {
         answer -> sim.coverage.count("foreign-delivery-" + answer.error()));
   }
 
-  /** The logs show what has run, so the result does not matter. */
+  /** Sends a command and ignores its result, because the logs show what has run. */
   private void submit(MachineCall call) {
     SimulatedMachineSession caller = callers.get(AccountMachine.typeOf(call.id()));
     SessionOperation.Callback ended =

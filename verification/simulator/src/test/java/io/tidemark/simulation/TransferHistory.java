@@ -184,7 +184,7 @@ public final class TransferHistory {
     return events.contains(it);
   }
 
-  /** The messages and calls that have not ended. */
+  /** Returns the messages and external calls that have not completed yet. */
   public List<AccountPosting> open() {
     List<AccountPosting> all = new ArrayList<>(calls.open());
     all.addAll(owedFailures);

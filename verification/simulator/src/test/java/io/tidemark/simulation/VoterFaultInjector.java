@@ -100,7 +100,7 @@ final class VoterFaultInjector {
     snapshotsFailUntil = sim.now + nanos;
   }
 
-  /** A voter goes, or another node becomes one; at times after some voter has lost its disk. */
+  /** Removes a random node from the voters, or adds it if it is an observer. Sometimes another node's disk is wiped first. */
   boolean change(FaultScheduler faults, SeededRandom salt) {
     SimulatedNode controller = controller();
     if (controller == null) {
@@ -134,10 +134,7 @@ final class VoterFaultInjector {
         && controller.quorum().core().voters().stream().anyMatch(it -> it.id() == node.id);
   }
 
-  /**
-   * One of two voters, which leads, removes itself, and is cut off or crashes before the other has
-   * that record. Other voters are removed first.
-   */
+  /** Reduces the quorum to two voters, and then makes its leader remove itself. The leader is isolated, and sometimes crashes, before the other voter has that record. */
   boolean removeController(FaultScheduler faults, SeededRandom salt) {
     SimulatedNode controller = controller();
     if (controller == null || !mayChangeVoters()) {
@@ -175,7 +172,7 @@ final class VoterFaultInjector {
     return true;
   }
 
-  /** A message that no member has sent, of an epoch that no election has reached. */
+  /** Delivers a forged quorum message with an epoch near the maximum, which no election has reached. */
   boolean strayMessage(SeededRandom salt) {
     SimulatedNode to = salt.oneOf(sim.nodes());
     if (!to.isUp()) {

@@ -40,7 +40,7 @@ final class WriteLatencyProbe {
     next();
   }
 
-  /** In nanoseconds, including the write that still waits. */
+  /** Returns the longest wait for an acknowledgement in nanoseconds, including the write that is still waiting. */
   long longestWait() {
     return Math.max(longest, since < 0 ? 0 : sim.now - since);
   }
@@ -49,7 +49,7 @@ final class WriteLatencyProbe {
     return since >= 0;
   }
 
-  /** From now on, only further waiting counts. */
+  /** Restarts the measurement, so that only the waiting from now on counts. */
   void resetClock() {
     longest = 0;
     since = since < 0 ? since : sim.now;

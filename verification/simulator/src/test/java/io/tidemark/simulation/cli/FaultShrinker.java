@@ -32,7 +32,7 @@ final class FaultShrinker {
     this.seed = seed;
   }
 
-  /** Null when there is nothing to shrink: the seed violates nothing. */
+  /** Finds a small set of faults that still causes the violation. Returns null if the seed violates no invariant. */
   Shrunk shrink() {
     SimulationResult outcome = SimulationResult.of(seed, options, Simulation.FaultFilter.ALL, null);
     if (!outcome.isViolation()) {

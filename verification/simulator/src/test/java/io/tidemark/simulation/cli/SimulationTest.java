@@ -193,7 +193,7 @@ class SimulationTest {
     assertThat(output(2, "groups", "--replay", "1")).contains("--replay");
   }
 
-  /** What the command prints, to either stream. */
+  /** Runs the command, checks its exit code, and returns what it has printed to either stream. */
   private static String output(int exitCode, String... arguments) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream stream = new PrintStream(bytes, true, StandardCharsets.UTF_8);

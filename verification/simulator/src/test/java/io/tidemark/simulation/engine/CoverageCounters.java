@@ -17,7 +17,7 @@ public final class CoverageCounters {
 
   private final Map<String, Counter> counters = new HashMap<>(256);
 
-  /** The name of a constant in counters and on the command line, such as "hw-truncation". */
+  /** Returns a constant's name as counters and the command line spell it, such as {@code second-cluster}. */
   public static String title(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
@@ -30,7 +30,7 @@ public final class CoverageCounters {
     counters.computeIfAbsent(name, key -> new Counter()).value++;
   }
 
-  /** In the order of names. */
+  /** Returns the value of each counter, sorted by name. */
   public Map<String, Long> counts() {
     Map<String, Long> counts = new TreeMap<>();
     counters.forEach((name, counter) -> counts.put(name, counter.value));

@@ -21,6 +21,8 @@ public final class EventTrace {
   private long hash;
 
   /**
+   * Creates an empty trace.
+   *
    * @param live receives a line of text for each event; may be null
    */
   public EventTrace(Consumer<String> live) {

@@ -27,7 +27,7 @@ public final class SeededRandom {
     return mix(state);
   }
 
-  /** From 0 to {@code bound}, exclusive. */
+  /** Returns a random number from 0, inclusive, to {@code bound}, exclusive. */
   public int below(int bound) {
     return (int) below((long) bound);
   }
@@ -36,7 +36,7 @@ public final class SeededRandom {
     return bound <= 1 ? 0 : (next() >>> 1) % bound;
   }
 
-  /** From {@code low} to {@code high}, both inclusive. */
+  /** Returns a random number from {@code low} to {@code high}, both inclusive. */
   public long between(long low, long high) {
     return low + below(high - low + 1);
   }

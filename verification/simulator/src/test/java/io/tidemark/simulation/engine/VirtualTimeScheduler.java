@@ -55,7 +55,7 @@ public final class VirtualTimeScheduler {
     events.add(new Event(at, order++, kind, node, what, action, isStillNeeded));
   }
 
-  /** Whether something of that kind is still to happen. */
+  /** Returns whether an event of this kind is scheduled and has not been cancelled. */
   public boolean awaits(Kind kind) {
     return events.stream()
         .anyMatch(
@@ -64,7 +64,7 @@ public final class VirtualTimeScheduler {
                     && (event.isStillNeeded() == null || event.isStillNeeded().getAsBoolean()));
   }
 
-  /** When the next event happens; never, if there is none. */
+  /** Returns the time of the next event, or {@code Long.MAX_VALUE} if there is none. */
   public long nextAt() {
     Event next = poll();
     if (next == null) {
@@ -74,7 +74,7 @@ public final class VirtualTimeScheduler {
     return next.at();
   }
 
-  /** The next event; null when nothing will ever happen again. */
+  /** Removes and returns the next event that has not been cancelled, or null if there is none. */
   public Event poll() {
     Event next = events.poll();
     while (next != null && next.isStillNeeded() != null && !next.isStillNeeded().getAsBoolean()) {

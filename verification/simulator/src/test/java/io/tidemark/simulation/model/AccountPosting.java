@@ -95,7 +95,7 @@ public record AccountPosting(
         result.failure().message().contains("result") ? Verb.UNCONFIRMED : Verb.BOUNCED);
   }
 
-  /** A charge without a key has its own tag in place of the key. */
+  /** Returns whether this charge's external call has no key. Such a charge has its own tag in place of the key. */
   public boolean isKeyless() {
     return other.equals(tag);
   }
@@ -105,15 +105,17 @@ public record AccountPosting(
     return new Payload(verb.name(), CommandRecordingMachine.payload(all).bytes());
   }
 
+  /** Returns the operation with this verb that follows on the same account. */
   public AccountPosting then(Verb next) {
     return new AccountPosting(next, tag, account, other, deadlineMs, bug);
   }
 
+  /** Returns the operation with this verb that follows on the other account. */
   public AccountPosting atOther(Verb next) {
     return new AccountPosting(next, tag, other, account, deadlineMs, bug);
   }
 
-  /** Its two machines, or its machine and the key of its call. */
+  /** Returns a text that identifies the two accounts, or the account and the key of its external call. */
   public String pair() {
     return account + " " + other;
   }

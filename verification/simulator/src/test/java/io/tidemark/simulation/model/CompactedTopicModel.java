@@ -53,9 +53,7 @@ public final class CompactedTopicModel {
     return record.value() == null ? record.headers().get(0).value() : record.value();
   }
 
-  /**
-   * The offsets of the committed values that no committed record replaces or deletes, newest first.
-   */
+  /** Returns the offsets of the committed values that no committed record replaces or deletes, newest first. */
   public static List<Long> live(List<RecordBatch> batches, long start) {
     List<Long> live = new ArrayList<>();
     Map<Long, Boolean> commits = new HashMap<>();

@@ -24,7 +24,7 @@ public record SimulatedBatch(
     long chain,
     ByteBuffer bytes) {
 
-  /** What a log that begins at offset 0 is chained to. */
+  /** The hash that precedes the first batch of a log which begins at offset 0. */
   public static final long ROOT = 1;
 
   public static SimulatedBatch of(RecordBatch batch, long chainBefore) {

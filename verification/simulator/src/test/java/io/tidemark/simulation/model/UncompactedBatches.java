@@ -23,7 +23,7 @@ public final class UncompactedBatches {
     return copy;
   }
 
-  /** The first log that writes an offset in an epoch is its leader's. */
+  /** Remembers a batch unless its offsets are already known for its leader epoch. The leader writes first, so the remembered batch is always the original. */
   public void note(RecordBatch batch) {
     TreeMap<Long, RecordBatch> known =
         epochs.computeIfAbsent(batch.leaderEpoch(), it -> new TreeMap<>());
@@ -32,7 +32,7 @@ public final class UncompactedBatches {
     }
   }
 
-  /** The written batches that a log has, according to its epochs. */
+  /** Returns the original batches of a log, as selected by the offset ranges of its leader epochs. */
   public List<RecordBatch> of(LogState log) {
     return log.epochs().entries().stream()
         .flatMap(
@@ -46,7 +46,7 @@ public final class UncompactedBatches {
         .toList();
   }
 
-  /** The written batches that a batch stands for, from an offset on. */
+  /** Returns the original batches whose offsets a possibly compacted batch covers, from the given offset on. */
   public List<RecordBatch> of(RecordBatch batch, long from) {
     TreeMap<Long, RecordBatch> known = epochs.get(batch.leaderEpoch());
     Long first = known.floorKey(batch.baseOffset());

@@ -99,7 +99,7 @@ public enum SimulationProfile {
   SCRIPTED_OPERATIONS(/* steps= */ 0, /* faults= */ 0, Rates.NONE, SimulationFeature.SCRIPTED, SimulationFeature.OPERATIONS),
   SCRIPTED_JOURNAL(/* steps= */ 0, /* faults= */ 0, Rates.NONE, SimulationFeature.SCRIPTED, SimulationFeature.JOURNAL);
 
-  /** Null if the seed chooses. */
+  /** The profile's workloads and faults, or null if they are drawn from the seed. */
   private final WorkloadAndFaultMix fixed;
 
   SimulationProfile() {

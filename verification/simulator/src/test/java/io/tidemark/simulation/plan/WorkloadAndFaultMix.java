@@ -40,7 +40,7 @@ public record WorkloadAndFaultMix(
     static final Rates LATE = new Rates(/* drop= */ 0.02, /* duplicate= */ 0.02, /* late= */ 0.04, /* disks= */ 0);
   }
 
-  /** Most runs have few traits, so that a seed stays cheap. Each pair of them is still frequent. */
+  /** Draws a random combination. Most runs get few features, so that a seed stays cheap, but each pair of features is still frequent. */
   static WorkloadAndFaultMix draw(SeededRandom random) {
     if (random.happens(0.09)) {
       // These profiles' checks assume conditions that other features would break.
@@ -99,7 +99,7 @@ public record WorkloadAndFaultMix(
     return traits.contains(trait);
   }
 
-  /** Whether a log can serve other batches than were written to it, or serve them from a store. */
+  /** Returns whether logs may be compacted or tiered in this run, so that they no longer contain the batches that were written. */
   public boolean rewritesLogs() {
     return has(SimulationFeature.COMPACTION)
         || has(SimulationFeature.ARCHIVE)
@@ -107,9 +107,7 @@ public record WorkloadAndFaultMix(
         || has(SimulationFeature.JOURNAL);
   }
 
-  /**
-   * Tiny limits make short logs take all paths. On a disk that stays slow, they would take hours.
-   */
+  /** Returns whether the run uses tiny size limits, with which even short logs reach all code paths. Runs with a permanent fault do not, because they would take hours on a slow disk. */
   public boolean hasTinyLimits() {
     return !has(SimulationFeature.ENDLESS);
   }

@@ -50,7 +50,7 @@ class JournalScenariosTest {
   private SimulatedEntities other;
   private PartitionId partition;
 
-  /** The entity has the events 1 to 3, in one atomic write. */
+  /** Starts the cluster, and stores the entity's events 1 to 3 in one atomic write. */
   @BeforeEach
   void start() {
     sim =

@@ -47,7 +47,7 @@ private TransactionalProducer writeToBothPartitions(TransactionalProducer produc
     return producer;
   }
 
-  /** The client does everything right. The coordinator repeats its marker after 1 s. */
+  /** The duplicate needs no mistake by the client, because the coordinator itself resends an unacknowledged marker after 1 s. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_commit_marker_that_arrives_after_its_own_retry_does_not_commit_the_next_transaction(
@@ -127,7 +127,7 @@ assertEquals(List.of("committed"), s.read(1));
     assertEquals(List.of("plain"), s.read(0));
   }
 
-  /** KAFKA-17754. The second case is the documented exception. */
+  /** Reproduces KAFKA-17754. The result for legacy producers is a documented limitation. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_delayed_duplicate_commit_request_commits_the_next_transaction_only_for_legacy_producers(

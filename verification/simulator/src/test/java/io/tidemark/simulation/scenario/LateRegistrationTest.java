@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * of the restarted process. If it did, other nodes would take over the entities of a healthy node.
  */
 class LateRegistrationTest {
-  /** Its cluster has several nodes. */
+  /** A seed that produces a cluster of several nodes. */
   private static final long SEED = 1;
 
   private static void registerLate() {

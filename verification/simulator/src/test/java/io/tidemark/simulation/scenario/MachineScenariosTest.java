@@ -147,7 +147,7 @@ String expected = stateAfter(commands);
 sim.machines.until(() -> committed().equals(expected));
 }
 
-  /** The replicas go on, but their standbys get no more than the answer to their last fetch. */
+  /** Holds back the fetches with which standbys read their logs. Replication continues, and a fetch that is already waiting still gets its response. */
   private void holdStandbysBack() {
     sim.network.hold(
         it -> it instanceof FetchRequest fetch && fetch.fetcher() instanceof Fetcher.Consumer);
@@ -157,7 +157,7 @@ sim.machines.until(() -> committed().equals(expected));
     sim.network.hold(SessionResponse.class::isInstance);
   }
 
-  /** Waits for replies that are on their way, so that they are lost, too. */
+  /** Drops the held messages and stops holding. It first lets replies in progress be sent, so that they are lost, too. */
   private void dropHeld() {
     pass(20);
     sim.network.held.clear();
@@ -178,7 +178,7 @@ sim.machines.until(() -> committed().equals(expected));
     pass(3_000);
   }
 
-  /** Each node loads its machines again from a cleaned log, and each one loses the leadership. */
+  /** Compacts all logs, and restarts one node after the other without its checkpoint. Each node thus loses any leadership, and reloads its state machines from a compacted log. */
   private void cleanAndRestartAll() {
     sim.nodes().forEach(this::clean);
     for (SimulatedNode node : sim.nodes()) {
@@ -586,7 +586,7 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
     assertEquals(stateAfter(initial, failing, replacement), committed());
   }
 
-  /** Each node in turn has the wrong clock: so the leader has it, and the controller. */
+  /** Shifts each node's clock in turn, so that both the leader and the controller are affected at some point. Checks that timers and idempotency keys still follow the true time. */
   private void oneClockIsWrong(long days) {
     start();
     await(caller.startWallClockTimer(ID, /* timerKey= */ "far", /* delayMs= */ 3_600_000));
@@ -692,7 +692,7 @@ private boolean hasFired(Call timer) { return committed().contains(firedTimerOf(
         stateAfter(initial, inVersion2),
         await(sim.machines.newCaller('r', old.id).read(OperationKind.READ_LOCAL, ID)).reply);
 
-    // The controller prefers the other follower, and has no choice when that hands over, too.
+    // The controller prefers the upgraded follower, so only a reassignment makes the old node lead.
     SimulatedNode first = leader();
     first.broker().leave();
     sim.machines.until(() -> leader() != first);
@@ -871,7 +871,7 @@ assertRunsAfter(List.of(initial), inVersion2);
     sim.machines.until(() -> state().replicas().equals(List.of(successor.id)));
   }
 
-  /** Each read takes 20 s, and a fetch waits at most 30 s for its turn. */
+  /** Sends concurrent fetches to a leader whose disk reads take 20 s, and returns their error codes. Fetches of the same size can share a read, and a fetch is queued for at most 30 s. */
   private List<ErrorCode> fetchFromSlowDisk(int fetches, int differentSizes) {
     start();
     addMany(caller, 10);
@@ -962,7 +962,7 @@ assertRunsAfter(List.of(initial), inVersion2);
     }
   }
 
-  /** The planted checkpoint has other content than the log, which only its origin reveals. */
+  /** Restarts a follower with a checkpoint whose content does not match its log. Only the changed origin can tell the follower not to use that checkpoint. */
   private void restartWithForeignCheckpoint(
       UnaryOperator<StateCheckpoint.Origin> change) {
     startWithoutPeriodicCheckpoints();

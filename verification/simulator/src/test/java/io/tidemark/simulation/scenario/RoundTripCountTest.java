@@ -134,7 +134,7 @@ class RoundTripCountTest {
     public void seen(int index, int partitions, long position) {}
   }
 
-  /** Each message takes 50 to 60 µs more. */
+  /** Starts a cluster with this round-trip time on all links. Each message takes another 50 to 60 µs. */
   private void start(int roundTripMs) {
     System.out.println("tidemark.rounds.seed=" + seed);
     // Some shapes of a cluster fetch only one batch at a time.

@@ -120,6 +120,7 @@ private static final int MAX_PRODUCER_EPOCH = Short.MAX_VALUE - 1;
     return leaderOf(sim.transactions.first(topic));
   }
 
+  /** Crashes the node, drops all held messages, and gives the other nodes time to take over. */
   void failOver(SimulatedNode node) {
     node.crash();
     sim.network.held.clear();

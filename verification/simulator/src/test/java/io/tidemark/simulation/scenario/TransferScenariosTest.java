@@ -257,7 +257,7 @@ class TransferScenariosTest {
     assertEquals(sizesAfter(1), sizesAfter(8));
   }
 
-  /** In a round, each account pays each one. */
+  /** Runs rounds in which every account pays every account. Returns each standby's heap usage, and the number of messaging records in each compacted log. */
   private List<Long> sizesAfter(int rounds) {
     for (int i = 0; i < rounds; i++) {
       AccountMachine.IDS.forEach(

@@ -19,7 +19,7 @@ import java.util.Set;
 public final class SimReplica {
   private SimReplica() {}
 
-  /** Whether this leader counts the replica as one that the controller may believe in sync. */
+  /** Returns whether the leader waits for this replica, because the controller may consider it in sync. */
   public static boolean isInMaximalIsr(ReplicaCore leader, int replica) {
     return leader.leading().inSyncReplicas().isInMaximalIsr(replica);
   }

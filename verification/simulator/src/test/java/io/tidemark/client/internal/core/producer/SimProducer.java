@@ -48,6 +48,8 @@ public final class SimProducer {
   public UnaryOperator<ProducerRecord<ByteBuffer, ByteBuffer>> keys = UnaryOperator.identity();
 
   /**
+   * Creates a producer for one topic, without linger time or compression.
+   *
    * @param batchBytes the batch size; 1 gives each record its own batch, which maximizes the
    *     requests in flight
    */

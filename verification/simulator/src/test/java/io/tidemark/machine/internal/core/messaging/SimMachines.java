@@ -39,7 +39,7 @@ public final class SimMachines {
    */
   public record Work(String id, String key) {}
 
-  /** Null for a record of another kind. */
+  /** Returns the timer, external call or parked message that the record stores or deletes, or null for any other record. */
   public static Work workOf(Record it) {
     if (MachineRecords.kindOf(it.key()) != TimerRecord.KIND) {
       return null;
