@@ -118,7 +118,7 @@ final class FakeBroker {
 
   private TopicDescribed description(String topic) {
     List<Integer> all = List.of(ID);
-    PartitionState state = new PartitionState(all, all, List.of(), ID, 1, 1, false);
+    PartitionState state = ClientFixtures.allInSync(all, ID, /* epoch= */ 1);
     return new TopicDescribed(
         ErrorCode.NONE,
         topic,

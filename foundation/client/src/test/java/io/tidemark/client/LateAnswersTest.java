@@ -32,11 +32,9 @@ import org.junit.jupiter.api.Test;
 
 /** Brokers answer a request only after the client has begun its next attempt. */
 class LateAnswersTest implements BrokerTransport {
-  private static final PartitionState LED =
-      new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+  
   private static final TopicDescribed TOPIC =
-      new TopicDescribed(
-          ErrorCode.NONE, "orders", null, 0, List.of(LED), Map.of(1, "a:1"), List.of(1), 1);
+      new TopicDescribed(ErrorCode.NONE, "orders", /* topicId= */ null, /* maxBatchBytes= */ 0, List.of(ClientFixtures.ONLY_ON_BROKER_1), Map.of(1, "a:1"), /* unfenced= */ List.of(1), /* controllerId= */ 1);
 
   private final BlockingQueue<CompletableFuture<Object>> asked = new LinkedBlockingQueue<>();
   private final ClusterNodes nodes = new ClusterNodes(this, List.of("a:1", "b:1"));

@@ -109,7 +109,7 @@ class ProducerSettingsTest {
     assertNamed("request-timeout", () -> DEFAULT.withRequestTimeout(null));
     assertNamed("retry-backoff", () -> DEFAULT.withRetryBackoff(null));
     assertNamed("client", () -> ProducerSettings.create(null, Serializer.string(), null));
-    assertNamed("config", () -> ProducerSettings.create(null, null, Serializer.string(), null));
+    assertNamed("config", () -> ProducerSettings.create(/* client= */ null, /* config= */ null, Serializer.string(), null));
     assertNamed("max-interval", () -> committer().withMaxInterval(null));
   }
 

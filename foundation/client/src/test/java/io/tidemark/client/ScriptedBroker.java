@@ -90,7 +90,7 @@ final class ScriptedBroker {
     boolean isKnown = topic != null && !topic.equals("missing");
     List<Integer> all = List.of(ID);
     PartitionState state =
-        new PartitionState(all, all, List.of(), ID, leaderEpoch, leaderEpoch, false);
+        ClientFixtures.allInSync(all, ID, leaderEpoch);
     return new TopicDescribed(
         ErrorCode.NONE,
         topic,

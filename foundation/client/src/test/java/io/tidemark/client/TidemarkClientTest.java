@@ -290,7 +290,7 @@ class TidemarkClientTest {
     List<CompletableFuture<ReaderActor.FetchResult>> reads = new ArrayList<>();
     for (var reader : readers) {
       CompletableFuture<ReaderActor.FetchResult> read = new CompletableFuture<>();
-      reader.tell(new ReaderActor.Read(8, -1, 100, Duration.ofMillis(400), read));
+      reader.tell(new ReaderActor.Read(/* offset= */ 8, /* lastEpoch= */ -1, /* maxBytes= */ 100, Duration.ofMillis(400), read));
       reads.add(read);
     }
     reads.forEach(read -> failureOf(ReadException.class, read));

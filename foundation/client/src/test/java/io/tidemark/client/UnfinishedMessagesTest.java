@@ -17,39 +17,43 @@ class UnfinishedMessagesTest {
   private final UnfinishedMessages messages = new UnfinishedMessages("stock");
   private long offset;
 
-  private long append(String key, ByteBuffer value, Header... headers) {
+  private static String keyOfMessagesTo(String machineType) { return "\0m\0" + machineType; }
+
+private static String keyOfMessagesParkedAt(String machineId) { return "\0q" + machineId + "\0sender"; }
+
+private long append(String key, ByteBuffer value, Header... headers) {
     messages.apply(new Record(offset, 0, UTF_8.encode(key), value, List.of(headers)));
     return offset++;
   }
 
   @Test
   void outgoing_messages_block_the_removal_of_a_state_machine_type_until_all_are_acknowledged() {
-    append("\0m\0order", VALUE, MESSAGE);
-    long last = append("\0m\0order", VALUE, MESSAGE);
+    append(keyOfMessagesTo("order"), VALUE, MESSAGE);
+    long last = append(keyOfMessagesTo("order"), VALUE, MESSAGE);
 
-    append("\0m\0order", VALUE, KeepFromHeader.header(last));
+    append(keyOfMessagesTo("order"), VALUE, KeepFromHeader.header(last));
     assertThat(messages.obstacle().orElseThrow()).contains("stock --discard-messages-to order");
 
-    append("\0m\0order", VALUE, KeepFromHeader.header(last + 1));
+    append(keyOfMessagesTo("order"), VALUE, KeepFromHeader.header(last + 1));
     assertThat(messages.obstacle()).isEmpty();
   }
 
   @Test
   void
       parked_messages_block_the_removal_of_a_state_machine_type_until_all_their_queues_are_deleted() {
-    append("\0qapples\0sender", VALUE);
-    append("\0qpears\0sender", VALUE);
+    append(keyOfMessagesParkedAt("apples"), VALUE);
+    append(keyOfMessagesParkedAt("pears"), VALUE);
 
-    append("\0qpears\0sender", null);
+    append(keyOfMessagesParkedAt("pears"), null);
     assertThat(messages.obstacle().orElseThrow()).contains("parked messages");
 
-    append("\0qapples\0sender", null);
+    append(keyOfMessagesParkedAt("apples"), null);
     assertThat(messages.obstacle()).isEmpty();
   }
 
   @Test
   void undelivered_messages_to_the_same_state_machine_type_do_not_block_its_removal() {
-    append("\0m\0stock", VALUE, MESSAGE);
+    append(keyOfMessagesTo("stock"), VALUE, MESSAGE);
 
     assertThat(messages.obstacle()).isEmpty();
   }

@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal.join;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import io.tidemark.cluster.internal.BrokerRegistrations;
 import static io.tidemark.cluster.internal.join.ClusterJoinCore.JOIN_ATTEMPT_NANOS;
 import static io.tidemark.cluster.internal.join.ClusterJoinCore.REPEAT_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** The core belongs to broker 1. Each broker's UID is its ID, and its address is "node-ID". */
 class ClusterJoinCoreTest {
-  private static final long DOWNING_NANOS = 30_000_000_000L;
+  private static final long DOWNING_NANOS = SECONDS.toNanos(30);
   private static final View WANTS_TO_JOIN = new View(Status.WANTS_TO_JOIN, Set.of(), Set.of());
 
   private final ClusterJoinCore core =
@@ -38,8 +40,7 @@ class ClusterJoinCoreTest {
   private void register(int id, long uid, String address) {
     UUID incarnation = new UUID(0, uid);
     apply(
-        new MetadataRecord.BrokerRegistered(
-            id, incarnation, incarnation, address, 0, "", 1, "", 0, "", 0, 0));
+        BrokerRegistrations.of(id, incarnation, address));
   }
 
   private void apply(MetadataRecord record) {
@@ -62,7 +63,7 @@ class ClusterJoinCoreTest {
 
   private static Effect claim(long epoch, boolean hasJoined, Long... refusing) {
     return new Effect.Ask(
-        new ClaimRecognition(1, epoch, hasJoined, List.of(refusing), 30_000, false));
+        new ClaimRecognition(/* uid= */ 1, epoch, hasJoined, List.of(refusing), /* downingTimeMs= */ 30_000, /* hasFastFailover= */ false));
   }
 
   private static Effect removal(Long... removed) {
@@ -71,10 +72,10 @@ class ClusterJoinCoreTest {
 
   @Test
   void a_node_forms_the_cluster_only_after_its_recognition_claim_is_committed() {
-    assertEquals(List.of(claim(0, false)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(claim(/* epoch= */ 0, /* hasJoined= */ false)), decide(WANTS_TO_JOIN));
     assertEquals(List.of(), decide(WANTS_TO_JOIN));
     now += 100 * DOWNING_NANOS;
-    assertEquals(List.of(claim(0, false)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(claim(/* epoch= */ 0, /* hasJoined= */ false)), decide(WANTS_TO_JOIN));
 
     recognize(List.of(1L));
 
@@ -84,7 +85,7 @@ class ClusterJoinCoreTest {
 
   @Test
   void an_unregistered_node_neither_joins_nor_claims_recognition() {
-    register(1, 99, "elsewhere");
+    register(/* id= */ 1, /* uid= */ 99, "elsewhere");
     recognize(List.of(2L));
 
     assertEquals(List.of(), decide(WANTS_TO_JOIN));
@@ -108,7 +109,7 @@ class ClusterJoinCoreTest {
     recognize(List.of(2L));
     apply(new MetadataRecord.BrokerFenced(2, metadata.brokers().get(2).epoch(), true));
 
-    assertEquals(List.of(claim(1, false)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(claim(/* epoch= */ 1, /* hasJoined= */ false)), decide(WANTS_TO_JOIN));
   }
 
   @Test
@@ -116,7 +117,7 @@ class ClusterJoinCoreTest {
     recognize(List.of(2L, 3L));
     refusing = Set.of(2);
 
-    assertEquals(List.of(new Effect.Join("node-3"), claim(1, false, 2L)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(new Effect.Join("node-3"), claim(/* epoch= */ 1, /* hasJoined= */ false, /* refusing...= */ 2L)), decide(WANTS_TO_JOIN));
   }
 
   @Test
@@ -129,10 +130,10 @@ class ClusterJoinCoreTest {
 
   @Test
   void a_node_does_not_form_a_cluster_by_joining_a_former_member_at_its_own_address() {
-    register(4, 4, "node-1");
+    register(/* id= */ 4, /* uid= */ 4, "node-1");
     recognize(List.of(4L));
 
-    assertEquals(List.of(claim(1, false)), decide(WANTS_TO_JOIN));
+    assertEquals(List.of(claim(/* epoch= */ 1, /* hasJoined= */ false)), decide(WANTS_TO_JOIN));
   }
 
   @Test
@@ -141,7 +142,7 @@ class ClusterJoinCoreTest {
 
     assertEquals(List.of(), decide(new View(Status.OUTSIDE, Set.of(), Set.of())));
     assertEquals(List.of(), decide(new View(Status.JOINING, Set.of(1L, 2L), Set.of(1L, 2L))));
-    assertEquals(List.of(claim(1, true)), decide(up(1L, 2L)));
+    assertEquals(List.of(claim(/* epoch= */ 1, /* hasJoined= */ true)), decide(up(1L, 2L)));
   }
 
   @Test
@@ -161,7 +162,7 @@ class ClusterJoinCoreTest {
 
     assertEquals(List.of(), decide(view));
     now += DOWNING_NANOS;
-    assertEquals(List.of(claim(1, true)), decide(view));
+    assertEquals(List.of(claim(/* epoch= */ 1, /* hasJoined= */ true)), decide(view));
   }
 
   @Test

@@ -13,47 +13,31 @@ class LastVoterCheckTest {
 
   private static RegisteredBroker broker(int id, boolean shuttingDown) {
     UUID any = new UUID(id, id);
-    return new RegisteredBroker(
-        id,
-        id,
-        any,
-        any,
-        VOTERS.get(id),
-        0,
-        "",
-        1 << 20,
-        false,
-        shuttingDown,
-        false,
-        false,
-        "",
-        0,
-        false,
-        false);
+    return new RegisteredBroker(id, /* epoch= */ id, any, any, VOTERS.get(id), /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* fenced= */ false, shuttingDown, /* interrupted= */ false, /* expired= */ false, /* kafkaAddress= */ "", /* clientPort= */ 0, /* revoked= */ false, /* expiredWhileFenced= */ false);
   }
 
   /** Broker 0 is stopping. */
   private static boolean isLast(String controller, boolean otherStops, Integer... dead) {
     List<RegisteredBroker> brokers =
-        List.of(broker(0, true), broker(1, otherStops), broker(2, false));
+        List.of(broker(0, /* shuttingDown= */ true), broker(1, otherStops), broker(2, /* shuttingDown= */ false));
     return LastVoterCheck.isLast("a:1", VOTERS, controller, brokers, Set.of(dead));
   }
 
   @Test
   void a_stopping_node_is_not_the_last_voter_while_a_majority_is_running() {
-    assertEquals(false, isLast("b:1", false));
-    assertEquals(false, isLast("a:1", false, 2));
+    assertEquals(false, isLast(/* controller= */ "b:1", /* otherStops= */ false));
+    assertEquals(false, isLast(/* controller= */ "a:1", /* otherStops= */ false, /* dead...= */ 2));
   }
 
   @Test
   void a_stopping_node_is_the_last_voter_when_the_other_voters_have_exited_or_are_stopping() {
-    assertEquals(true, isLast("a:1", false, 1, 2));
-    assertEquals(true, isLast(null, true, 2));
-    assertEquals(true, isLast("b:1", true, 2), "the controller is stopping, too");
+    assertEquals(true, isLast(/* controller= */ "a:1", /* otherStops= */ false, /* dead...= */ 1, 2));
+    assertEquals(true, isLast(/* controller= */ null, /* otherStops= */ true, /* dead...= */ 2));
+    assertEquals(true, isLast(/* controller= */ "b:1", /* otherStops= */ true, /* dead...= */ 2), "the controller is stopping, too");
   }
 
   @Test
   void a_stopping_node_is_not_the_last_voter_while_the_active_controller_is_still_running() {
-    assertEquals(false, isLast("c:1", true, 1));
+    assertEquals(false, isLast(/* controller= */ "c:1", /* otherStops= */ true, /* dead...= */ 1));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
+import io.tidemark.cluster.internal.BrokerRegistrations;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,7 +18,7 @@ class PeerRequestRouterTest {
   private static final Address SECOND = new Address("akka", "shop", "second", 1);
   private static final FetchRequest OF_SECOND =
       FetchRequest.of(
-          Fetcher.Follower.at(2, /* brokerEpoch= */ 0, /* offset= */ 0),
+          Fetcher.Follower.at(/* replicaId= */ 2, /* brokerEpoch= */ 0, /* offset= */ 0),
           new PartitionId(ID, 0),
           /* leaderEpoch= */ 0,
           /* offset= */ 0,
@@ -26,7 +27,7 @@ class PeerRequestRouterTest {
 
   private static final MetadataImage IMAGE =
       MetadataImage.EMPTY.apply(
-          0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0, "", 0, 0));
+          0, BrokerRegistrations.of(2, ID, "second:1"));
 
   @Test
   void a_fetch_that_carries_the_broker_id_of_another_node_is_detected() {

@@ -24,7 +24,7 @@ final class Batches {
         new Record(1, TIMESTAMP - 5, null, bytes("no key"), List.of()),
         new Record(2, TIMESTAMP + 90_000_000_000L, bytes("tombstone"), null, List.of()),
         new Record(3, 0, bytes(""), bytes(""), List.of(new Header("", bytes("")))),
-        new Record(4, Long.MAX_VALUE / 2, null, null, List.of(new Header("absent", null))),
+        new Record(4, Long.MAX_VALUE / 2, /* key= */ null, /* value= */ null, List.of(new Header("absent", null))),
         new Record(
             5,
             TIMESTAMP,
@@ -78,4 +78,7 @@ final class Batches {
     }
     return all.flip();
   }
+
+/** Appends a record with timestamp 0 that has no key, value or headers. */
+static void appendEmptyRecord(RecordBatchBuilder builder) { builder.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of()); }
 }

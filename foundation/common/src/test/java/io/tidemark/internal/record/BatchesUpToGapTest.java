@@ -24,22 +24,22 @@ class BatchesUpToGapTest {
             .toList());
   }
 
-  private static List<Long> offsetsUpToGap(long from, long... offsets) {
-    return RecordBatches.list(RecordBatches.upToGap(batchesAt(offsets), from)).stream()
+  private static List<Long> offsetsUpToGap(ByteBuffer batches, long from) {
+    return RecordBatches.list(RecordBatches.upToGap(batches, from)).stream()
         .map(RecordBatch::baseOffset)
         .toList();
   }
 
   @Test
   void contiguous_batches_are_all_returned() {
-    assertEquals(List.of(2L, 4L, 6L), offsetsUpToGap(2, 2, 4, 6));
-    assertEquals(List.of(2L, 4L), offsetsUpToGap(3, 2, 4));
-    assertEquals(List.of(), offsetsUpToGap(3));
+    assertEquals(List.of(2L, 4L, 6L), offsetsUpToGap(batchesAt(2, 4, 6), /* from= */ 2));
+    assertEquals(List.of(2L, 4L), offsetsUpToGap(batchesAt(2, 4), /* from= */ 3));
+    assertEquals(List.of(), offsetsUpToGap(batchesAt(), /* from= */ 3));
   }
 
   @Test
   void batches_are_returned_up_to_the_first_gap() {
-    assertEquals(List.of(2L, 4L), offsetsUpToGap(2, 2, 4, 8, 10));
-    assertEquals(List.of(), offsetsUpToGap(2, 4, 6));
+    assertEquals(List.of(2L, 4L), offsetsUpToGap(batchesAt(2, 4, 8, 10), /* from= */ 2));
+    assertEquals(List.of(), offsetsUpToGap(batchesAt(4, 6), /* from= */ 2));
   }
 }

@@ -153,7 +153,8 @@ class HostileBatchTest {
     byte[] record = {12, 0, 0, 0, 1, 1, 0};
 
     assertEquals(1, records(record, 1));
-    assertRefused("1 extra bytes after", RecordBatch.at(payload(1, 12, 0, 0, 0, 1, 1, 0, 0), 0));
+    int[] recordAndOneByte = {12, 0, 0, 0, 1, 1, 0, 0};
+assertRefused("1 extra bytes after", RecordBatch.at(payload(1, recordAndOneByte), 0));
   }
 
   @Test
@@ -211,6 +212,7 @@ class HostileBatchTest {
     return RecordBatch.at(bytes, 0).records().size();
   }
 
+  /** Returns a batch with these bytes as its records. A record consists of its length, attributes, timestamp delta, offset delta, key length, value length and header count. The numbers are zigzag varints, so 12 means 6, and 1 means −1 (no key or no value). */
   private static ByteBuffer payload(int count, int... payload) {
     byte[] bytes = new byte[payload.length];
     for (int i = 0; i < payload.length; i++) {

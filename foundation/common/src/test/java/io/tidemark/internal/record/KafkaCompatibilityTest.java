@@ -34,13 +34,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 class KafkaCompatibilityTest {
   private static final long BASE_OFFSET = 42;
   private static final int LEADER_EPOCH = 7;
+private static final long PRODUCER_ID = 9;
+private static final short PRODUCER_EPOCH = 3;
 
   @ParameterizedTest
   @EnumSource
   void kafka_reads_batches_built_by_tidemark(Compression compression) {
     ByteBuffer ours =
         Batches.builder(compression, Batches.samples())
-            .producer(9, (short) 3, 11)
+            .producer(PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ 11)
             .build(BASE_OFFSET, LEADER_EPOCH);
 
     MutableRecordBatch kafka = onlyBatch(ours);
@@ -48,8 +50,8 @@ class KafkaCompatibilityTest {
     assertTrue(kafka.isValid());
     kafka.ensureValid();
     assertEquals(compression.id(), kafka.compressionType().id);
-    assertEquals(9, kafka.producerId());
-    assertEquals(3, kafka.producerEpoch());
+    assertEquals(PRODUCER_ID, kafka.producerId());
+    assertEquals(PRODUCER_EPOCH, kafka.producerEpoch());
     assertEquals(11, kafka.baseSequence());
     assertEquals(LEADER_EPOCH, kafka.partitionLeaderEpoch());
     assertEquals(Long.MAX_VALUE / 2, kafka.maxTimestamp());
@@ -59,7 +61,7 @@ class KafkaCompatibilityTest {
   @ParameterizedTest
   @EnumSource
   void tidemark_reads_batches_built_by_kafka(Compression compression) {
-    MemoryRecordsBuilder kafka = kafkaBuilder(compression, 9, (short) 3, 11, false, false);
+    MemoryRecordsBuilder kafka = idempotentKafkaBuilder(compression, /* baseSequence= */ 11);
     appendSamples(kafka);
 
     RecordBatch ours = RecordBatch.at(kafka.build().buffer(), 0);
@@ -74,8 +76,8 @@ class KafkaCompatibilityTest {
     assertEquals(BASE_OFFSET + 6, ours.nextOffset());
     assertEquals(Batches.TIMESTAMP, ours.baseTimestamp());
     assertEquals(Long.MAX_VALUE / 2, ours.maxTimestamp());
-    assertEquals(9, ours.producerId());
-    assertEquals(3, ours.producerEpoch());
+    assertEquals(PRODUCER_ID, ours.producerId());
+    assertEquals(PRODUCER_EPOCH, ours.producerEpoch());
     assertEquals(11, ours.baseSequence());
     assertEquals(16, ours.lastSequence());
     assertEquals(6, ours.recordCount());
@@ -88,13 +90,13 @@ class KafkaCompatibilityTest {
   @Test
   void uncompressed_batches_have_the_same_bytes_as_in_kafka() {
     MemoryRecordsBuilder kafka =
-        kafkaBuilder(Compression.NONE, 9, (short) 3, Integer.MAX_VALUE, false, false);
+        idempotentKafkaBuilder(Compression.NONE, /* baseSequence= */ Integer.MAX_VALUE);
     appendSamples(kafka);
     ByteBuffer theirs = kafka.build().buffer();
 
     ByteBuffer ours =
         Batches.builder(Compression.NONE, Batches.samples())
-            .producer(9, (short) 3, Integer.MAX_VALUE)
+            .producer(PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ Integer.MAX_VALUE)
             .build(BASE_OFFSET, LEADER_EPOCH);
 
     byte[] theirBytes = new byte[theirs.remaining()];
@@ -107,7 +109,7 @@ class KafkaCompatibilityTest {
   void sequence_numbers_wrap_around_as_in_kafka(int baseSequence) {
     ByteBuffer ours =
         Batches.builder(Compression.NONE, Batches.samples())
-            .producer(9, (short) 3, baseSequence)
+            .producer(PRODUCER_ID, PRODUCER_EPOCH, baseSequence)
             .build(0, -1);
 
     assertEquals(onlyBatch(ours).lastSequence(), RecordBatch.at(ours, 0).lastSequence());
@@ -138,7 +140,7 @@ class KafkaCompatibilityTest {
 
   @Test
   void tidemark_reads_the_control_and_transaction_bits_that_kafka_writes() {
-    MemoryRecordsBuilder kafka = kafkaBuilder(Compression.NONE, 9, (short) 3, -1, true, true);
+    MemoryRecordsBuilder kafka = kafkaBuilder(Compression.NONE, PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ -1, /* transactional= */ true, /* control= */ true);
     kafka.appendEndTxnMarker(
         Batches.TIMESTAMP, new EndTransactionMarker(ControlRecordType.COMMIT, 0));
 
@@ -166,8 +168,7 @@ class KafkaCompatibilityTest {
   @Test
   void a_batch_emptied_by_compaction_is_valid_and_has_no_records() {
     ByteBuffer kafka = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
-    DefaultRecordBatch.writeEmptyHeader(
-        kafka, (byte) 2, 9, (short) 3, 11, 5, 8, 2, TimestampType.CREATE_TIME, 77, false, false);
+    DefaultRecordBatch.writeEmptyHeader(kafka, /* magic= */ (byte) 2, PRODUCER_ID, PRODUCER_EPOCH, /* baseSequence= */ 11, /* baseOffset= */ 5, /* lastOffset= */ 8, /* partitionLeaderEpoch= */ 2, TimestampType.CREATE_TIME, /* timestamp= */ 77, /* isTransactional= */ false, /* isControlRecord= */ false);
 
     RecordBatch ours = RecordBatch.at(kafka, 0);
 
@@ -178,7 +179,7 @@ class KafkaCompatibilityTest {
 
   @Test
   void a_compacted_batch_with_offset_gaps_is_readable_but_is_rejected_from_a_producer() {
-    MemoryRecordsBuilder kafka = kafkaBuilder(Compression.ZSTD, -1, (short) -1, -1, false, false);
+    MemoryRecordsBuilder kafka = kafkaBuilder(Compression.ZSTD, /* producerId= */ -1, /* producerEpoch= */ (short) -1, /* baseSequence= */ -1, /* transactional= */ false, /* control= */ false);
     kafka.appendWithOffset(44, Batches.TIMESTAMP, null, "a".getBytes());
     kafka.appendWithOffset(47, Batches.TIMESTAMP, null, "b".getBytes());
 
@@ -209,7 +210,9 @@ class KafkaCompatibilityTest {
     assertEquals(List.of(42L, 43L, 44L), offsets);
   }
 
-  private static MemoryRecordsBuilder kafkaBuilder(
+  private static MemoryRecordsBuilder idempotentKafkaBuilder(Compression compression, int baseSequence) { return kafkaBuilder(compression, PRODUCER_ID, PRODUCER_EPOCH, baseSequence, /* transactional= */ false, /* control= */ false); }
+
+private static MemoryRecordsBuilder kafkaBuilder(
       Compression compression,
       long producerId,
       short producerEpoch,

@@ -62,7 +62,7 @@ class ProducedBatchesTest {
   @Test
   void a_control_batch_from_a_producer_is_rejected() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
-    builder.append(0, null, null, List.of());
+    Batches.appendEmptyRecord(builder);
 
     assertRefused("control", builder.buildControl(0, -1));
   }
@@ -70,9 +70,9 @@ class ProducedBatchesTest {
   @Test
   void an_idempotent_batch_without_a_sequence_is_rejected() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
-    builder.append(0, null, null, List.of());
+    Batches.appendEmptyRecord(builder);
 
-    assertRefused("sequence -1", builder.producer(5, (short) 0, -1).build(0, -1));
+    assertRefused("sequence -1", builder.producer(/* producerId= */ 5, /* producerEpoch= */ (short) 0, /* baseSequence= */ -1).build(0, -1));
   }
 
   @ParameterizedTest
@@ -90,7 +90,7 @@ class ProducedBatchesTest {
   @Test
   void a_builder_is_reset_after_each_batch() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.ZSTD, 16);
-    builder.producer(5, (short) 1, 10).append(100, null, Batches.bytes("first"), List.of());
+    builder.producer(/* producerId= */ 5, /* producerEpoch= */ (short) 1, /* baseSequence= */ 10).append(100, null, Batches.bytes("first"), List.of());
     ByteBuffer first = builder.build(0, -1);
     assertEquals(0, builder.count());
     assertEquals(RecordBatch.HEADER_BYTES, builder.estimatedBytes());
@@ -149,24 +149,24 @@ class ProducedBatchesTest {
   @ParameterizedTest
   @EnumSource
   void a_record_has_at_most_a_thousand_headers(Compression compression) {
-    RecordBatches.validateProduced(record(compression, 0, 1_000), 1 << 20);
+    RecordBatches.validateProduced(record(compression, /* valueBytes= */ 0, /* headers= */ 1_000), 1 << 20);
 
     assertThrows(
         RecordTooLargeException.class,
-        () -> RecordBatches.validateProduced(record(compression, 0, 1_001), 1 << 20));
+        () -> RecordBatches.validateProduced(record(compression, /* valueBytes= */ 0, /* headers= */ 1_001), 1 << 20));
   }
 
   @Test
   void a_batch_may_decompress_to_the_topic_limit_or_64_times_its_size_but_not_beyond_16_mib() {
-    RecordBatches.validateProduced(record(Compression.ZSTD, 1_000_000, 0), 1 << 20);
-    RecordBatches.validateProduced(record(Compression.SNAPPY, 10_000_000, 0), 1 << 20);
+    RecordBatches.validateProduced(record(Compression.ZSTD, /* valueBytes= */ 1_000_000, /* headers= */ 0), 1 << 20);
+    RecordBatches.validateProduced(record(Compression.SNAPPY, /* valueBytes= */ 10_000_000, /* headers= */ 0), 1 << 20);
 
     assertThrows(
         RecordTooLargeException.class,
-        () -> RecordBatches.validateProduced(record(Compression.ZSTD, 2_000_000, 0), 1 << 20));
+        () -> RecordBatches.validateProduced(record(Compression.ZSTD, /* valueBytes= */ 2_000_000, /* headers= */ 0), 1 << 20));
     assertThrows(
         RecordTooLargeException.class,
-        () -> RecordBatches.validateProduced(record(Compression.SNAPPY, 17 << 20, 0), 1 << 20));
+        () -> RecordBatches.validateProduced(record(Compression.SNAPPY, /* valueBytes= */ 17 << 20, /* headers= */ 0), 1 << 20));
   }
 
   private static void assertRefused(String reason, ByteBuffer batches) {

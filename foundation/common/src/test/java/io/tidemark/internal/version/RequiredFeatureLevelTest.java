@@ -23,14 +23,16 @@ class RequiredFeatureLevelTest {
 
   @Test
   void a_record_requires_the_highest_feature_level_of_its_nested_values() {
-    assertEquals(1, RequiredFeatureLevel.of(new Grown(List.of(Color.RED), 0, 0)));
-    assertEquals(2, RequiredFeatureLevel.of(new Grown(List.of(Color.RED, new Added()), 0, 0)));
-    assertEquals(3, RequiredFeatureLevel.of(new Grown(Map.of(new Added(), Color.BLUE), 0, 0)));
+    assertEquals(1, RequiredFeatureLevel.of(withoutNewFields(List.of(Color.RED))));
+    assertEquals(2, RequiredFeatureLevel.of(withoutNewFields(List.of(Color.RED, new Added()))));
+    assertEquals(3, RequiredFeatureLevel.of(withoutNewFields(Map.of(new Added(), Color.BLUE))));
   }
 
   @Test
   void a_new_field_requires_its_feature_level_only_if_it_is_set_and_not_ignorable() {
-    assertEquals(4, RequiredFeatureLevel.of(new Grown(null, 7, 0)));
-    assertEquals(1, RequiredFeatureLevel.of(new Grown(null, 0, 7)));
+    assertEquals(4, RequiredFeatureLevel.of(new Grown(/* content= */ null, /* limit= */ 7, /* hint= */ 0)));
+    assertEquals(1, RequiredFeatureLevel.of(new Grown(/* content= */ null, /* limit= */ 0, /* hint= */ 7)));
   }
+
+private static Grown withoutNewFields(Object content) { return new Grown(content, /* limit= */ 0, /* hint= */ 0); }
 }

@@ -112,7 +112,7 @@ class DataChannelsTest {
                 produce.replyTo(),
                 new Reply(
                     produce.requestId(),
-                    FetchResponse.of(0, 0, 1, 1)
+                    emptyFetchResponse()
                         .withRecords(((ProduceRequest) produce.request()).batches())));
   }
 
@@ -374,11 +374,13 @@ class DataChannelsTest {
 
     replica = victim.getRef()::tell;
 
-    channels.tell(target, new Reply(1, FetchResponse.of(0, 0, 1, 1)));
+    channels.tell(target, new Reply(1, emptyFetchResponse()));
     channels.ask(addressOf(answering), produce(2, new byte[9], target));
     channels.ask(
         addressOf(answering), produce(3, new byte[9], requesting.createTestProbe().getRef()));
 
     assertEquals(3, victim.expectMessageClass(Ask.class, TIMEOUT).requestId());
   }
+
+private static FetchResponse emptyFetchResponse() { return FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 1); }
 }

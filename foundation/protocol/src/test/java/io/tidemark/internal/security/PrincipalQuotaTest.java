@@ -9,7 +9,7 @@ class PrincipalQuotaTest {
   private static final long SECOND = 1_000_000_000;
 
   private final PrincipalQuota quota =
-      new PrincipalQuota(new PrincipalQuota.Rates(1_000, 100, 10), 0);
+      new PrincipalQuota(new PrincipalQuota.Rates(/* bytesIn= */ 1_000, /* bytesOut= */ 100, /* requests= */ 10), 0);
 
   @Test
   void the_most_exceeded_quota_determines_the_throttle_time() {

@@ -57,7 +57,7 @@ class RequestGateTest {
   }
 
   private static FetchRequest fetch() {
-    return FetchRequest.reader(ORDERS, 1, 0, 0, 100);
+    return FetchRequest.reader(ORDERS, /* leaderEpoch= */ 1, /* offset= */ 0, /* maxWaitMs= */ 0, /* maxBytes= */ 100);
   }
 
   @Test
@@ -68,7 +68,7 @@ class RequestGateTest {
     assertEquals(List.of(RequiredPermission.topic(Operation.READ, "orders")), asked);
     assertEquals(0, counts().get("Fetch").answered());
 
-    open.get(0).accept(FetchResponse.of(0, 0, 1, 1));
+    open.get(0).accept(FetchResponse.of(/* highWatermark= */ 0, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 1));
     gate.pass(
         CLIENT,
         fetch(),
@@ -108,7 +108,7 @@ class RequestGateTest {
 
   private static ProduceRequest produce(long producerId) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
-    batch.producer(producerId, (short) 0, 0).append(0, null, null, List.of());
+    batch.producer(producerId, /* producerEpoch= */ (short) 0, /* baseSequence= */ 0).append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     return new ProduceRequest(ORDERS, Acks.ALL, batch.build(0, -1));
   }
 
@@ -149,7 +149,7 @@ class RequestGateTest {
         passed::add);
     gate.pass(
         CLIENT,
-        GroupRequest.CommitOffsets.ofKafka("g", "", 0, List.of(new CommittedOffset(null, 0, 0))),
+        GroupRequest.CommitOffsets.ofKafka("g", "", 0, List.of(new CommittedOffset(/* partition= */ null, /* offset= */ 0, /* leaderEpoch= */ 0))),
         answers::add,
         passed::add);
     gate.pass(CLIENT, new ControllerRequest.ListAcls(null), answers::add, passed::add);

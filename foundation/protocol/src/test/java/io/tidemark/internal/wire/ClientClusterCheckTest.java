@@ -15,37 +15,44 @@ class ClientClusterCheckTest {
 
   private final ClientClusterCheck cluster = new ClientClusterCheck();
 
-  private boolean accepts(UUID id, long generation, Restored source, boolean isGone) {
-    var node = new NodeIdentity(id, generation, source, -1, null, "", List.of(), 0);
-    return cluster.checking(() -> isGone).check(node).isEmpty();
-  }
+  private static NodeIdentity nodeWithoutCluster() { return nodeOf(/* clusterId= */ null, /* generation= */ 0); }
+
+private static NodeIdentity restoredNodeOf(UUID clusterId, Restored source) { return nodeOf(clusterId, /* generation= */ 0, source); }
+
+private static NodeIdentity nodeOf(UUID clusterId, long generation) { return nodeOf(clusterId, generation, /* source= */ null); }
+
+private static NodeIdentity nodeOf(UUID clusterId, long generation, Restored source) { return new NodeIdentity(clusterId, generation, source, /* id= */ -1, /* directory= */ null, /* address= */ "", /* voters= */ List.of(), /* endOffset= */ 0); }
+
+private boolean accepts(NodeIdentity node) { return cluster.checking(() -> false).check(node).isEmpty(); }
+
+private boolean acceptsWhenOwnClusterIsGone(NodeIdentity node) { return cluster.checking(() -> true).check(node).isEmpty(); }
 
   @Test
   void a_client_rejects_a_different_cluster_and_an_older_generation_of_its_own_cluster() {
-    assertTrue(accepts(null, 0, null, false));
-    assertTrue(accepts(FIRST, 5, null, false));
+    assertTrue(accepts(nodeWithoutCluster()));
+    assertTrue(accepts(nodeOf(FIRST, /* generation= */ 5)));
 
-    assertFalse(accepts(SECOND, 9, null, true));
-    assertFalse(accepts(FIRST, 4, null, true));
-    assertFalse(accepts(null, 0, null, true));
+    assertFalse(acceptsWhenOwnClusterIsGone(nodeOf(SECOND, /* generation= */ 9)));
+    assertFalse(acceptsWhenOwnClusterIsGone(nodeOf(FIRST, /* generation= */ 4)));
+    assertFalse(acceptsWhenOwnClusterIsGone(nodeWithoutCluster()));
   }
 
   @Test
   void
       a_client_switches_to_a_recovered_or_restored_cluster_only_when_its_current_cluster_is_gone() {
-    assertTrue(accepts(FIRST, 0, null, false));
+    assertTrue(accepts(nodeOf(FIRST, /* generation= */ 0)));
 
-    assertFalse(accepts(FIRST, 5, null, false));
-    assertTrue(accepts(FIRST, 5, null, true));
-    assertFalse(accepts(SECOND, 0, new Restored(FIRST, 10), false));
-    assertTrue(accepts(SECOND, 0, new Restored(FIRST, 10), true));
-    assertFalse(accepts(FIRST, 5, null, true));
+    assertFalse(accepts(nodeOf(FIRST, /* generation= */ 5)));
+    assertTrue(acceptsWhenOwnClusterIsGone(nodeOf(FIRST, /* generation= */ 5)));
+    assertFalse(accepts(restoredNodeOf(SECOND, new Restored(FIRST, 10))));
+    assertTrue(acceptsWhenOwnClusterIsGone(restoredNodeOf(SECOND, new Restored(FIRST, 10))));
+    assertFalse(acceptsWhenOwnClusterIsGone(nodeOf(FIRST, /* generation= */ 5)));
   }
 
   @Test
   void a_client_of_a_restored_cluster_accepts_a_later_restore_but_not_an_earlier_restore() {
-    assertTrue(accepts(SECOND, 0, new Restored(FIRST, 10), false));
-    assertFalse(accepts(new UUID(3, 3), 0, new Restored(FIRST, 9), true));
-    assertTrue(accepts(new UUID(4, 4), 0, new Restored(FIRST, 11), true));
+    assertTrue(accepts(restoredNodeOf(SECOND, new Restored(FIRST, 10))));
+    assertFalse(acceptsWhenOwnClusterIsGone(restoredNodeOf(new UUID(3, 3), new Restored(FIRST, 9))));
+    assertTrue(acceptsWhenOwnClusterIsGone(restoredNodeOf(new UUID(4, 4), new Restored(FIRST, 11))));
   }
 }

@@ -20,7 +20,7 @@ class WaitingMemoryTest {
 
   /** Returns how many calls found room. */
   private static int fill(OperationMemoryLimiter calls, OperationKind kind, int partition) {
-    SessionOperation call = new SessionOperation(kind, count -> partition, BODY, 0, 1, null);
+    SessionOperation call = new SessionOperation(kind, count -> partition, BODY, /* position= */ 0, /* timeoutNanos= */ 1, /* callback= */ null);
     int taken = 0;
     for (; calls.refusal(call, calls.queueOf(call, 3)) == null; taken++) {
       calls.add(calls.queueOf(call, 3), OperationMemoryLimiter.sizeOf(call));

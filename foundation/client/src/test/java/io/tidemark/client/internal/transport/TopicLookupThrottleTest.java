@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.transport;
 
+import static io.tidemark.client.ClientFixtures.ONLY_ON_BROKER_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -30,10 +31,10 @@ class TopicLookupThrottleTest {
 
   private CompletionStage<TopicDescribed> lookUp(String topic) {
     lookUps.merge(topic, 1, Integer::sum);
-    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
-    List<PartitionState> partitions = Collections.nCopies(TOPIC_SIZE, state);
+    
+    List<PartitionState> partitions = Collections.nCopies(TOPIC_SIZE, ONLY_ON_BROKER_1);
     return CompletableFuture.completedFuture(
-        new TopicDescribed(ErrorCode.NONE, topic, null, 0, partitions, Map.of(), List.of(), 1));
+        new TopicDescribed(ErrorCode.NONE, topic, /* topicId= */ null, /* maxBatchBytes= */ 0, partitions, /* brokers= */ Map.of(), /* unfenced= */ List.of(), /* controllerId= */ 1));
   }
 
   /** As producers do whose records wait. */

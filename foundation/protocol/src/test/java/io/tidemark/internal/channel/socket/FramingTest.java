@@ -166,16 +166,7 @@ class FramingTest {
             "akka://b@host:2",
             "nonce",
             new ProtocolVersions(3, 200),
-            new NodeIdentity(
-                new UUID(1, 2),
-                3,
-                null,
-                4,
-                new UUID(5, 6),
-                "host:1",
-                List.of(7, 8),
-                9,
-                new NodeIdentity.Registered(10, 11, 12, 13)));
+            new NodeIdentity(/* cluster= */ new UUID(1, 2), /* generation= */ 3, /* restoredFrom= */ null, /* id= */ 4, /* directory= */ new UUID(5, 6), "host:1", /* voters= */ List.of(7, 8), /* endOffset= */ 9, new NodeIdentity.Registered(/* epoch= */ 10, /* process= */ 11, /* address= */ 12, /* until= */ 13)));
     ByteBuffer body = FrameFormat.hello(hello).head().position(5).slice();
 
     assertEquals(hello, FrameFormat.decodeHello(body.duplicate()));

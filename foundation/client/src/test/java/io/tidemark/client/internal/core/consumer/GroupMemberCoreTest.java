@@ -34,13 +34,18 @@ class GroupMemberCoreTest {
   private static final PartitionId P0 = new PartitionId(new UUID(7, 7), 0);
   private static final PartitionId P1 = new PartitionId(new UUID(7, 7), 1);
 
-  private final GroupMemberCore member =
+  /** Confirms the assignment of generation 2, while partitions are still moving between members. */
+private static final Assigned STILL_REBALANCING = new Assigned(ErrorCode.NONE, /* generation= */ 2, /* version= */ 11, /* partitions= */ null, /* settled= */ false);
+
+private final GroupMemberCore member =
       new GroupMemberCore(
-          new GroupMemberSettings("billing", "a", List.of("orders"), 1_000, 10_000, 5_000, 60_000));
+          settings("a", List.of("orders")));
   private final List<GroupMemberEffect> effects = new ArrayList<>();
   private long now;
 
-  private void did(List<GroupMemberEffect> more) {
+  private static GroupMemberSettings settings(String memberId, List<String> topics) { return new GroupMemberSettings("billing", memberId, topics, /* heartbeatIntervalMs= */ 1_000, /* sessionTimeoutMs= */ 10_000, /* drainTimeoutMs= */ 5_000, /* commitTimeoutMs= */ 60_000); }
+
+private void did(List<GroupMemberEffect> more) {
     effects.addAll(more);
   }
 
@@ -75,7 +80,7 @@ class GroupMemberCoreTest {
     for (PartitionId partition : partitions) {
       all.add(new AssignedPartition(partition, "orders", 5, 2));
     }
-    return new Assigned(ErrorCode.NONE, generation, version, all, true);
+    return new Assigned(ErrorCode.NONE, generation, version, all, /* settled= */ true);
   }
 
   private void commit(long token, PartitionId partition, long offset) {
@@ -113,7 +118,7 @@ class GroupMemberCoreTest {
     assertEquals(Set.of(P0, P1), Set.copyOf(heartbeat().held()));
 
     commit(1, P1, 9);
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+    answerHeartbeat(STILL_REBALANCING);
     answerCommit(new Done(ErrorCode.NONE));
 
     assertTrue(effects.contains(new Committed(1)));
@@ -125,11 +130,11 @@ class GroupMemberCoreTest {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
     did(member.stopped(P1, new CommittedOffset(P1, 9, 2), now));
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+    answerHeartbeat(STILL_REBALANCING);
 
     pass(4_900);
     assertTrue(heartbeat().held().contains(P1));
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+    answerHeartbeat(STILL_REBALANCING);
     pass(200);
 
     assertEquals(List.of(P0), heartbeat().held());
@@ -139,7 +144,7 @@ class GroupMemberCoreTest {
   void a_member_never_releases_a_partition_that_is_still_being_read() {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+    answerHeartbeat(STILL_REBALANCING);
 
     pass(20_000);
 
@@ -163,10 +168,10 @@ class GroupMemberCoreTest {
   void a_fenced_commit_is_sent_again_in_the_new_generation() {
     joined(P0);
     commit(1, P0, 8);
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 1, 10, null, true));
+    answerHeartbeat(new Assigned(ErrorCode.NONE, /* generation= */ 1, /* version= */ 10, /* partitions= */ null, /* settled= */ true));
 
     answerCommit(new Failed(ErrorCode.ILLEGAL_GENERATION, "old"));
-    answerHeartbeat(new Assigned(ErrorCode.ILLEGAL_GENERATION, 2, 10, null, true));
+    answerHeartbeat(new Assigned(ErrorCode.ILLEGAL_GENERATION, /* generation= */ 2, /* version= */ 10, /* partitions= */ null, /* settled= */ true));
     pass(150);
 
     CommitOffsets again = (CommitOffsets) sent(CommitOffsets.class).request();
@@ -182,11 +187,11 @@ class GroupMemberCoreTest {
     commit(1, P0, 8);
     answerHeartbeat(assigned(2, 11));
     did(member.stopped(P0, new CommittedOffset(P0, 9, 2), now));
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+    answerHeartbeat(STILL_REBALANCING);
     pass(1_900);
     for (int i = 0; i < 4; i++) {
       pass(1_000);
-      answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+      answerHeartbeat(STILL_REBALANCING);
     }
     assertEquals(List.of(), heartbeat().held());
     int before = effects.size();
@@ -207,7 +212,7 @@ class GroupMemberCoreTest {
     joined(P0);
     answerHeartbeat(new Failed(ErrorCode.UNKNOWN_MEMBER_ID, "who?"));
     List<AssignedPartition> further = List.of(new AssignedPartition(P0, "orders", 20, 2));
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 3, 20, further, true));
+    answerHeartbeat(new Assigned(ErrorCode.NONE, /* generation= */ 3, /* version= */ 20, further, /* settled= */ true));
 
     commit(1, P0, 8);
 
@@ -339,7 +344,7 @@ class GroupMemberCoreTest {
   void a_rejected_commit_from_outside_the_group_reports_the_reason() {
     GroupMemberCore alone =
         new GroupMemberCore(
-            new GroupMemberSettings("billing", "", List.of(), 1_000, 10_000, 5_000, 60_000));
+            settings(/* memberId= */ "", /* topics= */ List.of()));
     did(alone.coordinatorFound(1, 3, now));
     did(alone.commit(7, List.of(new CommittedOffset(P0, 5, 2)), now));
 
@@ -393,7 +398,7 @@ class GroupMemberCoreTest {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
     did(member.stopped(P1, new CommittedOffset(P1, 4, 3), now));
-    answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
+    answerHeartbeat(STILL_REBALANCING);
     pass(1_000);
 
     assertTrue(heartbeat().held().contains(P1), "the group is at 5 of epoch 2, and not at 4 of 3");

@@ -1,5 +1,8 @@
 package io.tidemark.client.internal.core.consumer;
 
+import static io.tidemark.client.ClientFixtures.allInSync;
+import static io.tidemark.client.ClientFixtures.readerOfBroker;
+import static io.tidemark.client.ClientFixtures.readerOfLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -25,11 +28,14 @@ import org.junit.jupiter.api.Test;
 class ReaderCoreTest {
   private static final long MS = 1_000_000;
   private static final UUID TOPIC = new UUID(7, 7);
-  private final ReaderCore reader = new ReaderCore(0, -1, "");
+private static final int UNKNOWN_EPOCH = -1;
+private static final int MAX_BYTES = 100;
+private static final PartitionState BROKER_1_LEADS_EPOCH_3 = led(1, 3);
+  private final ReaderCore reader = readerOfLeader();
 
   private static PartitionState led(int leader, int epoch) {
     List<Integer> all = List.of(1, 2);
-    return new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
+    return allInSync(all, leader, epoch);
   }
 
   private static ReaderEffect.Send fetchIn(List<ReaderEffect> effects) {
@@ -37,15 +43,19 @@ class ReaderCoreTest {
         effects.stream().filter(ReaderEffect.Send.class::isInstance).findFirst().orElseThrow();
   }
 
-  private static long offsetIn(List<ReaderEffect> effects) {
+  private static FetchResponse responseWithHighWatermark(long highWatermark) { return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 1, /* leaderEpoch= */ 3); }
+
+private void topicIsMissingAt(long now) { reader.described(/* newTopicId= */ null, /* newState= */ null, now); }
+
+private static long offsetIn(List<ReaderEffect> effects) {
     return ((FetchRequest) fetchIn(effects).request()).fetchOffset();
   }
 
   @Test
   void a_reader_finds_the_leader_and_then_fetches_from_it() {
-    List<ReaderEffect> asked = reader.read(5, -1, 100, 0);
+    List<ReaderEffect> asked = reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
 
-    List<ReaderEffect> sent = reader.described(TOPIC, led(1, 3), 1);
+    List<ReaderEffect> sent = reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
     assertEquals(List.of(new ReaderEffect.AskTopic(false)), asked);
     assertEquals(1, fetchIn(sent).broker());
@@ -55,9 +65,9 @@ class ReaderCoreTest {
 
   @Test
   void a_duplicated_fetch_response_is_delivered_only_once() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
-    FetchResponse answer = FetchResponse.of(5, 0, 1, 3);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
+    FetchResponse answer = responseWithHighWatermark(5);
 
     assertEquals(List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(id, answer, 2));
     assertTrue(reader.answered(id, answer, 3).isEmpty());
@@ -71,15 +81,15 @@ class ReaderCoreTest {
   }
 
   private static FetchResponse holding(ByteBuffer... batches) {
-    return FetchResponse.of(9, 0, 1, 3)
+    return responseWithHighWatermark(9)
         .withRecords(
             RecordBatches.join(Stream.of(batches).map(each -> RecordBatch.at(each, 0)).toList()));
   }
 
   @Test
   void records_after_a_gap_are_not_delivered() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted =
         reader.answered(id, holding(batchAt(5), batchAt(6), batchAt(8)), 2);
@@ -94,9 +104,9 @@ class ReaderCoreTest {
 
   @Test
   void a_replica_that_skips_the_requested_offset_causes_a_storage_error() {
-    ReaderCore only = new ReaderCore(0, 1, "");
-    only.read(5, -1, 100, 0);
-    long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
+    ReaderCore only = readerOfBroker(1);
+    only.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(only.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted = only.answered(id, holding(batchAt(6)), 2);
 
@@ -105,19 +115,19 @@ class ReaderCoreTest {
 
   @Test
   void after_a_leader_change_the_fetch_is_resent_at_once_and_the_old_leaders_response_is_ignored() {
-    reader.read(5, -1, 100, 0);
-    long old = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long old = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
-    ReaderEffect.Send repeatedFetch = fetchIn(reader.described(TOPIC, led(2, 4), 2));
+    ReaderEffect.Send repeatedFetch = fetchIn(reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 4), 2));
 
     assertEquals(2, repeatedFetch.broker());
-    assertTrue(reader.answered(old, FetchResponse.of(5, 0, 1, 3), 3).isEmpty());
+    assertTrue(reader.answered(old, responseWithHighWatermark(5), 3).isEmpty());
   }
 
   @Test
   void a_not_leader_error_makes_the_reader_look_up_the_leader_and_retry() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
     FetchResponse moved = FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, 4);
 
     List<ReaderEffect> after = reader.answered(id, moved, 300 * MS);
@@ -128,22 +138,22 @@ class ReaderCoreTest {
 
   @Test
   void a_reader_that_gets_prompt_responses_does_not_refresh_its_topic_metadata() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     for (long now = 40 * MS; now < 1_000 * MS; now += 40 * MS) {
       assertEquals(List.of(), reader.timePassed(now));
       reader.answered(id, holding(batchAt(5)), now);
-      id = fetchIn(reader.read(5, -1, 100, now)).requestId();
+      id = fetchIn(reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, now)).requestId();
     }
   }
 
   @Test
   void a_late_response_makes_the_reader_look_for_a_new_leader_repeatedly() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
     reader.answered(id, holding(batchAt(5)), 2);
-    reader.read(6, -1, 100, 1_000 * MS);
+    reader.read(/* offset= */ 6, UNKNOWN_EPOCH, MAX_BYTES, 1_000 * MS);
     assertEquals(List.of(), reader.timePassed(1_050 * MS));
 
     assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_100 * MS));
@@ -154,33 +164,33 @@ class ReaderCoreTest {
   @Test
   void
       cancelling_and_repeating_a_read_does_not_delay_the_metadata_refresh_for_an_unresponsive_leader() {
-    reader.read(5, -1, 100, 0);
-    reader.described(TOPIC, led(1, 3), 1);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
     reader.cancelRead();
-    reader.read(5, -1, 100, 200 * MS);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, 200 * MS);
 
     assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(250 * MS));
   }
 
   @Test
   void a_storage_error_makes_the_reader_refresh_a_stale_isr_and_try_another_replica() {
-    PartitionState alone = new PartitionState(List.of(1, 2), List.of(1), List.of(), 1, 3, 2, false);
+    PartitionState alone = new PartitionState(/* replicas= */ List.of(1, 2), /* isr= */ List.of(1), /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 3, /* partitionEpoch= */ 2, /* recovering= */ false);
     FetchResponse lost = FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3);
-    reader.read(5, -1, 100, 0);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
     reader.answered(fetchIn(reader.described(TOPIC, alone, 1)).requestId(), holding(batchAt(5)), 2);
-    long first = fetchIn(reader.read(6, -1, 100, 1_000 * MS)).requestId();
+    long first = fetchIn(reader.read(/* offset= */ 6, UNKNOWN_EPOCH, MAX_BYTES, 1_000 * MS)).requestId();
 
     assertEquals(
         List.of(new ReaderEffect.AskTopic(false)), reader.answered(first, lost, 1_001 * MS));
-    long second = fetchIn(reader.described(TOPIC, led(1, 3), 1_060 * MS)).requestId();
+    long second = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1_060 * MS)).requestId();
 
     assertEquals(2, fetchIn(reader.answered(second, lost, 1_061 * MS)).broker());
   }
 
   @Test
   void an_out_of_range_offset_is_reported_and_not_reset() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted =
         reader.answered(id, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), 2);
@@ -190,8 +200,8 @@ class ReaderCoreTest {
 
   @Test
   void an_unanswered_request_is_retried() {
-    reader.read(5, -1, 100, 0);
-    reader.described(TOPIC, led(1, 3), 1);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
     List<ReaderEffect> after = reader.timePassed(3_000 * MS);
 
@@ -200,7 +210,7 @@ class ReaderCoreTest {
 
   @Test
   void a_latest_offset_request_is_retried_until_the_leader_can_answer_it() {
-    reader.described(TOPIC, led(1, 3), 0);
+    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
     ReaderEffect.Send first = (ReaderEffect.Send) reader.find(Position.LATEST, -1, 1).get(0);
     CurrentLeader leader = new CurrentLeader(1, 3);
     reader.answered(
@@ -223,9 +233,9 @@ class ReaderCoreTest {
 
   @Test
   void a_disk_error_on_the_only_readable_replica_is_reported_and_not_retried() {
-    ReaderCore only = new ReaderCore(0, 1, "");
-    only.read(5, -1, 100, 0);
-    long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
+    ReaderCore only = readerOfBroker(1);
+    only.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(only.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     List<ReaderEffect> emitted =
         only.answered(id, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3), 2);
@@ -246,7 +256,7 @@ class ReaderCoreTest {
     reader.find(Position.LATEST, -1, 0);
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, reader.lastFailure().error());
     assertTrue(errorsToReport(4_900 * MS).isEmpty());
-    reader.described(null, null, 4_950 * MS);
+    topicIsMissingAt(4_950 * MS);
 
     List<ReaderEffect.ReportError> emitted = errorsToReport(5_000 * MS);
 
@@ -257,11 +267,11 @@ class ReaderCoreTest {
 
   @Test
   void the_next_outage_after_a_response_causes_a_new_warning() {
-    reader.read(5, -1, 100, 0);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
     assertEquals(1, errorsToReport(5_000 * MS).size());
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 5_001 * MS)).requestId();
-    reader.answered(id, FetchResponse.of(5, 0, 1, 3), 5_002 * MS);
-    reader.read(5, -1, 100, 6_000 * MS);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 5_001 * MS)).requestId();
+    reader.answered(id, responseWithHighWatermark(5), 5_002 * MS);
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, 6_000 * MS);
 
     assertTrue(errorsToReport(10_900 * MS).isEmpty());
     assertEquals(1, errorsToReport(11_100 * MS).size());
@@ -269,10 +279,10 @@ class ReaderCoreTest {
 
   @Test
   void offset_lookups_go_to_the_leader_even_when_reading_from_a_follower() {
-    ReaderCore follower = new ReaderCore(0, 2, "");
+    ReaderCore follower = readerOfBroker(2);
     follower.find(Position.LATEST, -1, 0);
 
-    List<ReaderEffect> sent = follower.described(TOPIC, led(1, 3), 1);
+    List<ReaderEffect> sent = follower.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
     ReaderEffect.Send asked = assertInstanceOf(ReaderEffect.Send.class, sent.get(0));
     assertEquals(1, asked.broker());
@@ -280,10 +290,10 @@ class ReaderCoreTest {
 
   @Test
   void a_reader_sends_no_request_to_a_broker_without_a_replica() {
-    ReaderCore other = new ReaderCore(0, 9, "");
-    other.read(5, -1, 100, 0);
+    ReaderCore other = readerOfBroker(9);
+    other.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
 
-    List<ReaderEffect> sent = other.described(TOPIC, led(1, 3), 1);
+    List<ReaderEffect> sent = other.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
 
     assertTrue(sent.stream().noneMatch(ReaderEffect.Send.class::isInstance), sent::toString);
     assertTrue(other.lastFailure().reason().contains("broker 9"), other.lastFailure().reason());
@@ -291,22 +301,22 @@ class ReaderCoreTest {
 
   @Test
   void a_cancelled_read_does_not_affect_the_next_read() {
-    reader.read(5, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
     reader.cancelRead();
     assertTrue(reader.isIdle());
 
-    reader.read(7, -1, 100, 2);
+    reader.read(/* offset= */ 7, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 2);
 
-    assertTrue(reader.answered(id, FetchResponse.of(5, 0, 1, 3), 3).isEmpty());
+    assertTrue(reader.answered(id, responseWithHighWatermark(5), 3).isEmpty());
   }
 
   @Test
   void a_reader_does_not_fetch_from_a_leader_older_than_the_last_read_epoch() {
-    reader.read(20, 4, 100, 0);
+    reader.read(/* offset= */ 20, /* lastEpoch= */ 4, MAX_BYTES, /* now= */ 0);
 
-    List<ReaderEffect> old = reader.described(TOPIC, led(1, 3), 300 * MS);
-    List<ReaderEffect> current = reader.described(TOPIC, led(2, 4), 600 * MS);
+    List<ReaderEffect> old = reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 300 * MS);
+    List<ReaderEffect> current = reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 4), 600 * MS);
 
     assertEquals(List.of(new ReaderEffect.AskTopic(false)), old);
     assertEquals(2, fetchIn(current).broker());
@@ -315,9 +325,9 @@ class ReaderCoreTest {
   @Test
   void a_reader_does_not_look_up_offsets_at_a_leader_older_than_the_last_read_epoch() {
     for (Position position : Position.values()) {
-      ReaderCore other = new ReaderCore(0, -1, "");
+      ReaderCore other = readerOfLeader();
       other.notBefore(4);
-      other.described(TOPIC, led(1, 3), 0);
+      other.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
 
       assertEquals(List.of(new ReaderEffect.AskTopic(false)), other.find(position, 5, 300 * MS));
     }
@@ -325,20 +335,20 @@ class ReaderCoreTest {
 
   @Test
   void a_response_from_the_old_leader_is_ignored_once_a_newer_leader_epoch_is_known() {
-    reader.read(20, -1, 100, 0);
-    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 20, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long id = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
 
     reader.notBefore(4);
 
     FetchResponse gone = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3);
     assertTrue(reader.answered(id, gone, 2).isEmpty());
-    assertEquals(2, fetchIn(reader.described(TOPIC, led(2, 4), 3)).broker());
+    assertEquals(2, fetchIn(reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 4), 3)).broker());
   }
 
   @Test
   void reading_a_nonexistent_partition_fails_after_30_seconds() {
-    reader.read(0, -1, 100, 0);
-    reader.described(null, null, 1);
+    reader.read(/* offset= */ 0, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    topicIsMissingAt(1);
 
     assertTrue(
         reader.timePassed(29_000 * MS).stream().noneMatch(ReaderEffect.Rejected.class::isInstance));
@@ -349,10 +359,10 @@ class ReaderCoreTest {
 
   @Test
   void a_fetch_response_that_arrives_after_the_fetch_was_retried_is_delivered() {
-    reader.read(5, -1, 100, 0);
-    long first = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
+    long first = fetchIn(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
     assertEquals(5, offsetIn(reader.timePassed(3_000 * MS)));
-    FetchResponse answer = FetchResponse.of(5, 0, 1, 3);
+    FetchResponse answer = responseWithHighWatermark(5);
 
     assertEquals(
         List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(first, answer, 4_000 * MS));
@@ -362,20 +372,20 @@ class ReaderCoreTest {
   @Test
   void
       a_reader_with_stale_metadata_never_fetches_from_the_deposed_leader_and_waits_for_the_new_leader() {
-    reader.read(20, 9, 100, 0);
+    reader.read(/* offset= */ 20, /* lastEpoch= */ 9, MAX_BYTES, /* now= */ 0);
     for (long now = 0; now < 60_000 * MS; now += 500 * MS) {
-      assertThat(reader.described(TOPIC, led(1, 3), now))
+      assertThat(reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, now))
           .doesNotHaveAnyElementsOfTypes(ReaderEffect.Send.class, ReaderEffect.ForeignOffset.class);
       assertThat(reader.timePassed(now))
           .doesNotHaveAnyElementsOfTypes(ReaderEffect.Send.class, ReaderEffect.ForeignOffset.class);
     }
 
-    assertEquals(20, offsetIn(reader.described(TOPIC, led(2, 9), 60_000 * MS)));
+    assertEquals(20, offsetIn(reader.described(TOPIC, led(/* leader= */ 2, /* epoch= */ 9), 60_000 * MS)));
   }
 
   private long readAheadUntilControllerIsAsked() {
-    reader.read(20, 9, 100, 0);
-    reader.described(TOPIC, led(1, 3), 1);
+    reader.read(/* offset= */ 20, /* lastEpoch= */ 9, MAX_BYTES, /* now= */ 0);
+    reader.described(TOPIC, BROKER_1_LEADS_EPOCH_3, 1);
     return controllerRequestAt(5_000 * MS);
   }
 
@@ -396,14 +406,14 @@ class ReaderCoreTest {
 
     assertThat(reader.controllerAnswered(retry, ErrorCode.NONE, 7_001 * MS))
         .containsExactly(new ReaderEffect.ForeignOffset(20, 9));
-    assertEquals(0, offsetIn(reader.read(0, -1, 100, 7_002 * MS)));
+    assertEquals(0, offsetIn(reader.read(/* offset= */ 0, UNKNOWN_EPOCH, MAX_BYTES, 7_002 * MS)));
   }
 
   @Test
   void the_controllers_response_to_an_epoch_check_is_ignored_after_the_read_position_has_changed() {
     long requestId = readAheadUntilControllerIsAsked();
     reader.cancelRead();
-    reader.read(10, 4, 100, 5_001 * MS);
+    reader.read(/* offset= */ 10, /* lastEpoch= */ 4, MAX_BYTES, 5_001 * MS);
 
     assertThat(reader.controllerAnswered(requestId, ErrorCode.NONE, 5_002 * MS)).isEmpty();
   }

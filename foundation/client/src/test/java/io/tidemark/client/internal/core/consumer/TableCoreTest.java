@@ -22,19 +22,23 @@ import org.junit.jupiter.api.Test;
 
 class TableCoreTest {
   private static final UUID TOPIC = new UUID(1, 1);
-  private static final Log UNCLEANED = new Log(0, 0, 0);
+  private static final Log UNCLEANED = logStartingAt(0);
 
   private final TableCore<String, String> core = new TableCore<>();
 
   private static Fetch<String, String> record(long offset, String key, String value, Log log) {
-    return new Fetch<>(0, List.of(new Row<>(key, value, 0, offset, 0)), offset + 1, log);
+    return new Fetch<>(0, List.of(new Row<>(key, value, /* partition= */ 0, offset, /* timestamp= */ 0)), offset + 1, log);
   }
 
   private List<TableEffect<String, String>> read(long offset, String key, String value, Log log) {
     return core.fetched(record(offset, key, value, log));
   }
 
-  private void beginLoad(long end) {
+  private static Log logStartingAt(long startOffset) { return new Log(startOffset, /* compactedEnd= */ 0, /* tombstonesRemovedBelow= */ 0); }
+
+private static Log logCompactedTo(long compactedEnd, long tombstonesRemovedBelow) { return new Log(/* startOffset= */ 0, compactedEnd, tombstonesRemovedBelow); }
+
+private void beginLoad(long end) {
     assertEquals(List.of(new LookUp<>()), core.secondPassed());
     assertEquals(List.of(new Read<>(TOPIC, 0), new FindEnds<>()), core.described(TOPIC, 1));
     core.startFound(0, 0);
@@ -69,7 +73,7 @@ class TableCoreTest {
     read(0, "deleted", "1", UNCLEANED);
     core.catchUp(1);
     core.described(TOPIC, 1);
-    Log cleaned = new Log(0, 2, 2);
+    Log cleaned = logCompactedTo(2, /* tombstonesRemovedBelow= */ 2);
     assertInstanceOf(StopReading.class, read(2, "b", "2", cleaned).get(0));
     beginLoad(3);
     assertEquals(
@@ -79,16 +83,16 @@ class TableCoreTest {
   @Test
   void expired_tombstones_cause_no_reload_if_they_were_read_or_delete_nothing_that_was_read() {
     beginLoad(200);
-    read(0, "a", "1", new Log(0, 100, 10));
-    assertEquals(List.of(), read(120, "b", "2", new Log(0, 150, 100)));
-    assertEquals(List.of(), read(121, "c", "3", new Log(0, 160, 121)));
-    assertInstanceOf(StopReading.class, read(130, "d", "4", new Log(0, 170, 123)).get(0));
+    read(0, "a", "1", logCompactedTo(100, /* tombstonesRemovedBelow= */ 10));
+    assertEquals(List.of(), read(120, "b", "2", logCompactedTo(150, /* tombstonesRemovedBelow= */ 100)));
+    assertEquals(List.of(), read(121, "c", "3", logCompactedTo(160, /* tombstonesRemovedBelow= */ 121)));
+    assertInstanceOf(StopReading.class, read(130, "d", "4", logCompactedTo(170, /* tombstonesRemovedBelow= */ 123)).get(0));
   }
 
   @Test
   void a_table_loads_from_a_replica_that_has_copied_a_compacted_log() {
     beginLoad(21);
-    Log copied = new Log(0, 0, 10);
+    Log copied = logCompactedTo(0, /* tombstonesRemovedBelow= */ 10);
     read(0, "a", "1", copied);
     assertEquals(new Loaded<>(Map.of("a", "1", "b", "2")), read(20, "b", "2", copied).get(0));
   }
@@ -110,13 +114,13 @@ class TableCoreTest {
     read(1, "b", "2", UNCLEANED);
     assertEquals(
         List.of(new Changed<>(singletonMap("a", null))),
-        core.fetched(new Fetch<>(0, List.of(), 2, new Log(1, 0, 0))));
+        core.fetched(new Fetch<>(0, List.of(), 2, logStartingAt(1))));
   }
 
   @Test
   void for_a_key_in_two_partitions_the_newer_record_wins_whichever_partition_is_read_first() {
-    var old = new Fetch<>(1, List.of(new Row<>("a", "old", 1, 0, 100)), 1, UNCLEANED);
-    var deleted = new Fetch<>(0, List.of(new Row<>("a", (String) null, 0, 0, 200)), 1, UNCLEANED);
+    var old = new Fetch<>(1, List.of(new Row<>("a", "old", /* partition= */ 1, /* offset= */ 0, /* timestamp= */ 100)), 1, UNCLEANED);
+    var deleted = new Fetch<>(0, List.of(new Row<>("a", (String) null, /* partition= */ 0, /* offset= */ 0, /* timestamp= */ 200)), 1, UNCLEANED);
     for (var order : List.of(List.of(old, deleted), List.of(deleted, old))) {
       TableRows<String, String> rows = new TableRows<>();
       rows.addPartition();
@@ -131,7 +135,7 @@ class TableCoreTest {
     TableRows<String, String> rows = new TableRows<>();
     rows.addPartition();
     rows.apply(record(0, "a", null, UNCLEANED));
-    rows.apply(record(1, "b", null, new Log(0, 1, 1)));
+    rows.apply(record(1, "b", null, logCompactedTo(1, /* tombstonesRemovedBelow= */ 1)));
     assertEquals(1, rows.size());
   }
 

@@ -22,7 +22,7 @@ class PreferredReadReplicaTest {
   private static final int LEADER = 1;
   private static final int CLOSER = 2;
 
-  private final ReaderCore reader = new ReaderCore(0, -1, "here");
+  private final ReaderCore reader = new ReaderCore(/* partition= */ 0, /* onlyBroker= */ -1, /* rack= */ "here");
   private long now;
   private ReaderEffect.Send asked;
   private FetchRequest fetch;
@@ -33,7 +33,7 @@ class PreferredReadReplicaTest {
   }
 
   private static FetchResponse served() {
-    return FetchResponse.of(20, 0, LEADER, 3);
+    return FetchResponse.of(/* highWatermark= */ 20, /* logStartOffset= */ 0, LEADER, /* leaderEpoch= */ 3);
   }
 
   private static FetchResponse failed(ErrorCode error) {
@@ -58,7 +58,7 @@ class PreferredReadReplicaTest {
 
   private List<ReaderEffect> read(long offset) {
     now += MS;
-    return takeFetch(reader.read(offset, -1, 100, now));
+    return takeFetch(reader.read(offset, /* lastEpoch= */ -1, /* maxBytes= */ 100, now));
   }
 
   @BeforeEach

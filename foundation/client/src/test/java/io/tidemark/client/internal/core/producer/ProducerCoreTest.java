@@ -79,14 +79,14 @@ class ProducerCoreTest {
   @Test
   void the_first_batch_of_a_producer_id_is_sent_alone() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
-    fresh.leader(1, 1);
+    fresh.leader(1, /* epoch= */ 1);
     fresh.send("first");
     fresh.effects.addAll(fresh.core.producerIdGiven(77, fresh.now));
     fresh.sendEach(2);
     assertEquals(List.of(0), sequences(fresh.sent()));
 
     // The batch is lost. The retry must again contain only the first batch.
-    fresh.leader(2, 2);
+    fresh.leader(2, /* epoch= */ 2);
     List<SendBatch> again = fresh.sent();
     assertEquals(List.of(0), sequences(again));
     fresh.ok(again.get(0), 0);
@@ -123,7 +123,7 @@ class ProducerCoreTest {
         .isLessThanOrEqualTo(30);
     producer.sent();
 
-    producer.leader(2, 2);
+    producer.leader(2, /* epoch= */ 2);
 
     assertEquals(1, producer.sent().size());
   }
@@ -162,7 +162,7 @@ class ProducerCoreTest {
   void an_error_response_to_a_superseded_attempt_is_ignored() {
     producer.sendEach(1);
     SendBatch first = producer.sent().get(0);
-    producer.leader(2, 2);
+    producer.leader(2, /* epoch= */ 2);
     SendBatch second = producer.sent().get(0);
 
     producer.refuse(first, ErrorCode.INVALID_PRODUCER_EPOCH);
@@ -178,7 +178,7 @@ class ProducerCoreTest {
     producer.sendEach(2);
     producer.refuse(producer.sent().get(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
-    producer.leader(2, 2);
+    producer.leader(2, /* epoch= */ 2);
 
     List<SendBatch> again = producer.sent();
     assertEquals(List.of(1, 2), sequences(again));
@@ -218,10 +218,10 @@ class ProducerCoreTest {
 
   @Test
   void the_producer_follows_a_recreated_topic_although_its_leader_epochs_restart() {
-    producer.leader(1, 9);
+    producer.leader(1, /* epoch= */ 9);
     producer.topicIsNew();
 
-    producer.leader(2, 0);
+    producer.leader(2, /* epoch= */ 0);
     producer.sendEach(1);
 
     SendBatch sent = producer.sent().get(0);
@@ -316,7 +316,7 @@ class ProducerCoreTest {
     early.send("x".repeat(5_000));
     early.effects.addAll(early.core.flush(9, 0));
 
-    early.leader(1, 1, 1_000);
+    early.leader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
 
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, early.take(Failed.class).get(0).error());
     assertEquals(List.of(new Flushed(9)), early.take(Flushed.class));
@@ -346,7 +346,7 @@ class ProducerCoreTest {
     careless.send("a");
     careless.effects.addAll(careless.core.flush(9, 0));
 
-    careless.leader(1, 1);
+    careless.leader(1, /* epoch= */ 1);
     assertTrue(careless.take(Flushed.class).isEmpty());
     careless.ok(careless.sent().get(0), 0);
 
@@ -374,7 +374,7 @@ class ProducerCoreTest {
     careless.sendEach(6);
     assertEquals(5, careless.sent().size());
 
-    careless.leader(2, 2);
+    careless.leader(2, /* epoch= */ 2);
     assertTrue(careless.sent().isEmpty());
     careless.pass(5_000);
 
@@ -386,7 +386,7 @@ class ProducerCoreTest {
   void batches_carry_sequence_numbers_only_with_acks_all() {
     for (Acks acks : List.of(Acks.NONE, Acks.LEADER)) {
       ProducerFixture careless = new ProducerFixture(with(acks));
-      careless.leader(1, 1);
+      careless.leader(1, /* epoch= */ 1);
 
       careless.send("a");
 
@@ -409,7 +409,7 @@ class ProducerCoreTest {
 
   @Test
   void a_record_above_the_topics_size_limit_fails_with_an_error_that_states_the_limit() {
-    producer.leader(1, 2, 1_000);
+    producer.leader(1, /* epoch= */ 2, /* maxBatchBytes= */ 1_000);
 
     producer.send("x".repeat(1_000));
 
@@ -434,7 +434,7 @@ class ProducerCoreTest {
   @Test
   void batches_stay_below_the_topics_limit() {
     ProducerFixture longTimeout = new ProducerFixture(lingering(5));
-    longTimeout.leader(1, 1, 1_000);
+    longTimeout.leader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
     for (int i = 0; i < 10; i++) {
       longTimeout.send("x".repeat(300));
     }
@@ -470,7 +470,7 @@ class ProducerCoreTest {
   @Test
   void a_producer_id_that_arrives_after_the_request_was_retried_is_accepted() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
-    fresh.leader(1, 1);
+    fresh.leader(1, /* epoch= */ 1);
     fresh.send("first");
     AskProducerId first = fresh.take(AskProducerId.class).get(0);
     fresh.pass(1_000);

@@ -80,7 +80,7 @@ public final class ProducerFixture {
 
   void leader(int leader, int epoch, int maxBatchBytes) {
     List<Integer> all = List.of(1, 2);
-    PartitionState state = new PartitionState(all, all, List.of(), leader, epoch, epoch, false);
+    PartitionState state = new PartitionState(all, all, /* elr= */ List.of(), leader, epoch, epoch, /* recovering= */ false);
     effects.addAll(core.topicDescribed(topicId, maxBatchBytes, List.of(state), now));
   }
 
@@ -90,7 +90,7 @@ public final class ProducerFixture {
   }
 
   void partitions(int count) {
-    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 1, 1, false);
+    PartitionState state = new PartitionState(List.of(1), List.of(1), /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false);
     effects.addAll(core.topicDescribed(topicId, 1 << 20, Collections.nCopies(count, state), now));
   }
 

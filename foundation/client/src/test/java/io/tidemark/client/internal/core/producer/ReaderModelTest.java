@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.producer;
 
+import static io.tidemark.client.ClientFixtures.readerOfLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -95,13 +96,11 @@ class ReaderModelTest {
     Run(long seed) {
       this.random = new Random(seed);
       this.isClean = seed % 2 == 0;
-      this.reader = newReader();
+      this.reader = readerOfLeader();
       epochStarts.put(0, 0L);
     }
 
-    private ReaderCore newReader() {
-      return new ReaderCore(0, -1, "");
-    }
+    
 
     void run() {
       read();
@@ -132,7 +131,7 @@ class ReaderModelTest {
         case 14 -> {
           // One that has read nothing yet may begin anywhere.
           if (lastEpoch >= 0) {
-            reader = newReader();
+            reader = readerOfLeader();
             read();
           }
         }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.producer;
 
+import static io.tidemark.client.ClientFixtures.ONLY_ON_BROKER_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -23,7 +24,7 @@ class TransactionCoreTest {
   private final TransactionCore core =
       new TransactionCore(
           new InitProducer(
-              new TransactionalProducer("a", -1, (short) -1, false), 60_000, new UUID(1, 1), ""),
+              new TransactionalProducer("a", /* producerId= */ -1, /* epoch= */ (short) -1, /* legacy= */ false), 60_000, new UUID(1, 1), ""),
           new ProducerCoreSettings(
               Acks.ALL,
               1,
@@ -41,14 +42,14 @@ class TransactionCoreTest {
   @Test
   void an_init_producer_response_that_arrives_after_the_request_was_retried_is_accepted() {
     core.begin(0);
-    var led = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
-    long first = requestIn(core.described(TopicName.TRANSACTIONS, new UUID(2, 2), List.of(led), 0));
+    
+    long first = requestIn(core.described(TopicName.TRANSACTIONS, new UUID(2, 2), List.of(ONLY_ON_BROKER_1), 0));
     requestIn(core.timePassed(4 * SECOND));
 
-    var accepted = new TransactionResponse.Accepted(ErrorCode.NONE, 7, (short) 0, 0, 0);
+    var accepted = new TransactionResponse.Accepted(ErrorCode.NONE, /* producerId= */ 7, /* producerEpoch= */ (short) 0, /* coordinatorEpoch= */ 0, /* transaction= */ 0);
 
     assertEquals(
-        List.of(new TransactionEffect.Begun(new TransactionalProducer("a", 7, (short) 0, false))),
+        List.of(new TransactionEffect.Begun(new TransactionalProducer("a", /* producerId= */ 7, /* epoch= */ (short) 0, /* legacy= */ false))),
         core.answered(first, accepted, 5 * SECOND));
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.session;
 
+import static io.tidemark.client.ClientFixtures.ONLY_ON_BROKER_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,10 +41,10 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   private record Request(long id, SessionRequest request, long at) {}
 
   private void described(UUID id) {
-    PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+    
     core.described(
         new SessionCore.Described(
-            ErrorCode.NONE, id, 1_000, id == null ? List.of() : List.of(state)),
+            ErrorCode.NONE, id, 1_000, id == null ? List.of() : List.of(ONLY_ON_BROKER_1)),
         0);
   }
 
