@@ -40,7 +40,7 @@ class RemoteReadCacheTest {
 
   @Test
   void the_result_that_was_used_least_recently_is_evicted() {
-    for (String key : "a b a c".split(" ")) {
+    for (String key : List.of("a", "b", "a", "c")) {
       get(key);
       waiting.forEach(Runnable::run);
       waiting.clear();

@@ -47,7 +47,7 @@ class LogEventDescriberTest {
           new LogStartAdvanced(2),
           new SnapshotTaken(SNAPSHOT, 30),
           new SnapshotInstalled(SNAPSHOT),
-          new VoteRecorded(new QuorumVote(4, -1, 1, DIRECTORY)),
+          new VoteRecorded(new QuorumVote(/* epoch= */ 4, /* leaderId= */ -1, /* votedFor= */ 1, DIRECTORY)),
           new VotersRecorded(VOTERS),
           new LogEvent.CleaningStarted(true),
           new LogEvent.CleaningStopped(),
@@ -60,7 +60,7 @@ class LogEventDescriberTest {
           new LogEvent.RemotePartInstalled(2, 4, LeaderEpochs.EMPTY, ProducerStates.EMPTY));
 
   private static InspectedEntry entry(LogEvent event) {
-    StoredEntry stored = new StoredEntry(1, 2, 3, "m", "", "w", ByteBuffer.allocate(0));
+    StoredEntry stored = new StoredEntry(/* sequenceNr= */ 1, /* timestamp= */ 2, /* serializerId= */ 3, /* manifest= */ "m", /* eventManifest= */ "", /* writerUuid= */ "w", ByteBuffer.allocate(0));
     return LogEventDescriber.entryOf(stored, Path.of("segment"), 64, event);
   }
 

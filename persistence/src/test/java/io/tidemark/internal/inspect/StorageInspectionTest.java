@@ -34,7 +34,10 @@ class StorageInspectionTest {
   private static final String ID = "orders-0@1";
   private static final RetentionCriteria NO_SNAPSHOTS = RetentionCriteria.disabled();
 
-  @TempDir Path directory;
+  /** The offsets of a log after all events of {@link #life}. */
+private static final Offsets FINAL_OFFSETS = new Offsets(/* startOffset= */ 12, /* endOffset= */ 40, /* highWatermark= */ 38, /* compactedEndOffset= */ 0, List.of(new Epoch(0, 12), new Epoch(3, 38)));
+
+@TempDir Path directory;
 
   private static ByteBuffer batch(int epoch, long baseOffset, int count) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
@@ -52,11 +55,11 @@ class StorageInspectionTest {
     List<LogEvent> events = new ArrayList<>();
     events.add(new LeaderEpochStarted(0, 0));
     for (int i = 0; i < 10; i++) {
-      events.add(appended(0, i * 4L, 4));
+      events.add(appended(/* epoch= */ 0, i * 4L, /* count= */ 4));
     }
     events.add(new LogTruncated(38));
     events.add(new LeaderEpochStarted(3, 38));
-    events.add(appended(3, 38, 2));
+    events.add(appended(/* epoch= */ 3, /* baseOffset= */ 38, /* count= */ 2));
     events.add(new LogStartAdvanced(12));
     return events;
   }
@@ -102,7 +105,7 @@ class StorageInspectionTest {
     assertEquals(15, report.entries());
     assertThat(report.segments()).isGreaterThan(2);
     assertEquals(
-        new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
+        FINAL_OFFSETS,
         report.offsets().orElseThrow());
     assertEquals("batches-appended", entries.get(1).event());
     assertEquals(3, entries.get(1).batches().get(0).lastOffset());
@@ -121,7 +124,7 @@ class StorageInspectionTest {
     assertEquals(List.of(), report.damages());
     assertThat(report.deleted()).as(report::toString).isGreaterThan(0);
     assertEquals(
-        new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
+        FINAL_OFFSETS,
         report.offsets().orElseThrow());
   }
 
@@ -143,7 +146,7 @@ class StorageInspectionTest {
     for (ByteBuffer batch : batches) {
       events.add(new LogEvent.BatchesCleaned(new ParsedBatches(batch), 0, null));
     }
-    var range = new CleanedRange(0, 8, 8, 8, 0, CleanedRange.Tombstones.NONE);
+    var range = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 8, /* highWatermark= */ 8, /* firstDirtyOffset= */ 8, /* tombstonesRemovedBelow= */ 0, CleanedRange.Tombstones.NONE);
     events.add(new LogEvent.BatchesCleaned(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
     EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);
   }
@@ -151,7 +154,7 @@ class StorageInspectionTest {
   @Test
   void inspecting_a_compacted_log_lists_its_compacted_batches_and_finds_no_damage()
       throws IOException {
-    writePass(batch(0, 0, 3), batch(0, 3, 5));
+    writePass(batch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 3), batch(/* epoch= */ 0, /* baseOffset= */ 3, /* count= */ 5));
     List<InspectedEntry> entries = new ArrayList<>();
 
     LogInspectionReport report = inspect(entries);
@@ -170,7 +173,7 @@ class StorageInspectionTest {
   })
   void an_offset_gap_in_the_compacted_batches_is_reported_as_damage(
       int first, int second, int count, String text) throws IOException {
-    writePass(batch(0, first, 3), batch(0, second, count));
+    writePass(batch(/* epoch= */ 0, first, /* count= */ 3), batch(/* epoch= */ 0, second, count));
 
     assertTrue(onlyDamage().what().contains(text), onlyDamage()::what);
   }
@@ -178,7 +181,7 @@ class StorageInspectionTest {
   @Test
   void a_batch_with_a_wrong_checksum_inside_a_valid_journal_entry_is_reported_as_damage()
       throws IOException {
-    ByteBuffer rotten = batch(0, 0, 2);
+    ByteBuffer rotten = batch(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 2);
     rotten.put(rotten.limit() - 1, (byte) 1);
     List<LogEvent> events = List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(rotten, 0));
     EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);

@@ -144,12 +144,7 @@ class BitFlipTest {
       String payload = id + random.nextInt() + "-".repeat(length);
       events.get(id).add(next + "=" + payload);
       tasks.add(
-          new GroupCommit.Task(
-              List.of(LogFixture.encoded(id, next, payload)),
-              0,
-              null,
-              new CompletableFuture<>(),
-              0));
+          LogFixture.writeTask(List.of(LogFixture.encoded(id, next, payload))));
     }
     commit.commit(tasks);
     tasks.forEach(it -> it.done().join());

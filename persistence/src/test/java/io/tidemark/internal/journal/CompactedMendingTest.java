@@ -85,8 +85,8 @@ class CompactedMendingTest {
       replica.write(new LogEvent.HighWatermarkCheckpointed(end));
       replica.write(new LogEvent.CleaningStarted(false));
       LogState log = replica.state;
-      var retained = new CompactionPassPlan.Retained(Long.MAX_VALUE, Long.MAX_VALUE, false, false);
-      var sizes = new CleanerSizes(1 << 16, 1 << 16, 2_000, 1_500, random.nextInt(300, 900));
+      var retained = new CompactionPassPlan.Retained(/* fromOffset= */ Long.MAX_VALUE, /* afterTimestamp= */ Long.MAX_VALUE, /* keepsAllTombstones= */ false, /* isInternalTopic= */ false);
+      var sizes = new CleanerSizes(/* keyMapBytes= */ 1 << 16, /* replacedRecordsBytes= */ 1 << 16, /* readBytes= */ 2_000, /* eventBytes= */ 1_500, /* batchBytes= */ random.nextInt(300, 900));
       LogCleaner cleaner =
           new LogCleaner(
               new CompactionPassPlan(log, end, end, retained, new UUID(1, 2), false), sizes);
@@ -202,7 +202,7 @@ class CompactedMendingTest {
     MendedReplica replica = cleanedAfter(60);
     MendedReplica original = uncleaned();
     for (int i = 80; i < BATCHES; i++) {
-      batches.set(i, MendedReplica.batch(80L * RECORDS + 2L * (i - 80), 9, 10));
+      batches.set(i, MendedReplica.batch(80L * RECORDS + 2L * (i - 80), /* epoch= */ 9, /* bytes= */ 10));
     }
     deleteAllSegments(replica);
     replica.isStopped = true;

@@ -14,7 +14,10 @@ final class Counter extends EventSourcedBehavior<Counter.Command, String, Long> 
 
   record Add(String text, ActorRef<Long> replyTo) implements Command {}
 
-  private final String journal;
+  /** The counter takes a snapshot after each text that starts with this word. */
+static final String TAKE_SNAPSHOT = "snapshot";
+
+private final String journal;
 
   private Counter(String id, String journal) {
     super(PersistenceId.ofUniqueId(id));
@@ -42,7 +45,7 @@ final class Counter extends EventSourcedBehavior<Counter.Command, String, Long> 
 
   @Override
   public boolean shouldSnapshot(Long count, String event, long sequenceNr) {
-    return event.startsWith("snapshot");
+    return event.startsWith(TAKE_SNAPSHOT);
   }
 
   @Override

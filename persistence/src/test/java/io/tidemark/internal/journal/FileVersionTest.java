@@ -22,8 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 public class FileVersionTest {
   @TempDir Path directory;
 
-  /** Raises the version, and makes the checksum of all but itself right again. */
-  public static void makeNewer(Path file, int crcAt, int covered) throws IOException {
+  public static void raiseSegmentVersion(Path file) throws IOException { raiseVersion(file, /* crcAt= */ 60, /* covered= */ 60); }
+
+public static void raiseCheckpointVersion(Path file) throws IOException { raiseVersion(file, /* crcAt= */ 36, /* covered= */ 36); }
+
+public static void raiseSnapshotVersion(Path file) throws IOException { raiseVersion(file, /* crcAt= */ 36, /* covered= */ (int) Files.size(file)); }
+
+/** Sets the format version to 2, and recomputes the checksum of the first {@code covered} bytes. */
+private static void raiseVersion(Path file, int crcAt, int covered) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).putInt(4, 2);
     CRC32C crc = new CRC32C();
     crc.update(bytes.array(), 0, crcAt);
@@ -45,7 +51,7 @@ public class FileVersionTest {
       throws IOException {
     LogFixture fixture = new LogFixture(directory);
     fixture.commit("a", 1, "one");
-    makeNewer(fixture.segments("a").get(0), 60, 60);
+    raiseSegmentVersion(fixture.segments("a").get(0));
 
     fixture.restart();
 
@@ -55,8 +61,8 @@ public class FileVersionTest {
   @Test
   void a_log_checkpoint_with_a_newer_format_version_is_reported_as_newer_and_not_as_damaged()
       throws IOException {
-    new LogCheckpoint(1, 2, 3, 4).write(directory);
-    makeNewer(directory.resolve(LogCheckpoint.FILE), 36, 36);
+    new LogCheckpoint(/* deletedSequenceNr= */ 1, /* durableSequenceNr= */ 2, /* position= */ 3, /* salt= */ 4).write(directory);
+    raiseCheckpointVersion(directory.resolve(LogCheckpoint.FILE));
 
     assertReportedAsNewer(() -> LogCheckpoint.read("a", directory));
   }
@@ -68,7 +74,7 @@ public class FileVersionTest {
     Key key = new Key(3, 4);
     snapshots.save("a", key, new Content(1, "m", new byte[] {5}), () -> {});
     Path file = snapshots.file("a", key);
-    makeNewer(file, 36, (int) Files.size(file));
+    raiseSnapshotVersion(file);
 
     assertReportedAsNewer(() -> snapshots.load("a", key));
   }

@@ -50,7 +50,7 @@ class LocalStorageTest {
     UUID id = LocalStorage.get(kit.system()).directory().directoryId();
     for (String journal : List.of("quorum", "each-commit", "os")) {
       add(kit, 1, "id-" + journal, journal, "one");
-      add(kit, 2, "id-" + journal, journal, "snapshot");
+      add(kit, 2, "id-" + journal, journal, Counter.TAKE_SNAPSHOT);
     }
     kit.shutdownTestKit();
 
@@ -121,8 +121,8 @@ class LocalStorageTest {
   @Test
   void an_actor_recovers_although_its_newest_snapshot_is_damaged() throws Exception {
     ActorTestKit kit = ActorTestKit.create(config());
-    add(kit, 1, "a", "each-commit", "snapshot 1");
-    add(kit, 2, "a", "each-commit", "snapshot 2");
+    add(kit, 1, "a", "each-commit", Counter.TAKE_SNAPSHOT + " 1");
+    add(kit, 2, "a", "each-commit", Counter.TAKE_SNAPSHOT + " 2");
     add(kit, 3, "a", "each-commit", "three");
     kit.shutdownTestKit();
     List<Path> snapshots;
@@ -211,7 +211,7 @@ class LocalStorageTest {
         ConfigFactory.parseString("tidemark.snapshot-store.keep = 2").withFallback(config());
     ActorTestKit kit = ActorTestKit.create(keepsTwo);
     for (int i = 1; i <= 4; i++) {
-      add(kit, i, "id", "each-commit", "snapshot");
+      add(kit, i, "id", "each-commit", Counter.TAKE_SNAPSHOT);
     }
 
     kit.createTestProbe()

@@ -59,8 +59,7 @@ class PersistenceIdsTest {
     TestProbe<Long> probe = kit.createTestProbe();
     ActorRef<Counter.Command> counter =
         kit.spawn(Counter.create(id, "tidemark.journal.each-commit"));
-    // The text has the event stored as a snapshot too.
-    counter.tell(new Counter.Add("snapshot", probe.ref()));
+    counter.tell(new Counter.Add(Counter.TAKE_SNAPSHOT, probe.ref()));
     assertEquals(expected, probe.receiveMessage(), id);
     kit.stop(counter);
   }

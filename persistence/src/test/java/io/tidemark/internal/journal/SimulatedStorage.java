@@ -331,7 +331,7 @@ final class SimulatedStorage {
     EncodedAtomicWrite entries;
     if (random.nextInt(20) == 0) {
       log.rejected();
-      entries = new EncodedAtomicWrite(log.id, first, first, null);
+      entries = LogFixture.rejectedWrite(log.id, first);
     } else {
       String[] payloads = new String[1 + random.nextInt(3)];
       for (int i = 0; i < payloads.length; i++) {
@@ -341,7 +341,7 @@ final class SimulatedStorage {
       log.wrote(payloads);
       entries = LogFixture.encoded(log.id, first, payloads);
     }
-    return new GroupCommit.Task(List.of(entries), 0, null, new CompletableFuture<>(), 0);
+    return LogFixture.writeTask(List.of(entries));
   }
 
   /** Closes in order, as an ActorSystem does at its end. */

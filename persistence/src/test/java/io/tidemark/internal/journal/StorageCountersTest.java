@@ -49,7 +49,7 @@ class StorageCountersTest {
           CompletableFuture.runAsync(
               () -> {
                 for (int i = 0; i < 10_000; i++) {
-                  counters.committed(3, 100, 1_000_000);
+                  counters.committed(/* entries= */ 3, /* bytes= */ 100, /* flushNanos= */ 1_000_000);
                 }
               }));
     }
@@ -70,7 +70,7 @@ class StorageCountersTest {
   void an_unflushed_commit_has_no_flush_latency() {
     StorageCounters counters = new StorageCounters(StorageMetrics.NONE);
 
-    counters.committed(1, 100, 0);
+    counters.committed(/* entries= */ 1, /* bytes= */ 100, /* flushNanos= */ 0);
 
     assertEquals(1, counters.snapshot().commits());
     assertEquals(0, counters.snapshot().flush().count());
@@ -87,7 +87,7 @@ class StorageCountersTest {
     long[] latencies = new long[5_000];
     for (int i = 0; i < latencies.length; i++) {
       latencies[i] = 1 + (random.nextLong() >>> (1 + random.nextInt(62)));
-      counters.committed(1, 1, latencies[i]);
+      counters.committed(/* entries= */ 1, /* bytes= */ 1, latencies[i]);
     }
     Arrays.sort(latencies);
 
@@ -130,7 +130,7 @@ class StorageCountersTest {
     counters.recovered("a", 5, 1_000);
     counters.segments(3);
     counters.segments(-1);
-    counters.committed(1, 2, 3);
+    counters.committed(/* entries= */ 1, /* bytes= */ 2, /* flushNanos= */ 3);
 
     assertEquals(
         List.of("a 5 ns 1000 bytes", "segments 3", "segments -1", "1 entries 2 bytes 3 ns"),
@@ -159,8 +159,8 @@ class StorageCountersTest {
               }
             });
 
-    counters.committed(1, 1, 1);
-    counters.committed(1, 1, 1);
+    counters.committed(/* entries= */ 1, /* bytes= */ 1, /* flushNanos= */ 1);
+    counters.committed(/* entries= */ 1, /* bytes= */ 1, /* flushNanos= */ 1);
 
     assertEquals(1, calls[0]);
     assertEquals(2, counters.snapshot().commits());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import static io.tidemark.internal.log.TestBatch.records;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -54,13 +55,13 @@ class FrozenStorageTest {
           new SnapshotInstalled(snapshot(3)),
           new LogRestarted(5),
           new VotersRecorded(VOTERS),
-          new VoteRecorded(new QuorumVote(9, 1, 2, new UUID(4, 5))),
+          new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, new UUID(4, 5))),
           new LeaderEpochStarted(2, 5),
-          new BatchesAppended(LogFixtures.batch(2, 5, 3, 77, 0), 5),
-          new BatchesAppended(LogFixtures.batch(2, 8, 2), 5),
+          new BatchesAppended(records(3).at(5).fromProducer(77, /* baseSequence= */ 0).inEpoch(2), 5),
+          new BatchesAppended(records(2).at(8).inEpoch(2), 5),
           new HighWatermarkCheckpointed(8),
           new LogTruncated(8),
-          new BatchesAppended(LogFixtures.batch(3, 8, 4), 8),
+          new BatchesAppended(records(4).at(8).inEpoch(3), 8),
           new SnapshotTaken(snapshot(6), 6),
           new LogStartAdvanced(7));
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import static io.tidemark.internal.log.TestBatch.records;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,7 +38,7 @@ class LogCodecTest {
   static Stream<Arguments> frozen() {
     return Stream.of(
         Arguments.of(
-            new BatchesAppended(LogFixtures.batch(3, 5, 1), 4).at(6),
+            new BatchesAppended(records(1).at(5).inEpoch(3), 4).at(6),
             "01"
                 + "01"
                 + "00000010"
@@ -66,7 +67,7 @@ class LogCodecTest {
             new HighWatermarkCheckpointed(12), "01" + "05" + "00000008" + "000000000000000c"),
         Arguments.of(new LogStartAdvanced(12), "01" + "06" + "00000008" + "000000000000000c"),
         Arguments.of(
-            new VoteRecorded(new QuorumVote(9, 1, 2, DIRECTORY)),
+            new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, DIRECTORY)),
             "01"
                 + "07"
                 + "00000021"
@@ -77,7 +78,7 @@ class LogCodecTest {
                 + "01"
                 + "0102030405060708090a0b0c0d0e0f10"),
         Arguments.of(
-            new VoteRecorded(new QuorumVote(9, -1, -1, null)),
+            new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ -1, /* votedFor= */ -1, /* votedDirectory= */ null)),
             "01" + "07" + "00000011" + "0000000d" + "00000009" + "ffffffff" + "ffffffff" + "00"),
         Arguments.of(
             new VotersRecorded(List.of(new Voter(1, DIRECTORY, "a:1"))),
@@ -179,11 +180,11 @@ class LogCodecTest {
     Memory log = new Memory();
     log.add(new VotersRecorded(List.of(new Voter(1, DIRECTORY, "host:1"))));
     log.add(new LeaderEpochStarted(1, 0));
-    log.add(new BatchesAppended(LogFixtures.batch(1, 0, 3, 77, 0), 0));
-    log.add(new BatchesAppended(LogFixtures.batch(1, 3, 2, 77, 3), 3));
+    log.add(new BatchesAppended(records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(1), 0));
+    log.add(new BatchesAppended(records(2).at(3).fromProducer(77, /* baseSequence= */ 3).inEpoch(1), 3));
     log.add(new LogTruncated(3));
-    log.add(new BatchesAppended(LogFixtures.batch(2, 3, 4), 3));
-    log.add(new VoteRecorded(new QuorumVote(9, 1, 2, DIRECTORY)));
+    log.add(new BatchesAppended(records(4).at(3).inEpoch(2), 3));
+    log.add(new VoteRecorded(new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, DIRECTORY)));
     return log;
   }
 
@@ -276,9 +277,9 @@ class LogCodecTest {
   }
 
   static Stream<ByteBuffer> mixtures() {
-    ByteBuffer small = LogFixtures.batch(1, 0, 3);
-    ByteBuffer large = LogFixtures.largeBatch(1, 3, 40_000);
-    ByteBuffer larger = LogFixtures.largeBatch(1, 4, 300_001);
+    ByteBuffer small = records(3).at(0).inEpoch(1);
+    ByteBuffer large = LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 3, /* bytes= */ 40_000);
+    ByteBuffer larger = LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 4, /* bytes= */ 300_001);
     return Stream.of(
         small,
         large,
@@ -300,7 +301,7 @@ class LogCodecTest {
 
   @Test
   void bytes_corrupted_after_batch_validation_do_not_get_a_matching_checksum() {
-    BatchesAppended event = new BatchesAppended(LogFixtures.largeBatch(1, 0, 40_000), 0);
+    BatchesAppended event = new BatchesAppended(LogFixtures.largeBatch(/* epoch= */ 1, /* baseOffset= */ 0, /* bytes= */ 40_000), 0);
     ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
     LogEventCodec.encode(event, bytes);
     int checked = Crc32cCombiner.of(bytes, 0, bytes.position());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.journal.log.LogFixture;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.journal.log.SegmentLog;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
@@ -20,17 +21,6 @@ import java.util.Random;
 public final class LogFixtures {
   private LogFixtures() {}
 
-  public static ByteBuffer batch(int epoch, long baseOffset, int count) {
-    return builder(baseOffset, count).build(baseOffset, epoch);
-  }
-
-  public static ByteBuffer batch(
-      int epoch, long baseOffset, int count, long producerId, int sequence) {
-    return builder(baseOffset, count)
-        .producer(producerId, (short) 0, sequence)
-        .build(baseOffset, epoch);
-  }
-
   public static ByteBuffer largeBatch(int epoch, long baseOffset, int bytes) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, bytes);
     byte[] value = new byte[bytes];
@@ -42,19 +32,12 @@ public final class LogFixtures {
   /** Appends an event to real files, and makes it visible to readers. */
   public static void write(SegmentLog log, long number, LogEvent event) throws IOException {
     EntryEncoder encoder = new EntryEncoder(new WriteBufferPool(0), 0);
-    encoder.add(number, 1, 4, "m", "", "writer", false, into -> LogEventCodec.encode(event, into));
+    LogFixture.addEntry(encoder, number, /* continuesAtomicWrite= */ false, into -> LogEventCodec.encode(event, into));
     log.append(new EncodedAtomicWrite(log.persistenceId, number, number, encoder.finish()), false);
     log.acknowledge(number);
   }
 
-  private static RecordBatchBuilder builder(long baseOffset, int count) {
-    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
-    for (int i = 0; i < count; i++) {
-      byte[] value = ("r" + (baseOffset + i)).getBytes(StandardCharsets.UTF_8);
-      builder.append(1_700_000_000_000L, null, ByteBuffer.wrap(value), List.of());
-    }
-    return builder;
-  }
+  
 
   /** Its events as bytes, and the state that they fold into. */
   public static final class Memory implements JournalEntrySource {

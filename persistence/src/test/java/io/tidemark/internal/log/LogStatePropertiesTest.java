@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import static io.tidemark.internal.log.TestBatch.records;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -89,8 +90,8 @@ class LogStatePropertiesTest {
         int sequence = identified ? nextSequence(id) : -1;
         ByteBuffer part =
             identified
-                ? LogFixtures.batch(epoch, end, count, id, sequence)
-                : LogFixtures.batch(epoch, end, count);
+                ? records(count).at(end).fromProducer(id, /* baseSequence= */ sequence).inEpoch(epoch)
+                : records(count).at(end).inEpoch(epoch);
         parts.add(RecordBatch.at(part, 0));
         batches.add(new Written(epoch, end, end + count, identified ? id : -1, sequence));
         end += count;

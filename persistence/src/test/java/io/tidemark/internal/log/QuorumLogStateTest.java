@@ -37,14 +37,14 @@ class QuorumLogStateTest {
   }
 
   private void records(int count, long highWatermark) {
-    ByteBuffer batch = LogFixtures.batch(1, log.endOffset(), count);
+    ByteBuffer batch = TestBatch.records(count).at(log.endOffset()).inEpoch(1);
     log = log.apply(new BatchesAppended(batch, highWatermark));
   }
 
   @Test
   void a_voter_set_applies_from_its_record_until_that_record_is_truncated() {
-    records(3, 0);
-    append(TWO, 0);
+    records(3, /* highWatermark= */ 0);
+    append(TWO, /* highWatermark= */ 0);
     assertEquals(TWO, log.voters());
     assertEquals(3, log.quorum().voterSets().latestOffset());
     assertEquals(ONE, log.quorum().voterSets().below(3));
@@ -56,9 +56,9 @@ class QuorumLogStateTest {
 
   @Test
   void only_the_latest_committed_voter_set_is_kept() {
-    append(TWO, 0);
-    append(THREE, 1);
-    records(1, 2);
+    append(TWO, /* highWatermark= */ 0);
+    append(THREE, /* highWatermark= */ 1);
+    records(1, /* highWatermark= */ 2);
 
     assertEquals(THREE, log.voters());
     assertEquals(1, log.quorum().voterSets().entries().size());
@@ -66,7 +66,7 @@ class QuorumLogStateTest {
 
   @Test
   void a_snapshot_event_stores_the_snapshot_and_advances_the_log_start_offset() {
-    records(10, 10);
+    records(10, /* highWatermark= */ 10);
     QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.wrap(new byte[] {1}));
 
     log = log.apply(new SnapshotTaken(snapshot, 5));
@@ -79,7 +79,7 @@ class QuorumLogStateTest {
 
   @Test
   void only_records_covered_by_the_snapshot_can_be_deleted() {
-    records(10, 10);
+    records(10, /* highWatermark= */ 10);
     QuorumLogSnapshot snapshot = new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.allocate(0));
 
     assertThrows(IllegalStateException.class, () -> log.apply(new SnapshotTaken(snapshot, 9)));
@@ -92,9 +92,9 @@ class QuorumLogStateTest {
 
   @Test
   void a_log_restarts_at_the_end_of_an_installed_snapshot_and_keeps_its_vote() {
-    QuorumVote vote = new QuorumVote(4, 2, -1, null);
-    records(3, 0);
-    append(TWO, 0);
+    QuorumVote vote = new QuorumVote(/* epoch= */ 4, /* leaderId= */ 2, /* votedFor= */ -1, /* votedDirectory= */ null);
+    records(3, /* highWatermark= */ 0);
+    append(TWO, /* highWatermark= */ 0);
     log = log.apply(new VoteRecorded(vote));
     QuorumLogSnapshot snapshot =
         new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
@@ -114,7 +114,7 @@ class QuorumLogStateTest {
     QuorumLogSnapshot snapshot =
         new QuorumLogSnapshot(100, 3, THREE, ByteBuffer.wrap(new byte[] {1}));
     log = log.apply(new SnapshotInstalled(snapshot));
-    append(TWO, 100);
+    append(TWO, /* highWatermark= */ 100);
 
     log = log.apply(new LogTruncated(100));
 

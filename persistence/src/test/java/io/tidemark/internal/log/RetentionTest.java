@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
  */
 class RetentionTest {
   private static final int HALF = (1 << 19) + 1_000;
-  private static final long ALL = Long.MIN_VALUE;
+  private static final long NO_TIME_LIMIT = Long.MIN_VALUE;
+private static final long NO_SIZE_LIMIT = -1;
 
   private final Memory log = new Memory();
 
@@ -51,9 +52,9 @@ class RetentionTest {
     }
   }
 
-  private long startAfter(long bytes, long oldest, long limit) {
-    return log.state().startAfterRetention(bytes, oldest, limit);
-  }
+  private long logStartRetainingSince(long oldestTimestamp, long highWatermark) { return log.state().startAfterRetention(NO_SIZE_LIMIT, oldestTimestamp, highWatermark); }
+
+private long logStartRetainingBytes(long retentionBytes, long highWatermark) { return log.state().startAfterRetention(retentionBytes, NO_TIME_LIMIT, highWatermark); }
 
   private BatchReader.OffsetAndTimestamp find(long timestamp, long limit) {
     try {
@@ -67,49 +68,49 @@ class RetentionTest {
   void retention_without_limits_deletes_nothing() {
     appendAll(1, 2, 3, 4, 5, 6);
 
-    assertEquals(0, startAfter(-1, ALL, 6));
+    assertEquals(0, log.state().startAfterRetention(NO_SIZE_LIMIT, NO_TIME_LIMIT, /* maxOffset= */ 6));
   }
 
   @Test
   void size_retention_keeps_the_configured_size_plus_at_most_one_index_interval() {
     appendAll(1, 2, 3, 4, 5, 6, 7, 8);
 
-    assertEquals(6, startAfter(1, ALL, 8));
-    assertEquals(4, startAfter(2L * HALF + 200, ALL, 8));
-    assertEquals(4, startAfter(4L * HALF, ALL, 8));
-    assertEquals(0, startAfter(8L * HALF, ALL, 8));
+    assertEquals(6, logStartRetainingBytes(1, /* highWatermark= */ 8));
+    assertEquals(4, logStartRetainingBytes(2L * HALF + 200, /* highWatermark= */ 8));
+    assertEquals(4, logStartRetainingBytes(4L * HALF, /* highWatermark= */ 8));
+    assertEquals(0, logStartRetainingBytes(8L * HALF, /* highWatermark= */ 8));
   }
 
   @Test
   void time_retention_deletes_expired_records_in_whole_index_intervals() {
     appendAll(10, 20, 30, 40, 50, 60);
 
-    assertEquals(0, startAfter(-1, 20, 6));
-    assertEquals(2, startAfter(-1, 21, 6));
-    assertEquals(4, startAfter(-1, 41, 6));
-    assertEquals(6, startAfter(-1, 61, 6));
+    assertEquals(0, logStartRetainingSince(20, /* highWatermark= */ 6));
+    assertEquals(2, logStartRetainingSince(21, /* highWatermark= */ 6));
+    assertEquals(4, logStartRetainingSince(41, /* highWatermark= */ 6));
+    assertEquals(6, logStartRetainingSince(61, /* highWatermark= */ 6));
   }
 
   @Test
   void records_above_the_high_watermark_are_never_deleted() {
     appendAll(10, 20, 30, 40);
 
-    assertEquals(3, startAfter(-1, 99, 3));
-    assertEquals(1, startAfter(1, ALL, 1));
+    assertEquals(3, logStartRetainingSince(99, /* highWatermark= */ 3));
+    assertEquals(1, logStartRetainingBytes(1, /* highWatermark= */ 1));
   }
 
   @Test
   void one_recent_record_among_old_ones_retains_all_later_records() {
     appendAll(10, 20, 99, 10, 20, 30);
 
-    assertEquals(2, startAfter(-1, 50, 6));
+    assertEquals(2, logStartRetainingSince(50, /* highWatermark= */ 6));
   }
 
   @Test
   void a_record_with_neither_timestamp_nor_append_time_never_expires() {
     append(-1);
 
-    assertEquals(0, startAfter(-1, Long.MAX_VALUE, 1));
+    assertEquals(0, logStartRetainingSince(Long.MAX_VALUE, /* highWatermark= */ 1));
   }
 
   @Test
@@ -118,9 +119,9 @@ class RetentionTest {
     log.add(new LogStartAdvanced(2));
     log.restart();
 
-    assertEquals(4, startAfter(-1, 41, 6));
-    assertEquals(4, startAfter(2L * HALF, ALL, 6));
-    assertEquals(2, startAfter(5L * HALF, ALL, 6));
+    assertEquals(4, logStartRetainingSince(41, /* highWatermark= */ 6));
+    assertEquals(4, logStartRetainingBytes(2L * HALF, /* highWatermark= */ 6));
+    assertEquals(2, logStartRetainingBytes(5L * HALF, /* highWatermark= */ 6));
   }
 
   @Test
@@ -129,8 +130,8 @@ class RetentionTest {
     log.add(new LogTruncated(2));
     appendAll(40, 50);
 
-    assertEquals(0, startAfter(4L * HALF, ALL, 4));
-    assertEquals(4, startAfter(-1, 51, 4));
+    assertEquals(0, logStartRetainingBytes(4L * HALF, /* highWatermark= */ 4));
+    assertEquals(4, logStartRetainingSince(51, /* highWatermark= */ 4));
   }
 
   @Test
@@ -152,10 +153,10 @@ class RetentionTest {
   void a_timestamp_lookup_finds_the_first_record_at_or_after_the_timestamp() {
     appendAll(10, 30, 20, 50, 40);
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(0, 10), find(0, 5));
-    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(11, 5));
-    assertEquals(new BatchReader.OffsetAndTimestamp(3, 50), find(31, 5));
-    assertNull(find(51, 5));
+    assertEquals(new BatchReader.OffsetAndTimestamp(0, 10), find(/* timestamp= */ 0, /* limit= */ 5));
+    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(/* timestamp= */ 11, /* limit= */ 5));
+    assertEquals(new BatchReader.OffsetAndTimestamp(3, 50), find(/* timestamp= */ 31, /* limit= */ 5));
+    assertNull(find(/* timestamp= */ 51, /* limit= */ 5));
   }
 
   @Test
@@ -163,8 +164,8 @@ class RetentionTest {
     appendAll(10, 30, 20, 50, 40);
     log.add(new LogStartAdvanced(2));
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(2, 20), find(0, 5));
-    assertNull(find(31, 3));
+    assertEquals(new BatchReader.OffsetAndTimestamp(2, 20), find(/* timestamp= */ 0, /* limit= */ 5));
+    assertNull(find(/* timestamp= */ 31, /* limit= */ 3));
   }
 
   @Test
@@ -173,39 +174,39 @@ class RetentionTest {
     log.add(new LogTruncated(1));
     appendAll(30, 40);
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(11, 3));
-    assertNull(find(90, 3));
+    assertEquals(new BatchReader.OffsetAndTimestamp(1, 30), find(/* timestamp= */ 11, /* limit= */ 3));
+    assertNull(find(/* timestamp= */ 90, /* limit= */ 3));
   }
 
   @Test
   void a_record_with_a_future_timestamp_expires_by_its_append_time() {
-    append(1_000_000, HALF, 10);
-    append(20, HALF, 20);
-    append(30, HALF, 30);
-    append(40, HALF, 40);
+    append(/* timestamp= */ 1_000_000, HALF, /* appendedAt= */ 10);
+    append(/* timestamp= */ 20, HALF, /* appendedAt= */ 20);
+    append(/* timestamp= */ 30, HALF, /* appendedAt= */ 30);
+    append(/* timestamp= */ 40, HALF, /* appendedAt= */ 40);
 
-    assertEquals(0, startAfter(-1, 20, 4));
-    assertEquals(2, startAfter(-1, 21, 4));
-    assertEquals(new BatchReader.OffsetAndTimestamp(0, 1_000_000), find(41, 4));
+    assertEquals(0, logStartRetainingSince(20, /* highWatermark= */ 4));
+    assertEquals(2, logStartRetainingSince(21, /* highWatermark= */ 4));
+    assertEquals(new BatchReader.OffsetAndTimestamp(0, 1_000_000), find(/* timestamp= */ 41, /* limit= */ 4));
   }
 
   @Test
   void late_records_with_old_timestamps_do_not_expire_newer_records() {
-    append(100, HALF, 100);
-    append(101, HALF, 101);
-    append(1, HALF, 102);
-    append(2, HALF, 103);
+    append(/* timestamp= */ 100, HALF, /* appendedAt= */ 100);
+    append(/* timestamp= */ 101, HALF, /* appendedAt= */ 101);
+    append(/* timestamp= */ 1, HALF, /* appendedAt= */ 102);
+    append(/* timestamp= */ 2, HALF, /* appendedAt= */ 103);
 
-    assertEquals(0, startAfter(-1, 100, 4));
-    assertEquals(4, startAfter(-1, 102, 4));
+    assertEquals(0, logStartRetainingSince(100, /* highWatermark= */ 4));
+    assertEquals(4, logStartRetainingSince(102, /* highWatermark= */ 4));
   }
 
   @Test
   void a_record_without_a_timestamp_expires_by_its_append_time() {
-    append(-1, HALF, 10);
+    append(/* timestamp= */ -1, HALF, /* appendedAt= */ 10);
 
-    assertEquals(0, startAfter(-1, 10, 1));
-    assertEquals(1, startAfter(-1, 11, 1));
+    assertEquals(0, logStartRetainingSince(10, /* highWatermark= */ 1));
+    assertEquals(1, logStartRetainingSince(11, /* highWatermark= */ 1));
   }
 
   @Test
@@ -213,8 +214,8 @@ class RetentionTest {
     appendAll(10, 99, 20, 30, 40, 50);
     log.add(new LogStartAdvanced(2));
 
-    assertEquals(new BatchReader.OffsetAndTimestamp(5, 50), find(41, 6));
-    assertNull(find(51, 6));
+    assertEquals(new BatchReader.OffsetAndTimestamp(5, 50), find(/* timestamp= */ 41, /* limit= */ 6));
+    assertNull(find(/* timestamp= */ 51, /* limit= */ 6));
   }
 
   @Test
@@ -227,7 +228,7 @@ class RetentionTest {
     assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
     log.add(new LogRestarted(0));
     assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
-    log.add(new LogRestarted(0, 3, 0));
+    log.add(new LogRestarted(/* startOffset= */ 0, /* cleanedHighWatermark= */ 3, /* tombstonesRemovedBelow= */ 0));
     assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
     log.add(new LogEvent.ProducersLearned(EarlierProducers.of(List.of(6L, 4L))));
     assertEquals(new EarlierProducers(true, List.of(4L, 6L)), fromSnapshot().producers().earlier());

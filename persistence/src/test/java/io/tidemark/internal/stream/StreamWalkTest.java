@@ -37,7 +37,7 @@ class StreamWalkTest {
 
   private void appendHistory(int records) {
     for (int i = 1; i <= records; i++) {
-      append("a", end - 1, i, 0);
+      append("a", /* previous= */ end - 1, /* number= */ i, /* keepFrom= */ 0);
     }
   }
 
@@ -47,7 +47,7 @@ class StreamWalkTest {
 
   private List<Long> offsets(long minNumber, int maxBytes) throws IOException {
     List<Long> found = new ArrayList<>();
-    for (var walk = new StreamWalk(end - 1, 0, minNumber, maxBytes, 100); !walk.hasEnded(); ) {
+    for (var walk = new StreamWalk(end - 1, /* minOffset= */ 0, minNumber, maxBytes, /* maxValueBytes= */ 100); !walk.hasEnded(); ) {
       StreamPage page = read(walk);
       page.records().forEach(it -> found.add(it.offset()));
       walk = walk.after(page);
@@ -60,9 +60,9 @@ class StreamWalkTest {
     appendHistory(5);
 
     for (int maxBytes : new int[] {0, 500, 1 << 20}) {
-      assertEquals(List.of(9L, 7L, 5L, 3L, 1L), offsets(0, maxBytes));
-      assertEquals(List.of(9L, 7L), offsets(4, maxBytes));
-      assertEquals(List.of(), offsets(6, maxBytes));
+      assertEquals(List.of(9L, 7L, 5L, 3L, 1L), offsets(/* minNumber= */ 0, maxBytes));
+      assertEquals(List.of(9L, 7L), offsets(/* minNumber= */ 4, maxBytes));
+      assertEquals(List.of(), offsets(/* minNumber= */ 6, maxBytes));
     }
   }
 
@@ -70,21 +70,21 @@ class StreamWalkTest {
   void reading_backwards_stops_at_the_keep_from_offset_found_on_an_earlier_page()
       throws IOException {
     appendHistory(4);
-    append("a", 7, 4, 5);
+    append("a", /* previous= */ 7, /* number= */ 4, /* keepFrom= */ 5);
     log.headMap(4L).clear();
 
-    assertEquals(List.of(9L, 7L, 5L), offsets(0, 0));
+    assertEquals(List.of(9L, 7L, 5L), offsets(/* minNumber= */ 0, /* maxBytes= */ 0));
   }
 
   @Test
   void a_link_to_a_missing_record_another_key_or_itself_is_an_error() throws IOException {
     appendHistory(3);
     log.remove(0L);
-    append("a", 6, 4, 0);
-    append("a", 9, 5, 0);
+    append("a", /* previous= */ 6, /* number= */ 4, /* keepFrom= */ 0);
+    append("a", /* previous= */ 9, /* number= */ 5, /* keepFrom= */ 0);
 
     for (long head : new long[] {5, 7, 9}) {
-      assertNull(read(new StreamWalk(head, 0, 0, 1 << 20, 100)));
+      assertNull(read(new StreamWalk(head, /* minOffset= */ 0, /* minSequenceNr= */ 0, /* maxBytes= */ 1 << 20, /* maxValueBytes= */ 100)));
     }
   }
 
@@ -92,7 +92,7 @@ class StreamWalkTest {
   void values_are_truncated_to_the_size_limit_and_the_record_keeps_its_key() throws IOException {
     appendHistory(2);
 
-    Record oldest = read(new StreamWalk(3, 0, 0, 1 << 20, 10)).records().get(1);
+    Record oldest = read(new StreamWalk(/* offset= */ 3, /* minOffset= */ 0, /* minSequenceNr= */ 0, /* maxBytes= */ 1 << 20, /* maxValueBytes= */ 10)).records().get(1);
 
     assertEquals(10, oldest.value().remaining());
     assertEquals(UTF_8.encode("a"), oldest.key());

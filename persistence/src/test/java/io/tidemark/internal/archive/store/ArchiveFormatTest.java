@@ -44,7 +44,7 @@ class ArchiveFormatTest {
           .apply(
               new LogEvent.BatchesAppended(
                   ParsedBatches.stampBuffer(
-                      new TransactionMarker(7, (short) 0, false, 0).batch(600).buffer(), 1, 3),
+                      new TransactionMarker(/* producerId= */ 7, /* producerEpoch= */ (short) 0, /* commit= */ false, /* coordinatorEpoch= */ 0).batch(600).buffer(), 1, 3),
                   2));
 
   private static ByteBuffer inTransaction() {
@@ -53,8 +53,11 @@ class ArchiveFormatTest {
     return ParsedBatches.stampBuffer(builder.producer(7, (short) 0, 0).buildTransactional(), 0, 3);
   }
 
-  private ArchivedObject upload(ObjectStore store) {
-    return new ObjectUpload(log, 0, 1, ProducerStates.EMPTY, null, 1 << 10)
+  /** Returns the name of an object that was uploaded at the time of its newest record. */
+private static ObjectName objectCovering(long firstOffset, long endOffset, long timeMs, int batchBytes) { return new ObjectName(endOffset, firstOffset, /* epoch= */ 1, timeMs, timeMs, batchBytes, /* base= */ null); }
+
+private ArchivedObject upload(ObjectStore store) {
+    return new ObjectUpload(log, /* fromOffset= */ 0, /* limitOffset= */ 1, ProducerStates.EMPTY, /* base= */ null, /* maxBytes= */ 1 << 10)
         .run((from, limit, bytes) -> inTransaction, new PartitionFolder(store, ""), 900);
   }
 
@@ -69,7 +72,7 @@ class ArchiveFormatTest {
 
     assertEquals(upload(new DirectoryObjectStore(dir)).trailer(), object.trailer());
     assertEquals(
-        List.of(new AbortedTransactionIndex.Entry(7, 0, 1, 2)),
+        List.of(new AbortedTransactionIndex.Entry(/* producerId= */ 7, /* firstOffset= */ 0, /* markerOffset= */ 1, /* lastStableOffset= */ 2)),
         object.trailer().aborted().entries());
     assertEquals(0, object.trailer().state().producers().transactions().firstOpenOffset());
     assertEquals(inTransaction, object.read(0));
@@ -78,7 +81,7 @@ class ArchiveFormatTest {
 
   @Test
   void object_names_survive_a_round_trip_and_malformed_names_parse_to_null() {
-    ObjectName part = new ObjectName(9, 2, 3, 4, 5, 6, new ObjectName.Base(10, 7, 8));
+    ObjectName part = new ObjectName(/* endOffset= */ 9, /* firstOffset= */ 2, /* epoch= */ 3, /* maxTimestamp= */ 4, /* uploadedAtMs= */ 5, /* batchBytes= */ 6, new ObjectName.Base(/* endOffset= */ 10, /* leaderEpoch= */ 7, /* compactedAtMs= */ 8));
 
     assertEquals(part, ObjectName.parse(part.toString()));
     assertNull(ObjectName.parse("notes.txt"));
@@ -107,13 +110,13 @@ class ArchiveFormatTest {
             0,
             30,
             List.of(
-                new ObjectName(10, 0, 1, 1, 1, 100, null),
-                new ObjectName(20, 10, 1, 2, 2, 100, null),
-                new ObjectName(30, 11, 1, 3, 3, 190, null)));
+                objectCovering(0, 10, /* timeMs= */ 1, /* batchBytes= */ 100),
+                objectCovering(10, 20, /* timeMs= */ 2, /* batchBytes= */ 100),
+                objectCovering(11, 30, /* timeMs= */ 3, /* batchBytes= */ 190)));
 
-    assertEquals(10, cover.expiredTo(0, 30, 150, Long.MIN_VALUE));
-    assertEquals(20, cover.expiredTo(0, 30, -1, 3));
-    assertEquals(10, cover.expiredTo(0, 19, 0, Long.MAX_VALUE));
+    assertEquals(10, cover.expiredTo(/* logStartOffset= */ 0, /* limitOffset= */ 30, /* retentionBytes= */ 150, /* oldestTimestamp= */ Long.MIN_VALUE));
+    assertEquals(20, cover.expiredTo(/* logStartOffset= */ 0, /* limitOffset= */ 30, /* retentionBytes= */ -1, /* oldestTimestamp= */ 3));
+    assertEquals(10, cover.expiredTo(/* logStartOffset= */ 0, /* limitOffset= */ 19, /* retentionBytes= */ 0, /* oldestTimestamp= */ Long.MAX_VALUE));
   }
 
   @Test
@@ -139,11 +142,11 @@ class ArchiveFormatTest {
     ArchivedObject object = upload(new DirectoryObjectStore(dir));
     var aborted =
         LongStream.range(0, abortedTransactions)
-            .mapToObj(i -> new AbortedTransactionIndex.Entry(i, 0, i + 1, 0))
+            .mapToObj(i -> new AbortedTransactionIndex.Entry(i, /* firstOffset= */ 0, i + 1, /* lastStableOffset= */ 0))
             .toList();
     var trailer =
         new ObjectTrailer(
-            List.of(new ObjectTrailer.Range(1, 0, 0, rangeBytes, 0)),
+            List.of(new ObjectTrailer.Range(/* endOffset= */ 1, /* maxTimestamp= */ 0, /* position= */ 0, rangeBytes, /* crc= */ 0)),
             AbortedTransactionIndex.of(aborted),
             0,
             object.trailer().state(),
@@ -154,11 +157,11 @@ class ArchiveFormatTest {
 
   @Test
   void an_object_whose_index_has_a_forged_range_size_is_reported_as_damaged() {
-    assertThatThrownBy(() -> reopenedWith(Integer.MAX_VALUE, 0)).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> reopenedWith(/* rangeBytes= */ Integer.MAX_VALUE, /* abortedTransactions= */ 0)).hasMessageContaining("is damaged");
   }
 
   @Test
   void an_object_trailer_with_40_000_aborted_transactions_is_read_completely() {
-    assertThat(reopenedWith(69, 40_000).trailer().aborted().entries()).hasSize(40_000);
+    assertThat(reopenedWith(/* rangeBytes= */ 69, /* abortedTransactions= */ 40_000).trailer().aborted().entries()).hasSize(40_000);
   }
 }

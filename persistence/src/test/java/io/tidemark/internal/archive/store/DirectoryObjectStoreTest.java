@@ -43,10 +43,10 @@ class DirectoryObjectStoreTest {
 
   @Test
   void a_listing_is_sorted_by_full_object_name_and_honours_prefix_start_and_limit() {
-    assertEquals(List.of("a-c/4", "a/1", "a/2", "a/b/3"), store.list("", "", 10));
-    assertEquals(List.of("a/2"), store.list("a/", "a/1", 1));
+    assertEquals(List.of("a-c/4", "a/1", "a/2", "a/b/3"), objectsIn(""));
+    assertEquals(List.of("a/2"), store.list("a/", /* startAfter= */ "a/1", /* limit= */ 1));
     assertEquals(List.of("a-c/", "a/"), store.folders(""));
-    assertEquals(List.of(), store.list("none/", "", 10));
+    assertEquals(List.of(), objectsIn("none/"));
   }
 
   @Test
@@ -55,7 +55,7 @@ class DirectoryObjectStoreTest {
     Path abandoned = Files.createFile(dir.resolve("a-c/.unfinished-2"));
     Files.setLastModifiedTime(abandoned, FileTime.fromMillis(0));
 
-    assertEquals(List.of("a-c/4"), store.list("a-c/", "", 10));
+    assertEquals(List.of("a-c/4"), objectsIn("a-c/"));
     assertTrue(Files.exists(running));
     assertFalse(Files.exists(abandoned));
   }
@@ -86,7 +86,7 @@ class DirectoryObjectStoreTest {
 
   private List<Runnable> operationsOn(String folder) {
     return List.of(
-        () -> assertThat(store.list(folder, "", 10)).doesNotContain(folder + "secret"),
+        () -> assertThat(objectsIn(folder)).doesNotContain(folder + "secret"),
         () -> assertEquals(0, store.get(folder + "secret", 0, 10).remaining()),
         () -> store.delete(folder + "secret"),
         () -> store.put(folder + "new/object", List.of()));
@@ -98,7 +98,7 @@ class DirectoryObjectStoreTest {
     Files.createSymbolicLink(dir.resolve("a-c/folder"), outside);
     Files.createSymbolicLink(dir.resolve("a-c/file"), secret);
 
-    assertThat(store.list("a-c/", "", 10)).containsExactly("a-c/4");
+    assertThat(objectsIn("a-c/")).containsExactly("a-c/4");
     assertThat(store.folders("a-c/")).isEmpty();
     assertThatThrownBy(() -> store.copy("a-c/file", "copy")).hasMessageContaining("is damaged");
     operationsOn("a-c/folder/")
@@ -146,9 +146,11 @@ class DirectoryObjectStoreTest {
     Files.createFile(dir.resolve("a-c/line\nbreak"));
     Files.createFile(Files.createDirectories(dir.resolve("a-c/" + "d/".repeat(50))).resolve("x"));
 
-    assertThat(store.list("a-c/", "", 10)).containsExactly("a-c/4");
+    assertThat(objectsIn("a-c/")).containsExactly("a-c/4");
     for (String name : List.of("../x", "a-c/../a/1", "/x", "a//1")) {
       assertThatThrownBy(() -> store.delete(name)).hasMessageContaining("not a valid name");
     }
   }
+
+private List<String> objectsIn(String folder) { return store.list(folder, /* startAfter= */ "", /* limit= */ 10); }
 }

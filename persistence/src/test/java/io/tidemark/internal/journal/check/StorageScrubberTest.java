@@ -115,10 +115,10 @@ class StorageScrubberTest {
   @Test
   void files_of_a_later_release_are_not_reported_as_damaged_and_the_rest_is_scrubbed()
       throws IOException {
-    FileVersionTest.makeNewer(fixture.segments("closed").get(1), 60, 60);
-    FileVersionTest.makeNewer(fixture.logs().folder("open").resolve(LogCheckpoint.FILE), 36, 36);
+    FileVersionTest.raiseSegmentVersion(fixture.segments("closed").get(1));
+    FileVersionTest.raiseCheckpointVersion(fixture.logs().folder("open").resolve(LogCheckpoint.FILE));
     Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
-    FileVersionTest.makeNewer(snapshot, 36, (int) Files.size(snapshot));
+    FileVersionTest.raiseSnapshotVersion(snapshot);
     damage(fixture.segments("sound").get(1));
 
     scrub().round(Duration.ofDays(7), Files.createTempFile(directory, "scrub", ""), 0);

@@ -77,7 +77,7 @@ class ManyActiveIdsTest {
     List<GroupCommit.Task> tasks = new ArrayList<>();
     for (int id : ids) {
       EncodedAtomicWrite event = LogFixture.encoded("entity-" + id, ++written[id], "-".repeat(100));
-      tasks.add(new GroupCommit.Task(List.of(event), 0, null, new CompletableFuture<>(), 0));
+      tasks.add(LogFixture.writeTask(List.of(event)));
     }
     commit.commit(tasks);
     tasks.forEach(it -> it.done().join());

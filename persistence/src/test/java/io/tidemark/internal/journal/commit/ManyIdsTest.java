@@ -38,14 +38,14 @@ class ManyIdsTest {
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void ten_thousand_persistence_ids_are_written_and_read_under_a_ulimit_of_1024_open_files()
       throws Exception {
-    writeAndRead(10_000, 512, 1024);
+    writeAndRead(/* ids= */ 10_000, /* maxOpenFiles= */ 512, /* ulimit= */ 1024);
   }
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void writes_and_reads_succeed_when_the_ulimit_is_lower_than_the_max_open_files_setting()
       throws Exception {
-    writeAndRead(1_000, 100_000, 200);
+    writeAndRead(/* ids= */ 1_000, /* maxOpenFiles= */ 100_000, /* ulimit= */ 200);
   }
 
   private void writeAndRead(int ids, int openFiles, int limit) throws Exception {

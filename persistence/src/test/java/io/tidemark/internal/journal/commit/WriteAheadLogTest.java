@@ -60,8 +60,7 @@ class WriteAheadLogTest {
   }
 
   private GroupCommit.Task task(String id, long sequenceNr, String payload) {
-    return new GroupCommit.Task(
-        List.of(fixture.entries(id, sequenceNr, payload)), 0, null, new CompletableFuture<>(), 0);
+    return LogFixture.writeTask(List.of(fixture.entries(id, sequenceNr, payload)));
   }
 
   private void commit(GroupCommit.Task... tasks) {
@@ -186,7 +185,7 @@ class WriteAheadLogTest {
           new EncodedAtomicWrite(
               id, 1, 1, fixture.entries(id, 1, "").bytes(), EncodedAtomicWrite.Boundary.ALL_FILES);
 
-      commit(new GroupCommit.Task(List.of(erasing), 0, null, new CompletableFuture<>(), 0));
+      commit(LogFixture.writeTask(List.of(erasing)));
       background.runAll();
 
       assertEquals(List.of(), aheadFiles());
@@ -334,12 +333,7 @@ class WriteAheadLogTest {
   @Test
   void a_rejected_write_in_a_group_uses_up_its_sequence_number() throws IOException {
     GroupCommit.Task rejected =
-        new GroupCommit.Task(
-            List.of(new EncodedAtomicWrite("a", 1, 1, null)),
-            0,
-            null,
-            new CompletableFuture<>(),
-            0);
+        LogFixture.writeTask(List.of(LogFixture.rejectedWrite("a", 1)));
     commit(rejected, task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
 
@@ -362,7 +356,7 @@ class WriteAheadLogTest {
 
     LogFixture.delete(fixture.log("a"), 0);
     new StateCheckpointFile(() -> blocked, failures)
-        .write(new CheckpointWriter().finish(new StateCheckpoint.Origin("", "", 1, 0)));
+        .write(new CheckpointWriter().finish(new StateCheckpoint.Origin(/* log= */ "", /* schema= */ "", /* offset= */ 1, /* leaderEpoch= */ 0)));
 
     assertEquals(
         List.of(

@@ -1,5 +1,7 @@
 package io.tidemark.internal.journal.log;
 
+import java.util.concurrent.CompletableFuture;
+import io.tidemark.internal.journal.commit.GroupCommit;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.journal.files.LogFolderNames;
 import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
@@ -54,17 +56,26 @@ public final class LogFixture {
     for (int i = 0; i < payloads.length; i++) {
       byte[] bytes = payloads[i].getBytes(StandardCharsets.UTF_8);
       boolean continues = i + 1 < payloads.length;
-      encoder.add(first + i, 1, 4, "m", "", "writer", continues, into -> into.put(bytes));
+      addEntry(encoder, first + i, continues, into -> into.put(bytes));
     }
     return new EncodedAtomicWrite(id, first, first + payloads.length - 1, encoder.finish());
   }
 
-  /** Appends, without forcing. */
+  /** Encodes an entry for a test in which its timestamp, serializer and writer do not matter. */
+public static void addEntry(EntryEncoder encoder, long sequenceNr, boolean continuesAtomicWrite, EntryEncoder.PayloadWriter payload) { encoder.add(sequenceNr, /* timestamp= */ 1, /* serializerId= */ 4, /* manifest= */ "m", /* eventManifest= */ "", /* writerUuid= */ "writer", continuesAtomicWrite, payload); }
+
+/** Returns the write of an event that could not be serialized, which only uses up its sequence number. */
+public static EncodedAtomicWrite rejectedWrite(String id, long sequenceNr) { return new EncodedAtomicWrite(id, sequenceNr, sequenceNr, /* bytes= */ null); }
+
+/** Returns a task to pass directly to a group commit. Only a writer's queue would need its size and deadline. */
+public static GroupCommit.Task writeTask(List<EncodedAtomicWrite> writes) { return new GroupCommit.Task(writes, /* bytes= */ 0, /* action= */ null, new CompletableFuture<>(), /* deadlineNanos= */ 0); }
+
+/** Appends entries without flushing them. */
   public void write(String id, long first, String... payloads) throws IOException {
     log(id).append(entries(id, first, payloads), true);
   }
 
-  /** Appends, forces and acknowledges. */
+  /** Appends entries, flushes them, and makes them visible to readers. */
   public void commit(String id, long first, String... payloads) throws IOException {
     write(id, first, payloads);
     log(id).acknowledge(log(id).force());
@@ -78,6 +89,7 @@ public final class LogFixture {
     }
   }
 
+  /** Returns each entry as its sequence number and its payload, such as {@code 2=two}. */
   public List<String> read(String id, long from) throws IOException {
     List<String> payloads = new ArrayList<>();
     logs.read(

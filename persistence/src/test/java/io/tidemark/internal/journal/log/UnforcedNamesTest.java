@@ -172,7 +172,7 @@ class UnforcedNamesTest {
     commit.commit(
         List.of("a", "b").stream()
             .map(it -> List.of(fixture.entries(it, 1, "one")))
-            .map(it -> new GroupCommit.Task(it, 0, null, new CompletableFuture<>(), 0))
+            .map(it -> LogFixture.writeTask(it))
             .toList());
     Files.delete(fixture.segments("a").get(0));
     fail(journal.resolve("a"), Op.FORCE_DIRECTORY);

@@ -118,7 +118,7 @@ class JournalEventCodecTest {
     BatchesAppended event = new BatchesAppended(batch, 0);
 
     ByteBuffer entry = codec.encode(write(repr(1, event)), UnaryOperator.identity()).bytes();
-    EntryFormat.seal(entry, 0, 0, 0, 0);
+    EntryFormat.seal(entry, /* segmentSalt= */ 0, /* position= */ 0, /* previousSequenceNr= */ 0, /* durableSequenceNr= */ 0);
 
     int ofBytes = EntryFormat.crc(entry, 0, entry.remaining(), 0);
     assertNotEquals(ofBytes, entry.getInt(EntryFormat.CRC), "the damage got a new checksum");

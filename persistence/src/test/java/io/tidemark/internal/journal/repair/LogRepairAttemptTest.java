@@ -68,7 +68,7 @@ class LogRepairAttemptTest {
       i = until;
       long end = replica.state.endOffset();
       if (truncates && random.nextInt(15) == 0) {
-        replica.append(List.of(MendedReplica.batch(end, replica.state.lastEpoch() + 1, 500)));
+        replica.append(List.of(MendedReplica.batch(end, replica.state.lastEpoch() + 1, /* bytes= */ 500)));
         replica.write(new LogEvent.LogTruncated(end));
       } else if (truncates && random.nextInt(4) == 0) {
         replica.write(new LogEvent.HighWatermarkCheckpointed(end));
@@ -94,8 +94,8 @@ class LogRepairAttemptTest {
 
   @RepeatedTest(8)
   void random_damage_in_an_open_log_is_repaired_from_another_replica() throws IOException {
-    produce(250, 20_000, 4);
-    MendedReplica replica = replica(true);
+    produce(250, /* maxBytes= */ 20_000, /* epochs= */ 4);
+    MendedReplica replica = replica(/* truncates= */ true);
     replica.write(new LogEvent.LogStartAdvanced(random.nextInt(100)));
     BatchReader reader = new BatchReader(replica.logs, ID);
     replica.assertHas(batches, reader);
@@ -103,9 +103,9 @@ class LogRepairAttemptTest {
       damage(replica);
     }
 
-    assertEquals(FINISHED, replica.mendFrom(replica(true)));
+    assertEquals(FINISHED, replica.mendFrom(replica(/* truncates= */ true)));
 
-    batches.add(MendedReplica.batch(500, 9, 10));
+    batches.add(MendedReplica.batch(/* offset= */ 500, /* epoch= */ 9, /* bytes= */ 10));
     replica.append(batches.subList(250, 251));
     replica.assertHas(batches.subList(235, 251), reader);
     replica.assertWhole(batches);
@@ -117,8 +117,8 @@ class LogRepairAttemptTest {
   @RepeatedTest(8)
   void a_log_damaged_while_its_node_was_stopped_is_repaired_from_another_replica()
       throws IOException {
-    produce(150, 20_000, 4);
-    MendedReplica stopped = replica(true);
+    produce(150, /* maxBytes= */ 20_000, /* epochs= */ 4);
+    MendedReplica stopped = replica(/* truncates= */ true);
     stopped.saveSnapshot();
     for (int i = 0; i < 4; i++) {
       damage(stopped);
@@ -128,7 +128,7 @@ class LogRepairAttemptTest {
     }
     MendedReplica replica = new MendedReplica(stopped.disk.copy());
 
-    assertEquals(FINISHED, replica.mendFrom(replica(true)));
+    assertEquals(FINISHED, replica.mendFrom(replica(/* truncates= */ true)));
 
     replica.recover();
     replica.assertWhole(batches);
@@ -139,8 +139,8 @@ class LogRepairAttemptTest {
   void a_block_that_a_misdirected_write_has_overwritten_is_repaired(
       int sourceBlock, int targetBlock) throws IOException {
     int blockBytes = 4096;
-    produce(600, 200, 1);
-    MendedReplica replica = replica(false);
+    produce(600, /* maxBytes= */ 200, /* epochs= */ 1);
+    MendedReplica replica = replica(/* truncates= */ false);
     List<Path> segments = replica.segments();
     try (FileChannel channel = DurableFiles.openOrCreate(segments.get(segments.size() - 2))) {
       assertThat(channel.size()).isGreaterThan(6L * blockBytes);
@@ -149,14 +149,14 @@ class LogRepairAttemptTest {
       DurableFiles.writeFully(channel, block.flip(), (long) targetBlock * blockBytes);
     }
 
-    assertEquals(FINISHED, replica.mendFrom(replica(false)));
+    assertEquals(FINISHED, replica.mendFrom(replica(/* truncates= */ false)));
 
     replica.assertWhole(batches);
   }
 
   @Test
   void a_reader_that_continues_in_a_repaired_segment_misses_no_batch() throws IOException {
-    produce(40, 10, 1);
+    produce(40, /* maxBytes= */ 10, /* epochs= */ 1);
     MendedReplica replica = new MendedReplica(new SimulatedDisk());
     for (int i = 0; i < 10; i++) {
       replica.append(batches.subList(i, i + 1));
@@ -166,16 +166,16 @@ class LogRepairAttemptTest {
     replica.assertHas(batches.subList(0, 9), reader);
     Files.delete(replica.segments().get(0));
 
-    assertEquals(FINISHED, replica.mendFrom(replica(false)));
+    assertEquals(FINISHED, replica.mendFrom(replica(/* truncates= */ false)));
 
     replica.assertHas(batches.subList(9, 10), reader);
   }
 
   @Test
   void two_damaged_replicas_without_snapshots_repair_each_other_after_a_crash() throws IOException {
-    produce(100, 1_000, 1);
-    MendedReplica one = replica(false);
-    MendedReplica other = replica(false);
+    produce(100, /* maxBytes= */ 1_000, /* epochs= */ 1);
+    MendedReplica one = replica(/* truncates= */ false);
+    MendedReplica other = replica(/* truncates= */ false);
     Files.delete(one.segments().get(0));
     other.flip(other.segments().get(3), 500);
     one = new MendedReplica(one.disk.copy());
@@ -195,11 +195,11 @@ class LogRepairAttemptTest {
   @Test
   void repair_is_reported_as_impossible_if_the_lost_events_may_include_a_truncation()
       throws IOException {
-    produce(100, 1_000, 100);
-    MendedReplica crashed = replica(false);
+    produce(100, /* maxBytes= */ 1_000, /* epochs= */ 100);
+    MendedReplica crashed = replica(/* truncates= */ false);
     Files.delete(crashed.segments().get(2));
 
-    RepairProgress result = new MendedReplica(crashed.disk.copy()).mendFrom(replica(false));
+    RepairProgress result = new MendedReplica(crashed.disk.copy()).mendFrom(replica(/* truncates= */ false));
 
     assertInstanceOf(RepairProgress.Impossible.class, result);
   }
@@ -207,7 +207,7 @@ class LogRepairAttemptTest {
   @Test
   void a_quarantined_log_supplies_records_until_its_replacement_has_them(@TempDir Path directory)
       throws IOException {
-    produce(100, 1_000, 2);
+    produce(100, /* maxBytes= */ 1_000, /* epochs= */ 2);
     MendedReplica source = fill(new MendedReplica(directory), false);
     source.quarantine.take(source.logs.log(ID));
     source.state = LogState.EMPTY;
@@ -217,7 +217,7 @@ class LogRepairAttemptTest {
     int files = DamagedSegment.filesIn(old).size();
     source.mender.trimQuarantined(ID);
     assertThat(DamagedSegment.filesIn(old).size()).isLessThan(files);
-    MendedReplica replica = replica(true);
+    MendedReplica replica = replica(/* truncates= */ true);
     for (Path file : replica.segments()) {
       Files.delete(file);
     }
@@ -230,9 +230,9 @@ class LogRepairAttemptTest {
   @Test
   void a_record_damaged_on_all_replicas_does_not_prevent_the_repair_of_other_segments()
       throws IOException {
-    produce(100, 1_000, 1);
-    MendedReplica replica = replica(false);
-    MendedReplica source = replica(false);
+    produce(100, /* maxBytes= */ 1_000, /* epochs= */ 1);
+    MendedReplica replica = replica(/* truncates= */ false);
+    MendedReplica source = replica(/* truncates= */ false);
     List<Path> before = replica.segments();
     replica.flip(before.get(0), 100);
     source.flip(source.segments().get(0), 100);
@@ -246,8 +246,8 @@ class LogRepairAttemptTest {
 
   @Test
   void a_segment_with_a_read_error_is_treated_as_damaged_and_repaired() throws IOException {
-    produce(100, 1_000, 2);
-    MendedReplica replica = replica(true);
+    produce(100, /* maxBytes= */ 1_000, /* epochs= */ 2);
+    MendedReplica replica = replica(/* truncates= */ true);
     Path bad = replica.segments().get(2);
     replica.disk.faults(
         (op, path) -> {
@@ -257,7 +257,7 @@ class LogRepairAttemptTest {
         });
     assertTrue(LogDamage.isIn(assertThrows(IOException.class, () -> replica.assertWhole(batches))));
 
-    assertEquals(FINISHED, replica.mendFrom(replica(true)));
+    assertEquals(FINISHED, replica.mendFrom(replica(/* truncates= */ true)));
 
     replica.assertWhole(batches);
   }
@@ -265,9 +265,9 @@ class LogRepairAttemptTest {
   @Test
   @Tag("long")
   void a_power_loss_at_any_step_of_a_repair_loses_nothing() throws IOException {
-    produce(40, 500, 2);
-    MendedReplica replica = replica(true);
-    MendedReplica source = replica(true);
+    produce(40, /* maxBytes= */ 500, /* epochs= */ 2);
+    MendedReplica replica = replica(/* truncates= */ true);
+    MendedReplica source = replica(/* truncates= */ true);
     replica.saveSnapshot();
     List<Path> segments = replica.segments();
     replica.flip(segments.get(segments.size() - 1), 100);
@@ -310,9 +310,9 @@ class LogRepairAttemptTest {
 
   @Test
   void after_a_disk_error_at_any_step_of_a_repair_the_next_attempt_succeeds() throws IOException {
-    produce(30, 500, 2);
-    MendedReplica damaged = replica(true);
-    MendedReplica source = replica(true);
+    produce(30, /* maxBytes= */ 500, /* epochs= */ 2);
+    MendedReplica damaged = replica(/* truncates= */ true);
+    MendedReplica source = replica(/* truncates= */ true);
     damaged.saveSnapshot();
     damaged.flip(damaged.segments().get(1), 100);
     int[] left = {-1};

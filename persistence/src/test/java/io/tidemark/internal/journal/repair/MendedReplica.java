@@ -85,15 +85,7 @@ public final class MendedReplica {
     long next = state.sequenceNr() + 1;
     EntryEncoder encoder =
         new EntryEncoder(new WriteBufferPool(0), LogEventCodec.sizeOf(event) + 128);
-    encoder.add(
-        next,
-        1,
-        LogSerializer.IDENTIFIER,
-        "E",
-        "",
-        "w",
-        false,
-        into -> LogEventCodec.encode(event, into));
+    encoder.add(next, /* timestamp= */ 1, LogSerializer.IDENTIFIER, /* manifest= */ "E", /* eventManifest= */ "", /* writerUuid= */ "w", /* continuesAtomicWrite= */ false, into -> LogEventCodec.encode(event, into));
     SegmentLog log = logs.log(ID);
     log.append(new EncodedAtomicWrite(ID, next, next, encoder.finish()), false);
     log.acknowledge(log.force());

@@ -1,5 +1,6 @@
 package io.tidemark.internal.journal.segment;
 
+import io.tidemark.internal.journal.log.LogFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -18,7 +19,7 @@ class EntryEncoderTest {
 
   private ByteBuffer encode(int expected, byte[] payload) {
     EntryEncoder encoder = new EntryEncoder(buffers, expected);
-    encoder.add(1, 1, 4, "m", "", "writer", false, into -> into.put(payload));
+    LogFixture.addEntry(encoder, /* sequenceNr= */ 1, /* continuesAtomicWrite= */ false, into -> into.put(payload));
     return encoder.finish();
   }
 
@@ -45,11 +46,11 @@ class EntryEncoderTest {
     byte[] payload = new byte[length];
     new Random(length).nextBytes(payload);
     EntryEncoder encoder = new EntryEncoder(buffers, 0);
-    encoder.add(7, 1, 4, "mani", "fest", "writer", true, into -> into.put(payload));
-    encoder.add(8, 1, 4, "", "", "", false, into -> into.put(payload));
+    encoder.add(/* sequenceNr= */ 7, /* timestamp= */ 1, /* serializerId= */ 4, /* manifest= */ "mani", /* eventManifest= */ "fest", /* writerUuid= */ "writer", /* continuesAtomicWrite= */ true, into -> into.put(payload));
+    encoder.add(/* sequenceNr= */ 8, /* timestamp= */ 1, /* serializerId= */ 4, /* manifest= */ "", /* eventManifest= */ "", /* writerUuid= */ "", /* continuesAtomicWrite= */ false, into -> into.put(payload));
     ByteBuffer bytes = encoder.finish();
 
-    EntryFormat.seal(bytes, 42, SegmentHeader.SIZE, 6, 5);
+    EntryFormat.seal(bytes, /* segmentSalt= */ 42, SegmentHeader.SIZE, /* previousSequenceNr= */ 6, /* durableSequenceNr= */ 5);
 
     int second = bytes.getInt(EntryFormat.LENGTH);
     for (int at : new int[] {0, second}) {

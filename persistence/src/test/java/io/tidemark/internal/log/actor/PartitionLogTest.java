@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.actor;
 
+import static io.tidemark.internal.log.TestBatch.records;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -162,8 +163,8 @@ class PartitionLogTest {
             kit -> {
               Started log = start(kit);
               log.persist(new LeaderEpochStarted(1, 0));
-              log.persist(new BatchesAppended(LogFixtures.batch(1, 0, 3, 77, 0), 0));
-              log.persist(new BatchesAppended(LogFixtures.batch(1, 3, 2, 77, 3), 3));
+              log.persist(new BatchesAppended(records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(1), 0));
+              log.persist(new BatchesAppended(records(2).at(3).fromProducer(77, /* baseSequence= */ 3).inEpoch(1), 3));
               return log.persist(new LogTruncated(3));
             });
 
@@ -175,20 +176,20 @@ class PartitionLogTest {
   void
       a_compacted_log_deletes_its_replaced_events_and_survives_a_restart_during_the_next_compaction()
           throws IOException {
-    ParsedBatches cleaned = new ParsedBatches(LogFixtures.batch(1, 0, 3));
-    CleanedRange range = new CleanedRange(0, 3, 3, 2, 1, new CleanedRange.Tombstones(2, 77));
+    ParsedBatches cleaned = new ParsedBatches(records(3).at(0).inEpoch(1));
+    CleanedRange range = new CleanedRange(/* startOffset= */ 0, /* endOffset= */ 3, /* highWatermark= */ 3, /* firstDirtyOffset= */ 2, /* tombstonesRemovedBelow= */ 1, new CleanedRange.Tombstones(/* belowOffset= */ 2, /* sinceMs= */ 77));
     LogState written =
         inSystem(
             kit -> {
               Started log = start(kit);
-              log.persist(new LogEvent.LogRestarted(0, 3, 1));
+              log.persist(new LogEvent.LogRestarted(/* startOffset= */ 0, /* cleanedHighWatermark= */ 3, /* tombstonesRemovedBelow= */ 1));
               log.persist(new BatchesAppended(cleaned, 3));
               log.persist(new LogEvent.CleaningStarted(false));
               log.persist(new LogEvent.CleaningStopped());
               log.persist(
                   new LogEvent.CleaningRecorded(
                       0,
-                      new CompactionHistory.Scan(7, 2, 90, 30, 1),
+                      new CompactionHistory.Scan(/* startedAtMs= */ 7, /* firstDirtyOffset= */ 2, /* appendedBytes= */ 90, /* dirtyBytes= */ 30, /* scansSinceSweep= */ 1),
                       ErasureProgress.NONE.withSince(5)));
               log.persist(new LogEvent.CleaningStarted(true));
               LogState switched = log.persist(new LogEvent.BatchesCleaned(cleaned, 5, range));
@@ -214,7 +215,7 @@ class PartitionLogTest {
               new EventStream.Subscribe<>(PublishedEvent.class, listener.getRef().narrow()));
           published.tell(new EventStream.Subscribe<>(String.class, listener.getRef().narrow()));
 
-          start(kit).persist(new BatchesAppended(LogFixtures.batch(0, 0, 3), 0));
+          start(kit).persist(new BatchesAppended(records(3).at(0).inEpoch(0), 0));
 
           published.tell(new EventStream.Publish<>("behind it"));
           assertEquals("behind it", listener.receiveMessage());
@@ -227,7 +228,7 @@ class PartitionLogTest {
     inSystem(
         kit -> {
           Started log = start(kit);
-          LogState written = log.persist(new BatchesAppended(LogFixtures.batch(0, 0, 3), 0));
+          LogState written = log.persist(new BatchesAppended(records(3).at(0).inEpoch(0), 0));
           log.log().tell(new PartitionLog.Stop());
           log.owner().expectTerminated(log.log());
 
@@ -267,7 +268,7 @@ class PartitionLogTest {
   private static LogState persistBatches(Started log, int count) {
     LogState state = log.state();
     for (int i = 0; i < count; i++) {
-      state = log.persist(new BatchesAppended(LogFixtures.batch(0, state.endOffset(), 3), 0));
+      state = log.persist(new BatchesAppended(records(3).at(state.endOffset()).inEpoch(0), 0));
     }
     return state;
   }
@@ -360,7 +361,7 @@ class PartitionLogTest {
               assertThat(journalBytes()).isGreaterThanOrEqualTo(16 << 20);
               log.persist(new LogStartAdvanced(full.endOffset() - 1));
               awaitJournalBelow(log, 6 << 20);
-              LogState state = log.persist(new BatchesAppended(LogFixtures.batch(0, 64, 3), 64));
+              LogState state = log.persist(new BatchesAppended(records(3).at(64).inEpoch(0), 64));
               assertEquals(List.of(63L, 64L), batchesFrom(kit, state, 63));
               return state;
             });
@@ -381,7 +382,7 @@ class PartitionLogTest {
               appendUntil(log, log.state(), 16 << 20);
               log.persist(new LogRestarted(1_000));
               awaitJournalBelow(log, 6 << 20);
-              return log.persist(new BatchesAppended(LogFixtures.batch(0, 1_000, 3), 1_000));
+              return log.persist(new BatchesAppended(records(3).at(1_000).inEpoch(0), 1_000));
             });
 
     assertEquals(written, inSystem(kit -> start(kit).state()));
@@ -397,7 +398,7 @@ class PartitionLogTest {
               LogState advanced = log.persist(new LogStartAdvanced(full.endOffset() - 1));
               awaitJournalBelow(log, 6 << 20);
               return log.persist(
-                  new BatchesAppended(LogFixtures.batch(0, 64, 3), advanced.endOffset()));
+                  new BatchesAppended(records(3).at(64).inEpoch(0), advanced.endOffset()));
             });
     Path newest = snapshots().get(snapshots().size() - 1);
     Files.write(newest, new byte[] {1});
@@ -436,8 +437,8 @@ class PartitionLogTest {
         inSystem(
             kit -> {
               Started log = start(kit);
-              log.persist(new BatchesAppended(LogFixtures.batch(0, 0, 3), 0));
-              return log.persist(new BatchesAppended(LogFixtures.batch(0, 3, 3), 3));
+              log.persist(new BatchesAppended(records(3).at(0).inEpoch(0), 0));
+              return log.persist(new BatchesAppended(records(3).at(3).inEpoch(0), 3));
             });
     damageFirstBatch();
     // With a snapshot of the log's end the recovery would not read that far.
@@ -492,7 +493,7 @@ class PartitionLogTest {
         inSystem(
             kit -> {
               Started log = start(kit);
-              log.persist(new BatchesAppended(LogFixtures.batch(3, 0, 3, 77, 0), 3));
+              log.persist(new BatchesAppended(records(3).at(0).fromProducer(77, /* baseSequence= */ 0).inEpoch(3), 3));
               log.log().tell(new PartitionLog.Stop());
               log.owner().expectTerminated(log.log());
               assertDoesNotThrow(() -> LocalStorage.get(kit.system()).deleteLog("topic-0@1"));
@@ -507,7 +508,7 @@ class PartitionLogTest {
             kit -> {
               Started log = start(kit);
               assertEquals(erased, log.state());
-              return log.persist(new BatchesAppended(LogFixtures.batch(5, 0, 2), 0));
+              return log.persist(new BatchesAppended(records(2).at(0).inEpoch(5), 0));
             });
 
     assertEquals(2, written.endOffset());
@@ -555,7 +556,7 @@ class PartitionLogTest {
               while (state.bytes() < 256 << 10) {
                 state =
                     log.persist(
-                        new BatchesAppended(LogFixtures.batch(0, state.endOffset(), 1_000), 0));
+                        new BatchesAppended(records(1_000).at(state.endOffset()).inEpoch(0), 0));
               }
               awaitSnapshotBeforeTermination(kit);
               CoordinatedShutdown.get(kit.system())

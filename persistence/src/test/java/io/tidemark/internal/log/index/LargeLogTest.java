@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.index;
 
+import static io.tidemark.internal.log.TestBatch.records;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -119,7 +120,7 @@ class LargeLogTest {
     public void read(String persistenceId, long fromSequenceNr, Visitor visitor) {
       for (long next = fromSequenceNr; ; next++) {
         visited++;
-        LogEvent event = new BatchesAppended(LogFixtures.batch(1, next - 1, 1), next);
+        LogEvent event = new BatchesAppended(records(1).at(next - 1).inEpoch(1), next);
         ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
         LogEventCodec.encode(event, bytes);
         if (!visitor.entry(next, bytes.flip())) {

@@ -31,7 +31,7 @@ class LogTransactionsTest {
   private static LogState append(LogState log, long producer, Kind kind, long highWatermark) {
     RecordBatchBuilder builder =
         new RecordBatchBuilder(Compression.NONE, 96).producer(producer, (short) 0, 0);
-    builder.append(0, null, null, List.of());
+    builder.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     RecordBatch batch =
         kind == Kind.WRITE
             ? RecordBatch.at(builder.buildTransactional(), 0)

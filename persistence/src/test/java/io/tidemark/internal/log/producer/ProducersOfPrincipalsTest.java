@@ -16,7 +16,7 @@ class ProducersOfPrincipalsTest {
   private static RecordBatch batchOf(int principal, long producer) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
     batch.producer(ProducerIds.of(principal, producer), (short) 0, 0);
-    batch.append(0, null, null, List.of());
+    batch.append(/* timestamp= */ 0, /* key= */ null, /* value= */ null, List.of());
     return RecordBatch.at(batch.build(0, -1), 0);
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.read;
 
+import static io.tidemark.internal.log.TestBatch.records;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
@@ -28,9 +29,9 @@ class BatchReaderTest {
   @Test
   void a_batch_that_spans_the_log_start_is_dropped_by_a_truncation_to_the_start() {
     log.add(new LogRestarted(5));
-    log.add(new BatchesAppended(LogFixtures.batch(1, 3, 6), 5));
+    log.add(new BatchesAppended(records(6).at(3).inEpoch(1), 5));
     log.add(new LogTruncated(5));
-    log.add(new BatchesAppended(LogFixtures.batch(2, 3, 5), 5));
+    log.add(new BatchesAppended(records(5).at(3).inEpoch(2), 5));
 
     assertEquals(List.of(2), epochsFrom(5));
     assertEquals(8, log.state().endOffset());
@@ -40,9 +41,9 @@ class BatchReaderTest {
   @Test
   void the_next_read_continues_where_the_last_read_ended() throws IOException {
     for (int i = 0; i < 40; i++) {
-      log.add(new BatchesAppended(LogFixtures.batch(1, 2 * i, 2), 0));
+      log.add(new BatchesAppended(records(2).at(2 * i).inEpoch(1), 0));
     }
-    int ten = 10 * LogFixtures.batch(1, 78, 2).remaining();
+    int ten = 10 * records(2).at(78).inEpoch(1).remaining();
     List<Long> visited = new ArrayList<>();
     BatchReader reader =
         new BatchReader(
@@ -63,9 +64,9 @@ class BatchReaderTest {
     assertEquals(11, visited.get(0));
 
     log.add(new LogTruncated(30));
-    log.add(new BatchesAppended(LogFixtures.batch(2, 30, 15), 0));
+    log.add(new BatchesAppended(records(15).at(30).inEpoch(2), 0));
     assertEquals(45, end(reader.read(log.state(), 40, 80, ten)));
-    log.add(new BatchesAppended(LogFixtures.batch(2, 45, 15), 0));
+    log.add(new BatchesAppended(records(15).at(45).inEpoch(2), 0));
     assertEquals(60, end(reader.read(log.state(), 45, 80, ten)));
     assertEquals(60, end(reader.read(before, 45, 60, 10 * ten)), "as it was then");
   }
@@ -78,7 +79,7 @@ class BatchReaderTest {
   @Test
   void a_read_ends_before_records_that_were_deleted_concurrently() throws IOException {
     for (int i = 0; i < 10; i++) {
-      log.add(new BatchesAppended(LogFixtures.batch(1, 2 * i, 2), 0));
+      log.add(new BatchesAppended(records(2).at(2 * i).inEpoch(1), 0));
     }
     JournalEntrySource losing =
         (id, from, visitor) ->
@@ -95,9 +96,9 @@ class BatchReaderTest {
 
   @Test
   void records_appended_after_the_state_was_captured_are_not_read() {
-    log.add(new BatchesAppended(LogFixtures.batch(1, 0, 2), 0));
+    log.add(new BatchesAppended(records(2).at(0).inEpoch(1), 0));
     LogState before = log.state();
-    log.add(new BatchesAppended(LogFixtures.batch(1, 2, 2), 0));
+    log.add(new BatchesAppended(records(2).at(2).inEpoch(1), 0));
 
     assertEquals(1, RecordBatches.list(log.readUnder(before, 0)).size());
   }
